@@ -10,7 +10,7 @@ use crate::tools::{self, Tool};
 /// What to run them under.
 #[derive(Args)]
 pub struct Options {
-    /// OpenTofu instead of Terraform. It is built from Go modules first, which takes minutes once.
+    /// OpenTofu instead of Terraform.
     #[arg(long)]
     opentofu: bool,
     /// Arguments for the test program, such as the name of a case.

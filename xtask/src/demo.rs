@@ -19,7 +19,7 @@ use story::Host;
 /// What to show.
 #[derive(Args)]
 pub struct Options {
-    /// Install the Pulumi tools first (the first time, ten minutes) and insist on terraform and pulumi.
+    /// Install Terraform and Pulumi first. The first run takes ten minutes.
     #[arg(long)]
     all: bool,
     /// Show everything that the hosts print.
@@ -78,7 +78,7 @@ fn show<'stage>(stage: &dyn Fn(&str) -> Result<Stage<'stage>>, tools: &Paths) ->
     tell("the embedded host", || Ok(embedded::Embedded::prepare(stage("embedded")?)))?;
     match tools.find(Tool::Terraform) {
         Some(program) => tell("terraform", || terraform::Terraform::prepare(stage("terraform")?, program))?,
-        None => println!("\nterraform 1.11 or newer is not on PATH: its part is left out"),
+        None => println!("\nterraform 1.11 or newer is not installed: `cargo xtask demo --all` installs it"),
     }
     match (tools.find(Tool::Pulumi), tools.find(Tool::PulumiYaml)) {
         (Some(program), Some(_)) => tell("pulumi", || pulumi::Pulumi::prepare(stage("pulumi")?, program))?,

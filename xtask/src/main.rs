@@ -5,12 +5,15 @@ mod browser;
 mod checklist;
 mod compat;
 mod demo;
+mod differential;
 mod dist;
+mod files;
 mod languages;
 mod opentofu;
 mod peers;
 mod process;
 mod project;
+mod released;
 mod terraform;
 mod test;
 mod tools;
@@ -44,9 +47,13 @@ enum Task {
     Test(test::Options),
     /// Run the tests that the checklists name; every item must be done and shown.
     Checklist(checklist::Options),
+    /// Check compatibility with earlier releases, or add a release.
+    Released(released::Options),
+    /// Compare Terraform and Pulumi on generated sequences of edits and failures, with real providers.
+    Differential(differential::Options),
     /// Run the Go provider's configurations with our program in its place.
     Compat(compat::Options),
-    /// Run OpenTofu with integrations around its providers. It is built from Go modules first, which takes minutes once.
+    /// Run OpenTofu with integrations around its providers.
     #[command(name = "opentofu")]
     OpenTofu(opentofu::Options),
     /// Run the cases in which the Go bridge takes our place and we take its, and those with the AWS provider. Both are had
@@ -81,12 +88,15 @@ fn perform(arguments: Arguments) -> Result<()> {
     let project = Project::locate();
     match arguments.task {
         Task::Tools { peers } => {
-            let wanted: Vec<Tool> = Tool::for_tests().chain(peers.then_some(Tool::GoBridge)).collect();
+            let wanted: Vec<Tool> =
+                Tool::real_infrastructure().chain(Tool::for_tests()).chain(peers.then_some(Tool::GoBridge)).collect();
             tools::install(&project, &wanted).map(drop)
         }
         Task::Demo(options) => demo::run(&project, &options),
         Task::Test(options) => test::run(&project, &options),
         Task::Checklist(options) => checklist::run(&project, &options),
+        Task::Released(options) => released::run(&project, &options),
+        Task::Differential(options) => differential::run(&project, &options),
         Task::Compat(options) => compat::run(&project, &options),
         Task::OpenTofu(options) => opentofu::run(&project, &options),
         Task::Peers(options) => peers::run(&project, &options),

@@ -17,9 +17,9 @@ pub struct Options {
 
 /// Installs the tools, builds the peer and downloads the AWS provider, which takes minutes once, and runs the cases.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
-    let foreign = Tool::foreign().iter().copied();
-    let wanted: Vec<Tool> = Tool::for_tests().chain([Tool::GoBridge]).chain(foreign).collect();
+    let wanted: Vec<Tool> =
+        Tool::for_tests().chain([Tool::GoBridge, Tool::AwsProviderV2, Tool::AwsProviderV3]).collect();
     let tools = tools::install(project, &wanted)?;
     let peers = tools.get(Tool::GoBridge)?.parent().context("the Go bridge has no folder")?;
-    test::end_to_end(project, &tools, &options.filter, ("DENOBRIDGE_TEST_PEERS", peers))
+    test::end_to_end(project, &tools, &options.filter, &[("DENOBRIDGE_TEST_PEERS", peers.as_os_str())])
 }

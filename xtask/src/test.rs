@@ -3,6 +3,7 @@
 
 mod licences;
 mod links;
+mod lint;
 mod scripts;
 
 use std::ffi::OsStr;
@@ -12,10 +13,9 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use clap::Args;
 
-use crate::checklist;
-use crate::process;
 use crate::project::Project;
 use crate::tools::{self, Paths, Tool};
+use crate::{checklist, differential, process, released};
 
 /// What to run.
 #[derive(Args)]
@@ -28,9 +28,16 @@ pub struct Options {
     cargo_test: Vec<String>,
 }
 
-/// Runs the checks, the cheapest first, and `cargo test` last.
+/// Runs the checks, the cheapest first.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
-    let wanted: Vec<Tool> = Tool::for_tests().collect();
+    let is_full_run = options.cargo_test.is_empty();
+    let mut wanted = Vec::new();
+    if is_full_run {
+        wanted.extend(Tool::real_infrastructure());
+    } else if !options.no_lint {
+        wanted.extend([Tool::Python, Tool::CondaEnvironment]);
+    }
+    wanted.extend(Tool::for_tests());
     let mut parts = Parts::default();
     if !options.no_lint {
         parts.run("formatting, licences and links", || {
@@ -42,6 +49,7 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     let tools = parts.run("tools", || tools::install(project, &wanted))?;
     if !options.no_lint {
         parts.run("scripts", || scripts::check(project, tools.get(Tool::Deno)?))?;
+        parts.run("Python and shell", || lint::check(project, &tools))?;
         parts.run("clippy", || {
             let clippy = ["clippy", "--workspace", "--all-targets", "--", "--deny", "warnings"];
             process::run(project.cargo().args(clippy))
@@ -49,8 +57,10 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     }
     parts.run("tests", || cargo_test(project, &tools, &options.cargo_test))?;
     // What was just tested in part may not even be built.
-    if options.cargo_test.is_empty() {
+    if is_full_run {
         parts.run("names in checklists", || checklist::check_names(project))?;
+        parts.run("compatibility with releases", || released::check(project, &tools))?;
+        parts.run("real providers", || differential::check(project, &tools))?;
     }
     parts.print();
     Ok(())
@@ -80,17 +90,12 @@ pub fn environment(test: &mut Command, tools: &Paths) -> Result<()> {
     Ok(())
 }
 
-/// Runs the end-to-end cases of that name that need one thing more, which the variable names.
-pub fn end_to_end(
-    project: &Project,
-    tools: &Paths,
-    filter: &str,
-    (variable, value): (&str, impl AsRef<OsStr>),
-) -> Result<()> {
+/// Runs the end-to-end cases that match `filter`, with additional environment variables.
+pub fn end_to_end(project: &Project, tools: &Paths, filter: &str, variables: &[(&str, &OsStr)]) -> Result<()> {
     let mut run = project.cargo();
     run.args(["test", "--workspace", "--test", "end_to_end", "--", filter]);
     environment(&mut run, tools)?;
-    process::run(run.env(variable, value))
+    process::run(run.envs(variables.iter().copied()))
 }
 
 /// What was run so far, and how long it took.

@@ -1,11 +1,13 @@
-//! The real programs that tests, demo and benches run: found on PATH, or put into the git-ignored `.tools/`.
+//! Installs the programs that the tests, the demo and the benchmarks run into the git-ignored `.tools/`.
 //!
-//! What is installed is pinned in this tree (versions here, Go modules with their sums under `tests/tools/`), built or
-//! unpacked aside, and renamed into place, so that an interrupted run leaves nothing half done.
+//! Versions are pinned in [`catalog`] and under `tests/tools/`. Each tool's stamp is written last, so the next run repeats an
+//! interrupted installation.
 
-mod aws;
+mod catalog;
+mod conda;
 mod deno;
 mod go;
+mod python;
 mod store;
 
 use std::collections::BTreeMap;
@@ -14,77 +16,13 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow};
 
 use crate::process;
 use crate::project::Project;
-use store::Store;
-
-/// A program that tests, demo or benches need.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Tool {
-    /// Runs the scripts.
-    Deno,
-    /// Terraform itself. Never installed by us: its licence and its users' version managers leave that to people.
-    Terraform,
-    /// The Pulumi CLI.
-    Pulumi,
-    /// Pulumi's language host for YAML programs.
-    PulumiYaml,
-    /// Pulumi's generators of SDKs for several languages, behind one program of ours.
-    LanguageHosts,
-    /// Pulumi's language host for Java, of which only the generator is used.
-    PulumiJava,
-    /// A native Go provider: a foreign provider in tests, and the yardstick of the script bench.
-    TimeProvider,
-    /// A provider of ours written with terraform-plugin-framework, for tests of the bridge.
-    EverythingProvider,
-    /// A provider of ours written with terraform-plugin-sdk, for tests of the bridge.
-    ClassicProvider,
-    /// OpenTofu: what is shown under it are runs of their own.
-    OpenTofu,
-    /// The Go bridge: what the start bench compares with.
-    GoBridge,
-    /// The AWS provider 3.39.0: the largest schema that bench and tests of the bridge meet.
-    AwsProvider,
-    /// The AWS provider 2.70.0, made with an SDK of long ago.
-    OldAwsProvider,
-    /// A provider written with terraform-plugin-framework: what the framework bench compares with.
-    BenchProvider,
-}
-
-impl Tool {
-    /// Everything that `cargo xtask test` needs, the slowest last.
-    pub fn for_tests() -> impl Iterator<Item = Self> {
-        let providers = [Self::TimeProvider, Self::EverythingProvider, Self::ClassicProvider];
-        [Self::Terraform, Self::Deno].into_iter().chain(providers).chain([Self::PulumiYaml, Self::Pulumi])
-    }
-
-    /// The foreign providers that somebody has built for this machine. They are large, and only the peers' cases use them.
-    pub fn foreign() -> &'static [Self] {
-        if aws::IS_SUPPORTED { &[Self::AwsProvider, Self::OldAwsProvider] } else { &[] }
-    }
-
-    /// The name that people know it by.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Deno => "deno",
-            Self::Terraform => "terraform",
-            Self::Pulumi => "pulumi",
-            Self::PulumiYaml => "pulumi-language-yaml",
-            Self::LanguageHosts => "pulumi-language-hosts",
-            Self::PulumiJava => "pulumi-language-java",
-            Self::TimeProvider => "terraform-provider-time",
-            Self::EverythingProvider => "terraform-provider-everything",
-            Self::ClassicProvider => "terraform-provider-classic",
-            Self::OpenTofu => "tofu",
-            Self::GoBridge => "pulumi-resource-terraform-provider",
-            Self::AwsProvider => "terraform-provider-aws",
-            Self::OldAwsProvider => "terraform-provider-aws-2",
-            Self::BenchProvider => "terraform-provider-bench",
-        }
-    }
-}
+use catalog::Source;
+pub use catalog::Tool;
+use store::{Recipe, Store};
 
 /// Where each tool that was asked for is.
 pub struct Paths {
@@ -149,14 +87,17 @@ pub fn install(project: &Project, wanted: &[Tool]) -> Result<Paths> {
     Ok(Paths { bin: store.bin(), found })
 }
 
-/// Finds what is there already and installs nothing.
+/// Finds tools without installing them. Falls back to unpinned hosts on PATH, so tests must use [`install`].
 pub fn find(project: &Project, wanted: &[Tool]) -> Result<Paths> {
     let store = Store::open(project)?;
     let mut found = BTreeMap::new();
     for &tool in wanted {
-        if let Some(located) = locate(project, &store, tool)? {
-            found.insert(tool, located.path);
-        }
+        let path = locate(project, &store, tool)?.map(|located| located.path).or_else(|| match tool {
+            Tool::Terraform => terraform_on_path(),
+            Tool::PulumiYaml => yaml_host_on_path(),
+            _ => None,
+        });
+        found.extend(path.map(|path| (tool, path)));
     }
     Ok(Paths { bin: store.bin(), found })
 }
@@ -174,61 +115,44 @@ fn report(tool: Tool, found: &Found) {
 fn locate(project: &Project, store: &Store, tool: Tool) -> Result<Option<Found>> {
     let on_path = match tool {
         Tool::Deno => deno::on_path(),
-        Tool::Terraform => terraform_on_path(),
         Tool::Pulumi => pulumi_on_path(),
-        Tool::PulumiYaml => yaml_host_on_path(),
-        // These must be exactly the pinned ones: numbers and behaviour are compared with theirs.
-        Tool::LanguageHosts
-        | Tool::PulumiJava
-        | Tool::TimeProvider
-        | Tool::EverythingProvider
-        | Tool::ClassicProvider
-        | Tool::OpenTofu
-        | Tool::GoBridge
-        | Tool::AwsProvider
-        | Tool::OldAwsProvider
-        | Tool::BenchProvider => None,
+        // Expected output and benchmark results depend on the exact versions of the others.
+        _ => None,
     };
     if let Some((path, version)) = on_path {
         return Ok(Some(Found { path, version, origin: Origin::OnPath }));
     }
-    let recipe = match tool {
-        Tool::Terraform => return Ok(None),
-        Tool::Deno => deno::recipe(),
-        Tool::AwsProvider | Tool::OldAwsProvider => aws::recipe(tool),
-        go_tool => go::recipe(project, go_tool)?,
-    };
+    let recipe = recipe(project, store, tool)?;
     let kept = store.kept(&recipe);
     Ok(kept.map(|path| Found { path, version: recipe.version, origin: Origin::Kept }))
 }
 
+fn recipe(project: &Project, store: &Store, tool: Tool) -> Result<Recipe> {
+    match tool.source()? {
+        Source::Deno => Ok(deno::recipe()),
+        Source::Go => go::recipe(project, tool),
+        Source::CondaProgram(program) => Ok(program.recipe(tool)),
+        Source::CondaEnvironment => Ok(conda::environment_recipe(store)),
+        Source::Python => python::TESTS.recipe(project, store),
+    }
+}
+
 fn make(project: &Project, store: &Store, tool: Tool) -> Result<Found> {
     let started = Instant::now();
-    let (recipe, how, path) = match tool {
-        Tool::Terraform => bail!(
-            "terraform is not on PATH, and this project does not install it.\n\
-             Get Terraform 1.11 or newer from https://developer.hashicorp.com/terraform/install and put it on PATH."
-        ),
-        Tool::Deno => {
-            let recipe = deno::recipe();
-            let (how, path) = deno::download(store, &recipe)?;
-            (recipe, how, path)
+    let recipe = recipe(project, store, tool)?;
+    let (how, path) = match tool.source()? {
+        Source::Deno => deno::download(store, &recipe)?,
+        Source::Go => ("built", go::build(project, store, tool, &recipe)?),
+        Source::CondaProgram(program) => ("installed from conda-forge", program.install(project, store, &recipe)?),
+        Source::CondaEnvironment => {
+            ("installed from conda-forge", conda::install_environment(project, store, &recipe)?)
         }
-        Tool::AwsProvider | Tool::OldAwsProvider => {
-            let recipe = aws::recipe(tool);
-            let path = aws::download(store, &recipe)?;
-            (recipe, "downloaded from PyPI", path)
-        }
-        go_tool => {
-            let recipe = go::recipe(project, go_tool)?;
-            let path = go::build(project, store, go_tool, &recipe)?;
-            (recipe, "built", path)
-        }
+        Source::Python => ("installed from PyPI", python::TESTS.install(project, store)?),
     };
     Ok(Found { path, version: recipe.version, origin: Origin::Made { how, took: started.elapsed() } })
 }
 
-fn terraform_on_path() -> Option<(PathBuf, String)> {
+fn terraform_on_path() -> Option<PathBuf> {
     let path = process::find_on_path("terraform")?;
     let mut ask = Command::new(&path);
     // Without these, `version` asks a server for newer versions and complains about a user's settings.
@@ -236,8 +160,8 @@ fn terraform_on_path() -> Option<(PathBuf, String)> {
     let answer = process::capture(&mut ask).ok()?.success().ok()?;
     let answer: serde_json::Value = serde_json::from_str(&answer).ok()?;
     let version = answer["terraform_version"].as_str()?.to_owned();
-    // Write-only attributes, which the tests use, came with 1.11.
-    is_at_least(&version, (1, 11)).then_some((path, version))
+    // Write-only attributes came with 1.11.
+    is_at_least(&version, (1, 11)).then_some(path)
 }
 
 fn pulumi_on_path() -> Option<(PathBuf, String)> {
@@ -248,11 +172,10 @@ fn pulumi_on_path() -> Option<(PathBuf, String)> {
     is_at_least(&version, (3, 200)).then_some((path, version))
 }
 
-fn yaml_host_on_path() -> Option<(PathBuf, String)> {
+fn yaml_host_on_path() -> Option<PathBuf> {
     // The host cannot be asked for its version. It comes with a CLI, so take it only together with one that is new enough.
-    let (_, version) = pulumi_on_path()?;
-    let path = process::find_on_path("pulumi-language-yaml")?;
-    Some((path, format!("(of {version})")))
+    pulumi_on_path()?;
+    process::find_on_path("pulumi-language-yaml")
 }
 
 /// Whether a version such as `v3.274.1` or `1.11.4` is at least the given major and minor.

@@ -1,4 +1,4 @@
-# The AWS provider, in a release that an SDK of long ago has made, and in one with the largest schema that can be had: the
+# The AWS provider, in a release that an SDK of long ago has made, and in the one that the benchmark measures: the
 # package and a plan, which needs no network. We and the Go bridge plan the same.
 . "$SUPPORT/peers.sh"
 plugin=$PROGRAMS/pulumi-resource-terraform-provider
@@ -12,11 +12,11 @@ package_of() {
 stack
 
 step "2.70.0"
-package_of terraform-provider-aws-2
+package_of aws-2/terraform-provider-aws
 run pu_preview
 
 step "3.39.0"
-package_of terraform-provider-aws
+package_of aws-3/terraform-provider-aws
 pulumi package get-schema "$plugin" -- ./terraform-provider-aws |
   pick '{part: len(it[part]) for part in ["resources", "functions", "types"]} | {"variables": len(it["config"]["variables"])}'
 pu_preview | tee ours.txt

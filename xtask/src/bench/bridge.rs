@@ -41,7 +41,7 @@ pub struct Options {
     /// Calls of each kind in each round, ten at a time.
     #[arg(long, default_value_t = 1000)]
     calls: usize,
-    /// Leave out AWS, which has to be downloaded (75 MB).
+    /// Leave out AWS, which has to be downloaded (90 MB).
     #[arg(long)]
     without_aws: bool,
     /// Fail when a target is missed.
@@ -53,7 +53,7 @@ pub struct Options {
 pub fn run(project: &Project, options: &Options) -> Result<Vec<Table>> {
     let mut wanted = vec![Tool::TimeProvider, Tool::GoBridge];
     if !options.without_aws {
-        wanted.push(Tool::AwsProvider);
+        wanted.push(Tool::AwsProviderV3);
     }
     let tools = tools::install(project, &wanted)?;
     let scene = tempfile::tempdir().context("cannot create a temporary folder")?;
@@ -64,7 +64,7 @@ pub fn run(project: &Project, options: &Options) -> Result<Vec<Table>> {
     command.args(["--rounds", &options.rounds.to_string(), "--calls", &options.calls.to_string()]);
     command.arg("--small").arg(tools.get(Tool::TimeProvider)?);
     if !options.without_aws {
-        command.arg("--large").arg(tools.get(Tool::AwsProvider)?);
+        command.arg("--large").arg(tools.get(Tool::AwsProviderV3)?);
     }
     // Not the user's own settings and folders.
     command.env("PULUMI_HOME", scene.path()).env("TF_CLI_CONFIG_FILE", "/dev/null").current_dir(scene.path());

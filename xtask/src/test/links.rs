@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 
-use super::scripts;
+use crate::files;
 use crate::project::Project;
 
 /// Fails with every link that leads nowhere.
 pub fn check(project: &Project) -> Result<()> {
-    let pages = scripts::files(project, &|name| name.ends_with(".md"))?;
+    let pages = files::find(project.root(), &|name| name.ends_with(".md"))?;
     let mut broken = Vec::new();
     let mut count = 0;
     for page in &pages {

@@ -5,8 +5,8 @@ use std::process::Command;
 
 use anyhow::{Context, Result, anyhow, bail};
 
-use super::is_at_least;
-use super::store::{Recipe, Store};
+use super::store::{self, Recipe, Store};
+use super::{is_at_least, python};
 use crate::process;
 
 const VERSION_ON_PYPI: &str = "2.9.8";
@@ -29,8 +29,8 @@ pub fn on_path() -> Option<(PathBuf, String)> {
 
 pub fn recipe() -> Recipe {
     Recipe {
-        file_name: "deno",
-        folder: "bin",
+        name: "deno".to_owned(),
+        path: store::executable("bin", "deno"),
         version: VERSION_ON_PYPI.to_owned(),
         fingerprint: format!("PyPI {VERSION_ON_PYPI}, npm {VERSION_ON_NPM}"),
     }
@@ -51,7 +51,7 @@ pub fn download(store: &Store, recipe: &Recipe) -> Result<(&'static str, PathBuf
 
 /// The wheel holds the binary as a script; unpacked by Python itself, so that nothing else is needed.
 fn from_pypi(work: &Path) -> Result<PathBuf> {
-    let python = ["python3", "python"].into_iter().find_map(process::find_on_path).context("Python is not on PATH")?;
+    let python = python::on_path()?;
     let mut download = Command::new(&python);
     download.args(["-m", "pip", "download", "--quiet", "--no-deps", "--only-binary", ":all:", "--dest"]);
     process::capture(download.arg(work).arg(format!("deno=={VERSION_ON_PYPI}")))?.success()?;

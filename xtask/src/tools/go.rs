@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail};
 use sha2::{Digest, Sha256};
 
 use super::Tool;
-use super::store::{Recipe, Store};
+use super::store::{self, Recipe, Store};
 use crate::process;
 use crate::project::Project;
 
@@ -80,13 +80,6 @@ fn program(tool: Tool) -> Result<GoProgram> {
             version_variable: None,
             folder: "bin",
         },
-        Tool::OpenTofu => GoProgram {
-            pin: "tests/tools/opentofu",
-            module: "github.com/opentofu/opentofu",
-            package: "github.com/opentofu/opentofu/cmd/tofu",
-            version_variable: None,
-            folder: "bin",
-        },
         Tool::GoBridge => GoProgram {
             pin: "tests/tools/go-bridge",
             module: "github.com/pulumi/pulumi-terraform-bridge/v3",
@@ -101,9 +94,7 @@ fn program(tool: Tool) -> Result<GoProgram> {
             version_variable: None,
             folder: "peers",
         },
-        Tool::Deno | Tool::Terraform | Tool::AwsProvider | Tool::OldAwsProvider => {
-            bail!("{} is not built from Go modules", tool.name())
-        }
+        _ => bail!("{} is not built from Go modules", tool.name()),
     })
 }
 
@@ -126,7 +117,8 @@ pub fn recipe(project: &Project, tool: Tool) -> Result<Recipe> {
         digest.update([0]);
     }
     let fingerprint = digest.finalize().iter().map(|byte| format!("{byte:02x}")).collect();
-    Ok(Recipe { file_name: tool.name(), folder: program.folder, version: version.to_owned(), fingerprint })
+    let path = store::executable(program.folder, &tool.name());
+    Ok(Recipe { name: tool.name(), path, version: version.to_owned(), fingerprint })
 }
 
 /// The text of all Go files of a package of ours, in an order that is always the same.

@@ -10,14 +10,19 @@ use crate::project::Project;
 
 /// What an installed program is called, where it goes, and everything that decides what is in it.
 pub struct Recipe {
-    /// The file name without the platform's suffix.
-    pub file_name: &'static str,
-    /// The folder below `.tools/`.
-    pub folder: &'static str,
+    /// The unique name of the stamp.
+    pub name: String,
+    /// The installed path, relative to `.tools/`.
+    pub path: PathBuf,
     /// The version for people.
     pub version: String,
     /// Changes whenever the program must be made anew.
     pub fingerprint: String,
+}
+
+/// The path of an executable in `folder`, with the platform's suffix.
+pub fn executable(folder: &str, name: &str) -> PathBuf {
+    Path::new(folder).join(format!("{name}{}", std::env::consts::EXE_SUFFIX))
 }
 
 /// The folder of installed tools.
@@ -67,7 +72,7 @@ impl Store {
     pub fn kept(&self, recipe: &Recipe) -> Option<PathBuf> {
         let program = self.destination(recipe);
         let stamp = std::fs::read_to_string(self.stamp(recipe)).ok()?;
-        (stamp == recipe.fingerprint && program.is_file()).then_some(program)
+        (stamp == recipe.fingerprint && program.exists()).then_some(program)
     }
 
     /// A fresh folder for unfinished work; removed when dropped.
@@ -76,31 +81,56 @@ impl Store {
             .with_context(|| format!("cannot create a folder in {}", self.aside().display()))
     }
 
-    /// Moves a finished program to its place. The stamp goes first and comes back last: whatever interrupts this, a stamp
-    /// never vouches for a program made from something else.
+    /// Moves a finished program to its destination.
     pub fn keep(&self, recipe: &Recipe, finished: &Path) -> Result<PathBuf> {
-        let (program, stamp) = (self.destination(recipe), self.stamp(recipe));
-        let place = || -> std::io::Result<()> {
+        self.stamped(recipe, || {
+            let program = self.destination(recipe);
             make_executable(finished)?;
-            if stamp.exists() {
-                std::fs::remove_file(&stamp)?;
-            }
-            std::fs::create_dir_all(self.root.join(recipe.folder))?;
-            std::fs::rename(finished, &program)?;
-            let unfinished_stamp = finished.with_extension("stamp");
-            std::fs::write(&unfinished_stamp, &recipe.fingerprint)?;
-            std::fs::rename(&unfinished_stamp, &stamp)
-        };
-        place().with_context(|| format!("cannot install {}", program.display()))?;
-        Ok(program)
+            std::fs::create_dir_all(program.parent().unwrap_or(&self.root))?;
+            Ok(std::fs::rename(finished, program)?)
+        })
     }
 
-    fn destination(&self, recipe: &Recipe) -> PathBuf {
-        self.root.join(recipe.folder).join(format!("{}{}", recipe.file_name, std::env::consts::EXE_SUFFIX))
+    /// The recipe of an environment in `folder`. Environments contain absolute paths, so moving the project invalidates them.
+    pub fn environment_recipe(&self, folder: &str, path: PathBuf, pins: &str) -> Recipe {
+        let fingerprint = format!("{}\n{pins}", self.root.display());
+        Recipe { name: format!("{folder}-environment"), path, version: String::new(), fingerprint }
+    }
+
+    /// Deletes `folder` and calls `create` with its absolute path.
+    pub fn create_environment(
+        &self,
+        recipe: &Recipe,
+        folder: &str,
+        create: impl FnOnce(&Path) -> Result<()>,
+    ) -> Result<PathBuf> {
+        self.stamped(recipe, || {
+            let prefix = self.root.join(folder);
+            if prefix.exists() {
+                std::fs::remove_dir_all(&prefix)?;
+            }
+            create(&prefix)
+        })
+    }
+
+    /// Clears the stamp first and writes it last, so an interrupted installation never counts as complete.
+    fn stamped(&self, recipe: &Recipe, install: impl FnOnce() -> Result<()>) -> Result<PathBuf> {
+        let (destination, stamp) = (self.destination(recipe), self.stamp(recipe));
+        let write =
+            |text: &str| std::fs::write(&stamp, text).with_context(|| format!("cannot write {}", stamp.display()));
+        write("")?;
+        install().with_context(|| format!("cannot create {}", destination.display()))?;
+        write(&recipe.fingerprint)?;
+        Ok(destination)
+    }
+
+    /// The absolute path of the installed tool.
+    pub fn destination(&self, recipe: &Recipe) -> PathBuf {
+        self.root.join(&recipe.path)
     }
 
     fn stamp(&self, recipe: &Recipe) -> PathBuf {
-        self.stamps().join(recipe.file_name)
+        self.stamps().join(&recipe.name)
     }
 }
 
@@ -120,7 +150,12 @@ mod tests {
     use super::*;
 
     fn recipe(fingerprint: &str) -> Recipe {
-        Recipe { file_name: "tool", folder: "bin", version: "1".to_owned(), fingerprint: fingerprint.to_owned() }
+        Recipe {
+            name: "tool".to_owned(),
+            path: executable("bin", "tool"),
+            version: "1".to_owned(),
+            fingerprint: fingerprint.to_owned(),
+        }
     }
 
     #[test]
@@ -138,5 +173,19 @@ mod tests {
         assert!(store.kept(&recipe("a")).is_none());
         std::fs::remove_file(store.destination(&recipe("b"))).unwrap();
         assert!(store.kept(&recipe("b")).is_none(), "a stamp alone is not enough");
+    }
+
+    #[test]
+    fn a_failed_installation_invalidates_the_environment() {
+        let folder = tempfile::tempdir().unwrap();
+        let store = Store::open(&Project::at(folder.path())).unwrap();
+        let recipe = store.environment_recipe("env", "env".into(), "pins");
+        let create = |prefix: &Path| Ok(std::fs::create_dir(prefix)?);
+        let installed = store.create_environment(&recipe, "env", create).unwrap();
+        assert_eq!(store.kept(&recipe), Some(installed));
+
+        let failed = store.create_environment(&recipe, "env", |prefix| create(prefix).and_then(|()| bail!("offline")));
+        assert_eq!(failed.unwrap_err().root_cause().to_string(), "offline");
+        assert_eq!(store.kept(&recipe), None);
     }
 }

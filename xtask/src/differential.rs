@@ -1,0 +1,38 @@
+//! `cargo xtask differential`: runs the real-provider tests in `tests/real`. See `docs/differential-testing.md`.
+
+use std::process::Command;
+
+use anyhow::Result;
+use clap::Args;
+
+use crate::process;
+use crate::project::{Profile, Project};
+use crate::tools::{self, Paths, Tool};
+
+/// Command-line options.
+#[derive(Args)]
+#[command(disable_help_flag = true)]
+pub struct Options {
+    /// Seeds and flags for the Python runner; `--help` lists them.
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+    arguments: Vec<String>,
+}
+
+/// Installs the tools and runs the selected sequences.
+pub fn run(project: &Project, options: &Options) -> Result<()> {
+    let wanted: Vec<Tool> = Tool::for_tests().chain(Tool::real_infrastructure()).collect();
+    let tools = tools::install(project, &wanted)?;
+    process::run(python_module(project, &tools, "differential")?.args(&options.arguments))
+}
+
+/// Runs the fixed seeds and the real-provider regression tests.
+pub fn check(project: &Project, tools: &Paths) -> Result<()> {
+    process::run(&mut python_module(project, tools, "pytest")?)
+}
+
+fn python_module(project: &Project, tools: &Paths, module: &str) -> Result<Command> {
+    let mut command = Command::new(tools.get(Tool::Python)?);
+    command.args(["-m", module]).current_dir(project.path("tests/real"));
+    command.env("DENOBRIDGE", project.build_binary(Profile::Dev)?);
+    Ok(command)
+}

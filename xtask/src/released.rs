@@ -1,0 +1,44 @@
+//! `cargo xtask released`: checks compatibility with earlier releases. See `docs/compatibility.md`.
+
+use std::process::Command;
+
+use anyhow::Result;
+use clap::Args;
+
+use crate::process;
+use crate::project::{Profile, Project};
+use crate::tools::{self, Paths, Tool};
+
+/// Selects checks, or adds a release.
+#[derive(Args)]
+pub struct Options {
+    /// Store the interfaces and data of this release, which must be checked out.
+    #[arg(long, value_name = "TAG", conflicts_with = "pytest")]
+    add: Option<String>,
+    /// Arguments for pytest, such as `-k rust`.
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+    pytest: Vec<String>,
+}
+
+/// Installs the tools, then runs the selected checks or adds a release.
+pub fn run(project: &Project, options: &Options) -> Result<()> {
+    let tools = tools::install(project, &Tool::for_tests().chain([Tool::Python]).collect::<Vec<_>>())?;
+    let mut python = python(project, &tools)?;
+    process::run(match &options.add {
+        Some(tag) => python.args(["generate.py", tag]),
+        None => python.args(["-m", "pytest"]).args(&options.pytest),
+    })
+}
+
+/// Runs every check against every release.
+pub fn check(project: &Project, tools: &Paths) -> Result<()> {
+    process::run(python(project, tools)?.args(["-m", "pytest"]))
+}
+
+fn python(project: &Project, tools: &Paths) -> Result<Command> {
+    let mut python = Command::new(tools.get(Tool::Python)?);
+    python.current_dir(project.path("tests/released"));
+    python.env("DENOBRIDGE_TEST_BINARY", project.build_binary(Profile::Dev)?);
+    python.env("PATH", process::path_with(&[tools.bin()])?);
+    Ok(python)
+}

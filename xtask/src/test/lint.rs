@@ -1,0 +1,76 @@
+//! Ruff, mypy and ShellCheck on every Python and shell file that is not listed in `.lintignore`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+
+use crate::project::Project;
+use crate::tools::{Paths, Tool};
+use crate::{files, process};
+
+const IGNORE_FILE: &str = ".lintignore";
+
+/// Runs the linters and the type checker.
+pub fn check(project: &Project, tools: &Paths) -> Result<()> {
+    let run = |program: &Path, arguments: &[&str], files: &[PathBuf]| {
+        process::run(Command::new(program).current_dir(project.root()).args(arguments).args(files))
+    };
+    let (python, shell): (Vec<_>, Vec<_>) =
+        linted_files(project)?.into_iter().partition(|file| file.extension().is_some_and(|end| end == "py"));
+    let interpreter = tools.get(Tool::Python)?;
+    run(interpreter, &["-m", "ruff", "format", "--check"], &python)?;
+    run(interpreter, &["-m", "ruff", "check"], &python)?;
+    for sources in sources_by_directory(&python).values() {
+        run(interpreter, &["-m", "mypy"], sources)?;
+    }
+    run(&tools.get(Tool::CondaEnvironment)?.join("shellcheck"), &[], &shell)?;
+    println!("{} Python files and {} shell files pass the linters", python.len(), shell.len());
+    Ok(())
+}
+
+fn linted_files(project: &Project) -> Result<BTreeSet<PathBuf>> {
+    let all = files::find(project.root(), &|name| name.ends_with(".py") || name.ends_with(".sh"))?;
+    let mut linted = BTreeSet::from_iter(all);
+    let ignored =
+        std::fs::read_to_string(project.path(IGNORE_FILE)).with_context(|| format!("cannot read {IGNORE_FILE}"))?;
+    for line in ignored.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        ensure!(
+            linted.remove(&project.path(line)),
+            "{IGNORE_FILE} lists {line}, which does not exist: remove the line"
+        );
+    }
+    Ok(linted)
+}
+
+/// Groups the files other than tests. One mypy run rejects two modules with the same name.
+fn sources_by_directory(files: &[PathBuf]) -> BTreeMap<Option<&Path>, Vec<PathBuf>> {
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    for file in files {
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        if !name.starts_with("test_") && name != "conftest.py" {
+            groups.entry(file.parent()).or_default().push(file.clone());
+        }
+    }
+    groups
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unlisted_files_are_linted_and_stale_entries_are_rejected() {
+        let folder = tempfile::tempdir().unwrap();
+        let project = Project::at(folder.path());
+        for name in ["old.py", "new.py", "new.sh", "notes.txt"] {
+            std::fs::write(project.path(name), "").unwrap();
+        }
+        std::fs::write(project.path(IGNORE_FILE), "# comment\nold.py\n").unwrap();
+        assert_eq!(linted_files(&project).unwrap(), [project.path("new.py"), project.path("new.sh")].into());
+
+        std::fs::remove_file(project.path("old.py")).unwrap();
+        assert!(linted_files(&project).unwrap_err().to_string().contains("lists old.py"));
+    }
+}

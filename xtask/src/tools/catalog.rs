@@ -1,0 +1,160 @@
+//! The tools, their sources, and the pinned versions of conda-forge packages.
+
+use anyhow::{Context, Result};
+
+/// Third-party providers, installed as `.tools/providers/terraform-provider-NAME`.
+const PROVIDERS: [(&str, &str); 10] = [
+    ("archive", "2.8.0"),
+    ("aws", "6.46.0"),
+    ("cloudinit", "2.4.0"),
+    ("kubernetes", "3.1.0"),
+    ("local", "2.9.0"),
+    ("postgresql", "1.26.0"),
+    ("random", "3.9.0"),
+    ("restapi", "3.0.0"),
+    ("tls", "4.3.0"),
+    ("vault", "5.9.0"),
+];
+
+/// The packages in `.tools/conda`. The solver chooses the versions of their shared libraries.
+pub const CONDA_ENVIRONMENT: [&str; 6] = [
+    "etcd==3.4.16",
+    "kubernetes-server==1.34.3",
+    "openssl==3.6.5",
+    "postgresql==18.6",
+    "shellcheck==0.11.0",
+    "vault==2.0.1",
+];
+
+/// A program that the tests, the demo or the benchmarks need.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Tool {
+    /// Runs the scripts.
+    Deno,
+    /// The Terraform version that the tests run on.
+    Terraform,
+    /// The oldest supported Terraform version, which runs a few cases.
+    OldestTerraform,
+    /// The OpenTofu CLI.
+    OpenTofu,
+    /// The Pulumi CLI.
+    Pulumi,
+    /// Pulumi's language host for YAML programs.
+    PulumiYaml,
+    /// Pulumi's SDK generators for several languages, in one executable.
+    LanguageHosts,
+    /// Pulumi's language host for Java, of which only the generator is used.
+    PulumiJava,
+    /// A small third-party provider, and the baseline of the script benchmark.
+    TimeProvider,
+    /// A test provider written with terraform-plugin-framework.
+    EverythingProvider,
+    /// A test provider written with terraform-plugin-sdk.
+    ClassicProvider,
+    /// The baseline of the framework benchmark, written with terraform-plugin-framework.
+    BenchProvider,
+    /// Pulumi's own bridge, for benchmarks and migration tests.
+    GoBridge,
+    /// One of [`PROVIDERS`].
+    Provider(&'static str),
+    /// The AWS provider version that the recorded schemas and the bridge benchmark use.
+    AwsProviderV3,
+    /// An AWS provider version built with terraform-plugin-sdk v1.
+    AwsProviderV2,
+    /// The `bin` directory of [`CONDA_ENVIRONMENT`]: servers and ShellCheck.
+    CondaEnvironment,
+    /// The interpreter of a virtual environment with moto, pytest, Ruff and mypy.
+    Python,
+}
+
+/// How a tool is installed.
+pub enum Source {
+    Deno,
+    Go,
+    CondaProgram(CondaProgram),
+    CondaEnvironment,
+    Python,
+}
+
+/// A self-contained executable in a conda-forge package.
+pub struct CondaProgram {
+    pub package: String,
+    pub version: &'static str,
+    /// The file name, without a version or platform suffix.
+    pub executable: String,
+    /// The destination directory below `.tools/`.
+    pub folder: &'static str,
+}
+
+impl Tool {
+    /// The tools that `cargo test` needs, the slowest to install last.
+    pub fn for_tests() -> impl Iterator<Item = Self> {
+        let downloads = [Self::Terraform, Self::OldestTerraform, Self::OpenTofu, Self::Deno];
+        let providers = [Self::TimeProvider, Self::EverythingProvider, Self::ClassicProvider];
+        downloads.into_iter().chain(providers).chain([Self::PulumiYaml, Self::Pulumi])
+    }
+
+    /// Third-party providers and the servers that they manage. These take several gigabytes.
+    pub fn real_infrastructure() -> impl Iterator<Item = Self> {
+        [Self::Python, Self::CondaEnvironment].into_iter().chain(PROVIDERS.map(|(name, _)| Self::Provider(name)))
+    }
+
+    /// A unique name, used in messages and for the tool's stamp.
+    pub fn name(self) -> String {
+        let name = match self {
+            Self::Deno => "deno",
+            Self::Terraform => "terraform",
+            Self::OldestTerraform => "terraform-1.11",
+            Self::OpenTofu => "tofu",
+            Self::Pulumi => "pulumi",
+            Self::PulumiYaml => "pulumi-language-yaml",
+            Self::LanguageHosts => "pulumi-language-hosts",
+            Self::PulumiJava => "pulumi-language-java",
+            Self::TimeProvider => "terraform-provider-time",
+            Self::EverythingProvider => "terraform-provider-everything",
+            Self::ClassicProvider => "terraform-provider-classic",
+            Self::BenchProvider => "terraform-provider-bench",
+            Self::GoBridge => "pulumi-resource-terraform-provider",
+            Self::Provider(name) => return format!("terraform-provider-{name}"),
+            Self::AwsProviderV3 => "terraform-provider-aws-3",
+            Self::AwsProviderV2 => "terraform-provider-aws-2",
+            Self::CondaEnvironment => "conda-environment",
+            Self::Python => "python-environment",
+        };
+        name.to_owned()
+    }
+
+    pub(super) fn source(self) -> Result<Source> {
+        let conda = |package: &str, version, executable: &str, folder| {
+            let (package, executable) = (package.to_owned(), executable.to_owned());
+            Source::CondaProgram(CondaProgram { package, version, executable, folder })
+        };
+        let provider = |name, version, folder| {
+            let package = Self::Provider(name).name();
+            conda(&package, version, &package, folder)
+        };
+        Ok(match self {
+            Self::Terraform => conda("terraform", "1.15.5", "terraform", "bin"),
+            Self::OldestTerraform => conda("terraform", "1.11.2", "terraform", "terraform-1.11"),
+            Self::OpenTofu => conda("opentofu", "1.11.5", "tofu", "bin"),
+            Self::AwsProviderV3 => provider("aws", "3.39.0", "peers/aws-3"),
+            Self::AwsProviderV2 => provider("aws", "2.70.0", "peers/aws-2"),
+            Self::Provider(name) => {
+                let version = PROVIDERS.into_iter().find_map(|(pinned, version)| (pinned == name).then_some(version));
+                provider(name, version.with_context(|| format!("provider {name} has no pinned version"))?, "providers")
+            }
+            Self::Deno => Source::Deno,
+            Self::CondaEnvironment => Source::CondaEnvironment,
+            Self::Python => Source::Python,
+            Self::Pulumi
+            | Self::PulumiYaml
+            | Self::LanguageHosts
+            | Self::PulumiJava
+            | Self::TimeProvider
+            | Self::EverythingProvider
+            | Self::ClassicProvider
+            | Self::BenchProvider
+            | Self::GoBridge => Source::Go,
+        })
+    }
+}

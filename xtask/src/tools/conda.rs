@@ -1,0 +1,57 @@
+//! Tools from conda-forge. They are installed with py-rattler, so users need only Python.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result};
+
+use super::catalog::{CONDA_ENVIRONMENT, CondaProgram};
+use super::store::{self, Recipe, Store};
+use super::{Tool, python};
+use crate::project::Project;
+use crate::{files, process};
+
+const ENVIRONMENT_FOLDER: &str = "conda";
+
+impl CondaProgram {
+    pub fn recipe(&self, tool: Tool) -> Recipe {
+        Recipe {
+            name: tool.name(),
+            path: store::executable(self.folder, &self.executable),
+            version: self.version.to_owned(),
+            fingerprint: self.spec(),
+        }
+    }
+
+    /// Installs the package into a temporary directory and keeps only the executable.
+    pub fn install(&self, project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
+        let prefix = store.work_folder()?;
+        install_packages(project, store, prefix.path(), &[&self.spec()])?;
+        // Providers have a version suffix. Their directory depends on the age of the package.
+        let plain = format!("{}{}", self.executable, std::env::consts::EXE_SUFFIX);
+        let versioned = format!("{}_v{}", self.executable, self.version);
+        let found = files::find(prefix.path(), &|name| name == plain || name.starts_with(&versioned))?;
+        store.keep(recipe, found.first().with_context(|| format!("{} does not contain {plain}", self.spec()))?)
+    }
+
+    fn spec(&self) -> String {
+        format!("{}=={}", self.package, self.version)
+    }
+}
+
+pub fn environment_recipe(store: &Store) -> Recipe {
+    let bin = Path::new(ENVIRONMENT_FOLDER).join("bin");
+    store.environment_recipe(ENVIRONMENT_FOLDER, bin, &CONDA_ENVIRONMENT.join("\n"))
+}
+
+/// Creates the environment and returns its `bin` directory.
+pub fn install_environment(project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
+    let install = |prefix: &Path| install_packages(project, store, prefix, &CONDA_ENVIRONMENT);
+    store.create_environment(recipe, ENVIRONMENT_FOLDER, install)
+}
+
+fn install_packages(project: &Project, store: &Store, prefix: &Path, specs: &[&str]) -> Result<()> {
+    let mut install = Command::new(python::INSTALLER.install(project, store)?);
+    install.arg(project.path("tests/tools/conda/install.py")).arg(prefix).args(specs);
+    process::capture(&mut install)?.success().map(drop)
+}

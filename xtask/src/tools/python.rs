@@ -1,0 +1,52 @@
+//! Python virtual environments, created from pinned requirements.
+
+use std::path::PathBuf;
+use std::process::Command;
+
+use anyhow::{Context, Result};
+
+use super::store::{self, Recipe, Store};
+use crate::process;
+use crate::project::Project;
+
+/// A virtual environment below `.tools/`.
+pub struct Environment {
+    folder: &'static str,
+    requirements: &'static str,
+}
+
+/// The packages that tests and linters use.
+pub const TESTS: Environment = Environment { folder: "python", requirements: "tests/tools/python/requirements.txt" };
+
+/// The conda installer alone, so that installing Terraform does not download moto.
+pub const INSTALLER: Environment =
+    Environment { folder: "installer", requirements: "tests/tools/conda/requirements.txt" };
+
+impl Environment {
+    pub fn recipe(&self, project: &Project, store: &Store) -> Result<Recipe> {
+        let file = project.path(self.requirements);
+        let pins = std::fs::read_to_string(&file).with_context(|| format!("cannot read {}", file.display()))?;
+        let interpreter = if cfg!(windows) { "Scripts/python" } else { "bin/python3" };
+        Ok(store.environment_recipe(self.folder, store::executable(self.folder, interpreter), &pins))
+    }
+
+    /// Creates the environment unless it is up to date, and returns its interpreter.
+    pub fn install(&self, project: &Project, store: &Store) -> Result<PathBuf> {
+        let recipe = self.recipe(project, store)?;
+        if let Some(interpreter) = store.kept(&recipe) {
+            return Ok(interpreter);
+        }
+        store.create_environment(&recipe, self.folder, |prefix| {
+            process::capture(Command::new(on_path()?).args(["-m", "venv"]).arg(prefix))?.success()?;
+            let mut pip = Command::new(store.destination(&recipe));
+            pip.args(["-m", "pip", "install", "--quiet", "--no-compile", "--requirement"]);
+            let installed = process::capture(pip.arg(project.path(self.requirements)))?.success();
+            installed.map(drop).context("pip failed; the pinned packages need Python 3.11 or newer")
+        })
+    }
+}
+
+/// The user's interpreter.
+pub fn on_path() -> Result<PathBuf> {
+    ["python3", "python"].into_iter().find_map(process::find_on_path).context("Python is not on PATH")
+}

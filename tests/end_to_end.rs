@@ -6,7 +6,7 @@
 //! the difference before you commit it.
 //!
 //! Every case runs a second time with each value at the seam encoded and decoded again (`re-encoded`), which shows that
-//! nothing relies on what the wire does not carry.
+//! nothing relies on what the wire does not carry. A few cases also run on the oldest supported Terraform (`Terraform 1.11`).
 //!
 //! What cases record of the traffic with scripts is held against the contracts' documents, and what integrations are told
 //! against the schema of their protocol.
@@ -60,10 +60,7 @@ fn main() -> ExitCode {
     let took = Arc::new(Mutex::new(Vec::new()));
     let mut trials = Vec::new();
     for case in harness.cases() {
-        for mode in [harness::Mode::Plain, harness::Mode::Reencoded] {
-            if mode == harness::Mode::Reencoded && !case.is_about_the_embedded_provider() {
-                continue;
-            }
+        for mode in case.modes() {
             let (harness, case, took) = (Arc::clone(&harness), case.clone(), Arc::clone(&took));
             let name = format!("{}{}", case.name, mode.suffix());
             trials.push(Trial::test(name.clone(), move || {

@@ -39,7 +39,7 @@ impl Runner {
         let binary = Path::new(env!("CARGO_BIN_EXE_denobridge"));
         link(binary, &programs.path().join("terraform-provider-denobridge"))?;
         let configuration = format!(
-            "provider_installation {{\n  dev_overrides {{\n    \"registry.terraform.io/brad-jones/denobridge\" = {:?}\n  }}\n  direct {{}}\n}}\n",
+            "provider_installation {{\n  dev_overrides {{\n    \"registry.terraform.io/brad-jones/denobridge\" = {:?}\n  }}\n}}\n",
             programs.path()
         );
         fs::write(programs.path().join("terraform.rc"), configuration)?;

@@ -1,5 +1,5 @@
-//! Runs the cases of `tests/cases/` and `tests/reports/`, those of `tests/peers/` where the peers are there, those of
-//! `tests/browser/` where a browser is, and those of `tests/opentofu/` where OpenTofu is.
+//! Runs the cases in `tests/cases/`, `tests/reports/` and `tests/opentofu/`. The cases in `tests/peers/` and `tests/browser/`
+//! run only through their own `cargo xtask` commands.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use std::sync::{Mutex, PoisonError};
 use std::{env, fs};
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use regex::Regex;
 
 use denobridge::plugins::GO_PLUGIN_NAMES;
@@ -19,14 +19,26 @@ use crate::traffic::{Answers, Documents};
 const PROGRAMS: [&str; 4] =
     ["terraform-provider-minimal", "terraform-provider-sqlite", "loopback-registry", "terraform-provider-from-file"];
 
-/// Names the OpenTofu for the cases that need it; without it they do not run.
-const OPENTOFU: &str = "DENOBRIDGE_TEST_OPENTOFU";
+/// The cases that also run on the oldest supported Terraform version.
+const OLDEST_TERRAFORM_CASES: [&str; 7] = [
+    "framework/minimal/terraform",
+    "integrations/terraform",
+    "terraform/ephemeral",
+    "terraform/function",
+    "terraform/import",
+    "terraform/life_cycle",
+    "terraform/write_only",
+];
 
-/// Whether values cross the seam as they are.
+/// Matches the lines that Terraform prints only when a step is slow. `tidy_terraform.py` reads the same file.
+const TIMING_LINES: &str = include_str!("timing_lines.regex");
+
+/// A variant in which a case runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Mode {
     Plain,
     Reencoded,
+    OldestTerraform,
 }
 
 impl Mode {
@@ -34,6 +46,7 @@ impl Mode {
         match self {
             Self::Plain => "",
             Self::Reencoded => " (re-encoded)",
+            Self::OldestTerraform => " (Terraform 1.11)",
         }
     }
 }
@@ -47,17 +60,25 @@ pub struct Case {
 }
 
 impl Case {
+    /// The variants in which the case runs.
+    pub fn modes(&self) -> impl Iterator<Item = Mode> {
+        let reencoded = self.is_about_the_embedded_provider().then_some(Mode::Reencoded);
+        let oldest = OLDEST_TERRAFORM_CASES.contains(&self.name.as_str()).then_some(Mode::OldestTerraform);
+        [Mode::Plain].into_iter().chain(reencoded).chain(oldest)
+    }
+
     /// The provider of `framework/examples/` that the case is about: `sqlite` for `framework/sqlite/life_cycle`.
     pub fn example(&self) -> Option<&str> {
         self.name.strip_prefix("framework/")?.split('/').next()
     }
 
     /// Whether what matters in the case crosses the seam of the embedded provider.
-    pub fn is_about_the_embedded_provider(&self) -> bool {
+    fn is_about_the_embedded_provider(&self) -> bool {
         let is_about_something_else = self.example().is_some()
             || self.is_bridged()
             || self.is_report()
             || self.is_about_peers()
+            || self.name.starts_with("harness/")
             || self.name.starts_with("try/")
             || self.name.starts_with("examples/try")
             || self.name.starts_with("install/");
@@ -108,17 +129,15 @@ impl Harness {
         for (name, variable) in [
             ("deno", "DENOBRIDGE_TEST_DENO"),
             ("terraform", "DENOBRIDGE_TEST_TERRAFORM"),
+            ("tofu", "DENOBRIDGE_TEST_OPENTOFU"),
             ("pulumi", "DENOBRIDGE_TEST_PULUMI"),
         ] {
             link(&tool(&project, name, variable)?, &programs.path().join(name))?;
         }
         let language_host = tool(&project, "pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML")?;
         link(&language_host, &programs.path().join("pulumi-language-yaml"))?;
-        if env::var_os(OPENTOFU).is_some() {
-            link(&tool(&project, "tofu", OPENTOFU)?, &programs.path().join("tofu"))?;
-        }
         let terraform_configuration = format!(
-            "provider_installation {{\n  dev_overrides {{\n    \"brad-jones/denobridge\" = {0:?}\n    \"example.com/demo/minimal\" = {0:?}\n    \"example.com/demo/sqlite\" = {0:?}\n  }}\n  direct {{}}\n}}\n",
+            "provider_installation {{\n  dev_overrides {{\n    \"brad-jones/denobridge\" = {0:?}\n    \"example.com/demo/minimal\" = {0:?}\n    \"example.com/demo/sqlite\" = {0:?}\n  }}\n}}\n",
             programs.path()
         );
         fs::write(programs.path().join("terraform.rc"), terraform_configuration)?;
@@ -131,9 +150,8 @@ impl Harness {
         let mut cases = Vec::new();
         let peers = self.peers.is_some().then_some(("tests/peers", "peers/"));
         let browser = env::var_os("DENOBRIDGE_TEST_CHROMIUM").map(|_| ("tests/browser", "browser/"));
-        let opentofu = env::var_os(OPENTOFU).map(|_| ("tests/opentofu", "opentofu/"));
-        let always = [("tests/cases", ""), ("tests/reports", "reports/")];
-        for (root, prefix) in always.into_iter().chain(peers).chain(browser).chain(opentofu) {
+        let always = [("tests/cases", ""), ("tests/reports", "reports/"), ("tests/opentofu", "opentofu/")];
+        for (root, prefix) in always.into_iter().chain(peers).chain(browser) {
             let root = self.project.join(root);
             let mut open = vec![root.clone()];
             while let Some(folder) = open.pop() {
@@ -245,12 +263,14 @@ impl Harness {
         if reports_integrations(&work) && crate::integrations_report::check(&self.project, &work)? == 0 {
             bail!("nothing has been reported of integrations");
         }
-        let expected_file = case.folder.join("expected.txt");
+        let oldest_file = case.folder.join("expected-1.11.txt");
+        let has_own_output = mode == Mode::OldestTerraform && oldest_file.exists();
+        let expected_file = if has_own_output { oldest_file } else { case.folder.join("expected.txt") };
         let expected = fs::read_to_string(&expected_file).unwrap_or_default();
         if seen == expected {
             return Ok(());
         }
-        if mode == Mode::Plain && env::var_os("UPDATE_EXPECT").is_some() {
+        if (mode == Mode::Plain || has_own_output) && env::var_os("UPDATE_EXPECT").is_some() {
             fs::write(&expected_file, &seen)?;
             return Ok(());
         }
@@ -282,6 +302,11 @@ impl Harness {
 
     fn command(&self, work: &Path, sandbox: &Path, mode: Mode) -> Result<Command> {
         let mut path = vec![self.programs.path().to_path_buf()];
+        if mode == Mode::OldestTerraform {
+            let folder = self.project.join(".tools/terraform-1.11");
+            ensure!(folder.join("terraform").is_file(), "Terraform 1.11 is not installed: run `cargo xtask tools`");
+            path.insert(0, folder);
+        }
         path.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
         let backend = sandbox.join("backend");
         fs::create_dir_all(&backend)?;
@@ -300,11 +325,13 @@ impl Harness {
             .env("TF_CLI_CONFIG_FILE", self.programs.path().join("terraform.rc"))
             .env("TF_IN_AUTOMATION", "1")
             .env("CHECKPOINT_DISABLE", "1")
+            .env("AWS_EC2_METADATA_DISABLED", "true")
             .env("PULUMI_HOME", sandbox.join("pulumi-home"))
             .env("PULUMI_BACKEND_URL", format!("file://{}", backend.display()))
             .env("PULUMI_CONFIG_PASSPHRASE", "correct horse battery staple")
             .env("PULUMI_SKIP_UPDATE_CHECK", "1")
             .env("PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION", "1")
+            .env("PULUMI_DISABLE_REGISTRY_RESOLVE", "1")
             .env("NO_COLOR", "1")
             .env_remove("RUST_BACKTRACE")
             .env("DENO_DIR", sandbox.join("deno-cache"))
@@ -351,6 +378,7 @@ fn filters() -> Result<Vec<(Regex, &'static str)>> {
     [
         // Pulumi's YAML host colours its errors whatever it is told.
         (r"\x1b\[[0-9;]*m", ""),
+        (TIMING_LINES, ""),
         (r"after [0-9]+(\.[0-9]+)?m?[0-9]*s", "after [TIME]"),
         (r"\([0-9]+(\.[0-9]+)?s\)", "([TIME])"),
         (r"Duration: [0-9ms]+", "Duration: [TIME]"),

@@ -15,7 +15,7 @@ under_terraform() {
   mkdir -p "$FROM_FILE_CLOUD"
   printf 'terraform {\n  required_providers {\n    x = { source = "example.com/reports/x" }\n  }\n}\n' >provider.tf
   export TF_CLI_CONFIG_FILE=$SANDBOX/terraform.rc
-  printf 'provider_installation {\n  dev_overrides {\n    "example.com/reports/x" = "%s"\n  }\n  direct {}\n}\n' "$PWD" >"$TF_CLI_CONFIG_FILE"
+  printf 'provider_installation {\n  dev_overrides {\n    "example.com/reports/x" = "%s"\n  }\n}\n' "$PWD" >"$TF_CLI_CONFIG_FILE"
 }
 
 # From here on Pulumi is used, through the bridge.

@@ -4,9 +4,11 @@ their text."""
 
 import re
 import sys
+from pathlib import Path
 
+# The results of `terraform query` follow the warning without a blank line, and are kept.
 OVERRIDES = re.compile(
-    r"\nWarning: Provider development overrides are in effect\n(?:.+\n|\n(?!\n)(?=.*overrides|.*behavior|The following| - ))*"
+    r"\nWarning: Provider development overrides are in effect\n(?:(?!list\.).+\n|\n(?!\n)(?=.*overrides|.*behavior|The following| - ))*"
 )
 # Terraform 1.11 forgets to show it in one run of six or so.
 GENERATION = re.compile(
@@ -14,10 +16,11 @@ GENERATION = re.compile(
     r"generated configuration format may change in future versions\.\n"
 )
 SIDE_BY_SIDE = re.compile(
-    r"^\S+\[\d+\]: (Refreshing|Creating|Creation|Modifying|Modifications|Destroying|Destruction|Still)"
+    r"^\S+\[\d+\]: (Refreshing|Creating|Creation|Modifying|Modifications|Destroying|Destruction)"
 )
+TIMING = re.compile(Path(__file__).with_name("timing_lines.regex").read_text())
 
-text = GENERATION.sub("", OVERRIDES.sub("", sys.stdin.read()))
+text = GENERATION.sub("", OVERRIDES.sub("", TIMING.sub("", sys.stdin.read())))
 kept: list[str] = []
 together: list[str] = []
 for line in text.splitlines():

@@ -5,7 +5,7 @@ export DENOBRIDGE_INTEGRATIONS=$PWD/integrations.toml
 export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc
 denobridge wrap "$PROGRAMS/terraform-provider-time" --as hashicorp/time --version 0.13.1 --dir "$SANDBOX/mirror" --dev > wrap.txt
 time=$(sed -nE 's/.*"registry.terraform.io\/hashicorp\/time" = "(.*)"/\1/p' wrap.txt)
-printf 'provider_installation {\n  dev_overrides {\n    "brad-jones/denobridge" = "%s"\n    "hashicorp/time" = "%s"\n  }\n  direct {}\n}\n' \
+printf 'provider_installation {\n  dev_overrides {\n    "brad-jones/denobridge" = "%s"\n    "hashicorp/time" = "%s"\n  }\n}\n' \
   "$PROGRAMS" "$time" > "$TF_CLI_CONFIG_FILE"
 "$host" get > /dev/null
 

@@ -1,22 +1,18 @@
 //! Terraform itself against our registry, so that the registry is not wrong in the way that we are; and what it installs and
-//! records, against what we do. Needs `DENOBRIDGE_TEST_TERRAFORM`, which `cargo xtask test` sets.
+//! records, against what we do.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
 
-use denobridge_registry::Environment;
 use denobridge_registry_testing::{Package, SigningKey, platform};
 
 use super::machine::{Machine, world};
 
-/// `None`: there is no Terraform to be had. Otherwise what it printed.
-async fn init(machine: &Machine, address: &str, version: &str) -> Option<String> {
-    let terraform = Environment::of_process().variable("DENOBRIDGE_TEST_TERRAFORM").map(str::to_owned);
-    let Some(terraform) = terraform else {
-        eprintln!("not compared: DENOBRIDGE_TEST_TERRAFORM is not set");
-        return None;
-    };
+/// Runs `terraform init` and returns its output.
+async fn init(machine: &Machine, address: &str, version: &str) -> String {
+    let pinned = concat!(env!("CARGO_MANIFEST_DIR"), "/../.tools/bin/terraform");
+    let terraform = std::env::var_os("DENOBRIDGE_TEST_TERRAFORM").unwrap_or_else(|| pinned.into());
     let folder = machine.path("project");
     fs::create_dir_all(&folder).unwrap();
     let _ = fs::remove_dir_all(folder.join(".terraform"));
@@ -26,10 +22,11 @@ async fn init(machine: &Machine, address: &str, version: &str) -> Option<String>
     let mut command = Command::new(terraform);
     command.args(["init", "-no-color"]).current_dir(folder).env_clear().envs(&machine.variables);
     command.env("CHECKPOINT_DISABLE", "1");
-    let output = tokio::task::spawn_blocking(move || command.output().unwrap()).await.unwrap();
+    let output = tokio::task::spawn_blocking(move || command.output()).await.unwrap();
+    let output = output.expect("Terraform is not installed: run `cargo xtask tools`");
     let text = String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{text}");
-    Some(text)
+    text
 }
 
 /// The hashes that Terraform recorded.
@@ -48,7 +45,7 @@ async fn terraform_records_the_same_hashes_from_a_registry() {
         registry.publish(&package, &[&SigningKey::with_subkey()]);
     }
     let address = format!("{}/acme/random", registry.host());
-    let Some(told) = init(&machine, &address, "~> 1.0").await else { return };
+    let told = init(&machine, &address, "~> 1.0").await;
     assert!(told.contains("v1.4.0") && told.contains("self-signed"), "{told}");
     let installed = machine.install(&address, "~> 1.0").await.unwrap();
     let hashes: BTreeSet<_> = installed.hashes.iter().map(ToString::to_string).collect();
@@ -62,9 +59,7 @@ async fn terraform_uses_the_same_mirror_and_we_use_its_plugin_cache() {
     machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", registry.mirror()));
     machine.set("TF_PLUGIN_CACHE_DIR", machine.path("plugin-cache").to_str().unwrap());
     fs::create_dir(machine.path("plugin-cache")).unwrap();
-    if init(&machine, "unreachable.example/acme/random", "1.0.0").await.is_none() {
-        return;
-    }
+    init(&machine, "unreachable.example/acme/random", "1.0.0").await;
     drop(registry);
     let installed = machine.install("unreachable.example/acme/random", "1.0.0").await.unwrap();
     assert!(installed.path.starts_with(machine.path("plugin-cache")), "{installed:?}");

@@ -18,7 +18,10 @@ use tokio::process::Command;
 use super::launch::options;
 use super::support::{PROGRAM, soon, start_debug};
 
-const NEEDED: &str = "terraform must be on PATH for these tests";
+const NEEDED: &str = "Terraform is not installed: run `cargo xtask tools`";
+
+/// The pinned Terraform, used unless `DENOBRIDGE_TEST_TERRAFORM` names another.
+const PINNED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../.tools/bin/terraform");
 
 /// A root module in a folder of its own.
 struct Module {
@@ -31,9 +34,8 @@ impl Module {
     fn new(body: &str) -> Self {
         let module = Self::without_overrides(body);
         let directory = Path::new(PROGRAM).parent().unwrap().display();
-        let settings = format!(
-            "provider_installation {{\n  dev_overrides {{ \"example/tiny\" = \"{directory}\" }}\n  direct {{}}\n}}\n"
-        );
+        let settings =
+            format!("provider_installation {{\n  dev_overrides {{ \"example/tiny\" = \"{directory}\" }}\n}}\n");
         std::fs::write(module.path("terraformrc"), settings).unwrap();
         module
     }
@@ -63,7 +65,7 @@ impl Module {
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new("terraform");
+        let mut command = Command::new(std::env::var_os("DENOBRIDGE_TEST_TERRAFORM").unwrap_or_else(|| PINNED.into()));
         command
             .args(arguments)
             .arg("-no-color")
@@ -283,7 +285,8 @@ async fn f62_the_providers_log_is_part_of_terraforms_json_log() {
     let lines = std::fs::read_to_string(log).unwrap();
     let mut lines = lines.lines().filter_map(|line| serde_json::from_str::<Json>(line).ok());
     let line = lines.find(|line| line["@message"] == "configured").expect("the provider's line");
-    assert_eq!((&line["@level"], &line["version"]), (&"info".into(), &"1.11.4".into()), "{line}");
+    let host: Json = serde_json::from_str(&module.succeeds(&["version", "-json"]).await).unwrap();
+    assert_eq!((&line["@level"], &line["version"]), (&"info".into(), &host["terraform_version"]), "{line}");
     assert!(line["@module"].as_str().unwrap().ends_with("tiny"), "{line}");
 }
 

@@ -1,0 +1,7 @@
+list "sqlite_row" "books" {
+  provider = sqlite
+  config {
+    table   = "books"
+    columns = ["title"]
+  }
+}

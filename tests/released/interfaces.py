@@ -1,0 +1,82 @@
+"""The public interfaces of the working tree and its binary, as facts (see facts.py)."""
+
+import json
+import re
+from collections.abc import Callable, Iterator
+
+import schemas
+from facts import REQUIRES
+from rust_api import rust
+from sandbox import REPOSITORY, Sandbox
+from scenarios import PACKAGES, PLUGIN
+
+
+def typescript(box: Sandbox) -> Iterator[str]:
+    library = REPOSITORY / "script-sdk"
+    for entry, file in json.loads((library / "deno.json").read_text())["exports"].items():
+        (module,) = json.loads(box.run("deno doc --json", str(library / file)))["nodes"].values()
+        for symbol in module["symbols"]:
+            for declaration in symbol["declarations"]:
+                if declaration["declarationKind"] != "export":
+                    continue
+                path = f"{entry} {symbol['name']}"
+                yield path
+                definition = declaration.get("def", {})
+                for member in definition.get("properties", []) + definition.get("methods", []):
+                    if member.get("accessibility") != "private":
+                        yield f"{path}.{member['name']}"
+
+
+def protocols(box: Sandbox) -> Iterator[str]:
+    for kind in ("resource", "datasource", "ephemeral", "action", "function"):
+        yield from schemas.openrpc(box.json(f"denobridge contract {kind}"), kind)
+    yield from schemas.openapi(box.json("denobridge contract http"))
+    document = json.loads((REPOSITORY / "docs/integrations/protocol.schema.json").read_text())
+    for direction, name in zip(schemas.directions(document), ("to_host", "to_integration"), strict=True):
+        yield from direction.facts(document["$defs"][name], name)
+
+
+def flags(box: Sandbox) -> Iterator[str]:
+    yield from _command(box, "denobridge")
+    text = box.run(f"pulumi package get-schema {PLUGIN} -- --help", fails=True)
+    yield from (f"package {flag}" for flag in re.findall(r"^ +(--\w[\w-]*)", text, re.MULTILINE))
+
+
+def _command(box: Sandbox, command: str) -> Iterator[str]:
+    yield command
+    text = box.run(f"{command} -h")
+    usage = text.partition("Usage:")[2].splitlines()[0]
+    yield from (f"{command}{REQUIRES}argument {n + 1}" for n in range(usage.count(" <")))
+    for short, long, value in re.findall(r"^  (?:(-\w), |    )(--[\w-]+)( <)?", text, re.MULTILINE):
+        yield from (f"{command} {flag}{' VALUE' if value else ''}" for flag in (short, long) if flag)
+    for values in re.findall(r"\[possible values: (.*?)\]", text):
+        yield from (f"{command} accepts {value}" for value in values.split(", "))
+    subcommands = text.partition("Commands:\n")[2].partition("\n\n")[0]
+    for name in re.findall(r"^  (?!help\b)(\S+)", subcommands, re.MULTILINE):
+        yield from _command(box, f"{command} {name}")
+
+
+def variables(box: Sandbox) -> Iterator[str]:
+    """Environment variables that both the documentation and the binary name."""
+    documentation = "".join(page.read_text() for page in REPOSITORY.glob("docs/**/*.md"))
+    binary = box.binary.read_bytes()
+    names = set(re.findall(r"\b(?:DENOBRIDGE|PULUMI|TF)_\w+", documentation))
+    return (name for name in names if name.encode() in binary)
+
+
+def terraform_schemas(box: Sandbox) -> Iterator[str]:
+    box.restore("terraform")
+    providers = box.json("terraform providers schema -json")["provider_schemas"]
+    for address in ("brad-jones/denobridge", "acme/infra"):
+        yield from schemas.tree(providers[f"registry.terraform.io/{address}"], address)
+
+
+def pulumi_schemas(box: Sandbox) -> Iterator[str]:
+    for arguments in ("", *PACKAGES.values()):
+        yield from schemas.pulumi_package(box.json(f"pulumi package get-schema {PLUGIN} -- {arguments}"))
+
+
+INTERFACES: dict[str, Callable[[Sandbox], Iterator[str]]] = {
+    function.__name__: function
+    for function in (rust, typescript, protocols, flags, variables, terraform_schemas, pulumi_schemas)
+}

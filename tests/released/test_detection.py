@@ -1,0 +1,79 @@
+"""The interface checks report breaking changes and accept compatible ones."""
+
+import os
+import subprocess
+
+import pytest
+from facts import breaking_changes
+from rust_api import Workspace
+from sandbox import HERE
+from schemas import JsonSchema
+
+LIBRARY = """
+pub mod shapes {
+    mod private { #[derive(Clone)] pub struct Point { pub x: u8 } }
+    pub use private::Point;
+    impl Point { pub fn scale(&self, factor: u16) {} }
+    pub enum Kind { Round, Flat }
+    pub trait Draw { fn draw(&self); }
+}
+"""
+
+
+def rust_facts(directory, **crates):
+    directory.mkdir()
+    env = os.environ | {"RUSTDOC_JSON_DIR": "."}
+    arguments = ["--edition=2024", "--crate-type=lib"]
+    for name, source in crates.items():
+        (directory / f"{name}.rs").write_text(source)
+        for program in (["rustc", "--emit=metadata"], [HERE / "rustdoc_json.py"]):
+            subprocess.run([*program, *arguments, f"{name}.rs"], cwd=directory, env=env, check=True)
+        arguments.append(f"--extern={name}=lib{name}.rmeta")
+    return set(Workspace(directory).facts())
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "breaks"),
+    [
+        ("pub fn scale", "fn scale", True),
+        ("u16", "u32", True),
+        ("#[derive(Clone)]", "", True),
+        (", Flat", "", True),
+        ("x: u8", "x: u8, y: u8", True),
+        ("pub enum", "#[non_exhaustive] pub enum", True),
+        ("fn draw", "fn erase(&self); fn draw", True),
+        ("fn draw", "fn erase(&self) {} fn draw", False),
+        ("factor", "ratio", False),
+        ("private", "point", False),
+    ],
+)
+def test_rust_change(tmp_path, old, new, breaks):
+    released = rust_facts(tmp_path / "old", api=LIBRARY)
+    current = rust_facts(tmp_path / "new", api=LIBRARY.replace(old, new))
+    assert bool(breaking_changes(released, current)) == breaks
+
+
+@pytest.mark.parametrize(
+    "facade",
+    ["pub use inner::shapes;", "pub use inner::*;", "pub mod shapes { pub use inner::shapes::{Draw, Kind, Point}; }"],
+)
+def test_crate_split_is_compatible(tmp_path, facade):
+    released = rust_facts(tmp_path / "old", api=LIBRARY)
+    assert breaking_changes(released, rust_facts(tmp_path / "new", inner=LIBRARY, api=facade)) == []
+
+
+@pytest.mark.parametrize(
+    ("change", "breaks_input", "breaks_output"),
+    [
+        ({"description": "Reworded."}, False, False),
+        ({"properties": {"a": {"type": "string"}, "b": {"required": ["c"]}}}, False, False),
+        ({"properties": {"a": {"type": "number"}}}, True, True),
+        ({"required": ["a", "b"]}, True, False),
+        ({"required": []}, False, True),
+    ],
+)
+def test_schema_change(change, breaks_input, breaks_output):
+    schema = {"properties": {"a": {"type": "string"}}, "required": ["a"]}
+    for is_input, breaks in ((True, breaks_input), (False, breaks_output)):
+        facts = JsonSchema({}, is_input).facts
+        assert bool(breaking_changes(set(facts(schema, "x")), set(facts(schema | change, "x")))) == breaks

@@ -1,0 +1,29 @@
+"""Programs written against a release keep working."""
+
+import gzip
+import shutil
+
+import pytest
+from facts import breaking_changes
+from interfaces import INTERFACES
+from sandbox import REPOSITORY
+
+
+@pytest.mark.parametrize("name", INTERFACES)
+def test_interface_has_no_breaking_changes(box, name):
+    released = set(gzip.decompress((box.release / f"{name}.txt.gz").read_bytes()).decode().splitlines())
+    assert released
+    changes = breaking_changes(released, set(INTERFACES[name](box)))
+    assert not changes, "\n".join(changes)
+
+
+def test_typescript_programs_work_with_the_current_library(box):
+    library = box.root / "script-sdk"
+    released = library.rename(box.root / "released-sdk")
+    shutil.copytree(REPOSITORY / "script-sdk", library, ignore=shutil.ignore_patterns("tests"))
+    shutil.copytree(released / "tests", library / "tests")
+    # The library's tests assert on messages, which may change, so they are only type-checked.
+    public = [str(file) for file in library.glob("tests/**/*.ts") if '"../src/' not in file.read_text()]
+    box.run("deno check", *public, cwd="script-sdk")
+    box.run("deno check", cwd="examples")
+    assert " 0 failed" in box.run("deno test --allow-net=127.0.0.1 --allow-read --allow-write", cwd="examples")

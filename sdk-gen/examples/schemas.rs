@@ -8,6 +8,8 @@
 
 #[path = "../tests/suite/golden.rs"]
 mod golden;
+#[path = "../tests/bridged/odd_names.rs"]
+mod odd_names;
 #[path = "../tests/bridged/recorded.rs"]
 mod recorded;
 #[path = "../tests/bridged/wire.rs"]
@@ -15,7 +17,7 @@ mod wire;
 
 use std::path::PathBuf;
 
-use denobridge_sdk_gen::{Package, Repairs, SchemaError};
+use denobridge_sdk_gen::{Package, Repairs, SchemaError, generate_bridged};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let folder = PathBuf::from(std::env::args_os().nth(1).ok_or("which folder?")?);
@@ -34,5 +36,6 @@ fn packages() -> Result<Vec<Package>, SchemaError> {
         packages.push(golden::named(word)?);
     }
     packages.extend(recorded::PROVIDERS.map(|name| recorded::package(name, Repairs::all())));
+    packages.push(generate_bridged(&odd_names::provider(), &odd_names::options())?);
     Ok(packages)
 }

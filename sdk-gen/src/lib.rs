@@ -22,7 +22,10 @@ mod package;
 mod path;
 mod translate;
 
-pub use bridged::{BridgedOptions, Repair, Repairs, generate_bridged, mapped_provider, mapping, unparameterized};
+pub use bridged::{
+    BridgedOptions, Repair, Repairs, generate_bridged, mapped_provider, mapping, mapping_with_functions,
+    needs_identifier_repair, unparameterized,
+};
 pub use error::SchemaError;
 pub use names::{ComponentNames, Field, ObjectNames, PackageNames, ResourceId, Returns, Shape, Source};
 pub use native::ComponentKind;

@@ -114,6 +114,28 @@ impl<'n> Place<'n> {
 }
 
 impl ObjectNames {
+    /// Replaces each [old name](Self::old_name) in a Pulumi path. Map keys, wildcards and unknown names are unchanged.
+    #[must_use]
+    pub fn current_path(&self, path: &PropertyPath) -> PropertyPath {
+        let mut current = PropertyPath::root();
+        let mut place = Some(Place::Object(self));
+        for mut step in path.steps().iter().cloned() {
+            if let Some(Place::Flattened(element)) = place {
+                place = Some(Place::of_shape(element));
+            }
+            place = match (place, &mut step) {
+                (Some(Place::Object(names)), PropertyStep::Name(name)) => names.by_pulumi(name).map(|field| {
+                    name.clone_from(&field.pulumi);
+                    Place::of_field(field)
+                }),
+                (Some(Place::Value(shape)), _) => shape.element().map(Place::of_shape),
+                _ => None,
+            };
+            current.push(step);
+        }
+        current
+    }
+
     /// A Terraform path in Pulumi's names. It ends before the first step that Pulumi has no form for or the schema does
     /// not know, so what comes back is at or above the place that was meant; messages can always be given a path.
     ///

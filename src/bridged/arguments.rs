@@ -188,7 +188,7 @@ impl Words {
     fn wanted(self) -> Result<Wanted, String> {
         let is_local = self.is_local();
         let repairs = match self.repairs.as_slice() {
-            [word] if word == "all" => Repairs::all(),
+            [word] if word == "all" => Repairs::all().with_identifiers(true),
             [word] if word == "none" => Repairs::none(),
             names => repairs_named(names)?,
         };
@@ -330,7 +330,8 @@ mod tests {
         assert_eq!(wanted.view.includes, ["a_b", "a_c", "a_e"]);
         assert_eq!((wanted.view.excludes, wanted.view.package), (vec!["a_d".to_owned()], Some("mine".to_owned())));
         assert_eq!(wanted.view.repairs, Repairs::from_iter([denobridge_sdk_gen::Repair::Tuples]));
-        assert_eq!(super::tests::wanted(&["a/b", "--include="]).view, View::default());
+        let all = View { repairs: Repairs::all().with_identifiers(true), ..View::default() };
+        assert_eq!(super::tests::wanted(&["a/b", "--include="]).view, all);
         assert_eq!(super::tests::wanted(&["a/b", "--repairs", "none"]).view.repairs, Repairs::none());
     }
 

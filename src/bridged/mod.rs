@@ -24,12 +24,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use denobridge_core::Call;
 use denobridge_pulumi::{PackageError, ServedPackage};
 use denobridge_registry::{Environment, PackageHash};
-use denobridge_sdk_gen::Repairs;
+use denobridge_sdk_gen::{Repairs, needs_identifier_repair};
 use denobridge_terraform::ForeignProvider;
 use futures::future::join_all;
 
 use crate::children::Watcher;
 use crate::layers::Layers;
+use crate::packages::schema_of;
 
 pub use any_provider::AnyProvider;
 pub(crate) use arguments::{Asked, Parsed};
@@ -177,7 +178,12 @@ impl Bridge {
         }
     }
 
-    async fn made(&self, call: &Call, wanted: Wanted, parameter: Option<&[u8]>) -> Result<ServedPackage, PackageError> {
+    async fn made(
+        &self,
+        call: &Call,
+        mut wanted: Wanted,
+        parameter: Option<&[u8]>,
+    ) -> Result<ServedPackage, PackageError> {
         let found = find::find(call, &wanted.provider, &self.environment).await?;
         if parameter.is_none() {
             self.plugin.refuse_own_name(wanted.view.package.as_ref().unwrap_or(&found.name))?;
@@ -186,6 +192,11 @@ impl Bridge {
         if parameter.is_none() {
             // Not for what an SDK was made of: it may come to a version of the provider that has less.
             unknown::warn(call, &self.plugin.name, &provider, &wanted.view).await;
+            // Record `identifiers` only where it has an effect, so that other providers keep their parameter.
+            if wanted.view.repairs.has_identifiers() {
+                let needed = self.has_invalid_names(call, &found, &provider, &wanted.view).await;
+                wanted.view.repairs = wanted.view.repairs.with_identifiers(needed);
+            }
         }
         let parameter = parameter.map_or_else(|| value::write(&found.record, &wanted.view), <[u8]>::to_vec);
         let package = RecordedPackage::new(&found, &parameter);
@@ -196,6 +207,18 @@ impl Bridge {
         let served = package.described(call, &self.plugin, asked, &wanted.view).await?;
         self.keep(provider);
         Ok(served)
+    }
+
+    /// Whether the package needs the `identifiers` repair. Schema errors are reported when the package is generated.
+    async fn has_invalid_names(
+        &self,
+        call: &Call,
+        found: &find::Found,
+        provider: &ForeignProvider,
+        view: &View,
+    ) -> bool {
+        let options = RecordedPackage::new(found, &[]).options(&self.plugin, view);
+        schema_of(call, provider).await.is_ok_and(|schema| needs_identifier_repair(&schema, &options).unwrap_or(false))
     }
 
     /// Keeps a provider until the end, or until nobody needs it any more: a plugin that was started by hand lives through

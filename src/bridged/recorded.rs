@@ -91,7 +91,7 @@ impl RecordedPackage {
         })
     }
 
-    fn options(&self, plugin: &PluginIdentity, view: &View) -> BridgedOptions {
+    pub(super) fn options(&self, plugin: &PluginIdentity, view: &View) -> BridgedOptions {
         let PluginIdentity { name, version } = plugin.clone();
         BridgedOptions {
             namespace: self.namespace.clone(),

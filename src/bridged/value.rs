@@ -26,7 +26,7 @@ struct Value {
     excludes: Vec<String>,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     provider_name: String,
-    /// Those that are on; all of them when nothing is said.
+    /// The enabled repairs. Absent means all except `identifiers`, so that existing SDKs keep their property names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     repairs: Option<Vec<String>>,
 }
@@ -76,14 +76,13 @@ pub(super) fn write(record: &Record, view: &View) -> Vec<u8> {
         }
         Record::Local { path } => (None, Some(Local { path: path.clone() })),
     };
-    let on = Repair::ALL.into_iter().filter(|repair| view.repairs.contains(*repair));
     let value = Value {
         remote,
         local,
         includes: view.includes.clone(),
         excludes: view.excludes.clone(),
         provider_name: view.package.clone().unwrap_or_default(),
-        repairs: (view.repairs != Repairs::all()).then(|| on.map(|repair| repair.name().to_owned()).collect()),
+        repairs: (view.repairs != Repairs::all()).then(|| view.repairs.names().map(str::to_owned).collect()),
     };
     // Strings in structs always have a JSON form.
     serde_json::to_vec(&value).unwrap_or_default()
@@ -126,11 +125,13 @@ pub(super) fn repairs_named(names: &[String]) -> Result<Repairs, String> {
     let named = |name: &String| {
         let known = Repair::ALL.into_iter().find(|repair| repair.name() == name);
         known.ok_or_else(|| {
-            let all: Vec<_> = Repair::ALL.into_iter().map(Repair::name).collect();
+            let all: Vec<_> = Repairs::all().with_identifiers(true).names().collect();
             format!("there is no repair {name:?}; there are {}", all.join(", "))
         })
     };
-    names.iter().map(named).collect()
+    let (identifiers, others): (Vec<_>, Vec<_>) = names.iter().partition(|name| *name == Repairs::IDENTIFIERS);
+    let repairs: Repairs = others.into_iter().map(named).collect::<Result<_, _>>()?;
+    Ok(repairs.with_identifiers(!identifiers.is_empty()))
 }
 
 #[cfg(test)]
@@ -179,6 +180,13 @@ mod tests {
     }
 
     #[test]
+    fn identifiers_are_repaired_only_if_the_parameter_names_the_repair() {
+        assert!(!read(br#"{"local":{"path":"x"}}"#).unwrap().view.repairs.has_identifiers());
+        let view = View { repairs: Repairs::all().with_identifiers(true), ..View::default() };
+        assert_eq!(read(&write(&remote(&[]), &view)).unwrap().view, view);
+    }
+
+    #[test]
     fn what_is_unknown_is_read_over_and_what_is_wrong_is_told() {
         let newer = r#"{"remote":{"url":"a/b","version":"1.0.0","hashes":["h9:x"],"more":1},"even":"more"}"#;
         assert!(
@@ -201,7 +209,7 @@ mod tests {
         "remote.url" is empty
         "remote.version" is empty
         "local.path" is empty
-        there is no repair "later"; there are tuples, dynamic-maps, descriptions, deprecations, distinct-types, resource-ids, foreign-prefixes, property-names, new-kinds, dotnet-members
+        there is no repair "later"; there are tuples, dynamic-maps, descriptions, deprecations, distinct-types, resource-ids, foreign-prefixes, property-names, new-kinds, dotnet-members, identifiers
         "#);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use denobridge_sdk_gen::{mapped_provider, mapping};
+use denobridge_sdk_gen::{mapped_provider, mapping_with_functions};
 
 use super::Shared;
 use crate::conventions::Conventions;
@@ -31,7 +31,7 @@ pub(super) fn get(shared: &Shared, request: &GetMappingRequest) -> Result<GetMap
             "this package stands for the provider {provider:?}, not {wanted:?}"
         )));
     }
-    let mapping = mapping(&package.served.package.names, &package.served.version);
+    let mapping = mapping_with_functions(&package.schema, &package.served.package.names, &package.served.version);
     Ok(GetMappingResponse { provider, data: mapping.to_string().into_bytes() })
 }
 

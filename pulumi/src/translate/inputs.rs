@@ -28,7 +28,7 @@ pub fn root(properties: &PropertyMap, names: &ObjectNames, origin: Origin) -> (V
             let property = match origin {
                 Origin::Program if field.is_id => None,
                 Origin::State if field.write_only => None,
-                _ => properties.get(&*field.pulumi),
+                _ => lookup(properties, names, field),
             };
             let value = field_value(field, property, origin).unwrap_or_else(|error| {
                 errors.push(error.inside_key(&field.pulumi));
@@ -41,6 +41,12 @@ pub fn root(properties: &PropertyMap, names: &ObjectNames, origin: Origin) -> (V
         errors.extend(unexpected_properties(properties, names));
     }
     (Value::object(attributes), errors)
+}
+
+/// Finds a field's property under its current name or, if that is unset, its [old name](ObjectNames::old_name).
+pub(crate) fn lookup<'p>(properties: &'p PropertyMap, names: &ObjectNames, field: &Field) -> Option<&'p PropertyValue> {
+    let current = properties.get(&*field.pulumi);
+    current.filter(|value| !value.is_null()).or_else(|| properties.get(names.old_name(field)?)).or(current)
 }
 
 /// The properties that programs may not set.
@@ -305,7 +311,7 @@ fn object(value: &PropertyValue, names: &ObjectNames, origin: Origin) -> Result<
     {
         return Err(error);
     }
-    let attributes = names.fields().map(|field| match field_value(field, entries.get(&*field.pulumi), origin) {
+    let attributes = names.fields().map(|field| match field_value(field, lookup(entries, names, field), origin) {
         Ok(value) => Ok((Arc::clone(&field.terraform), value)),
         Err(error) => Err(error.inside_key(&field.pulumi)),
     });

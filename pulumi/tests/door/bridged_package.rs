@@ -1,12 +1,17 @@
 //! What the package of a foreign provider is asked besides its resources.
 
+use denobridge_core::cty::Type;
+use denobridge_core::schema::{Attribute, ProviderSchema};
+use denobridge_pulumi::property_value::{PropertyValue, wire};
 use denobridge_pulumi::proto::pulumirpc::parameterize_request::{Parameters, ParametersArgs};
 use denobridge_pulumi::proto::pulumirpc::*;
+use denobridge_pulumi::translate::{inputs, outputs};
+use denobridge_sdk_gen::{BridgedOptions, Repairs, generate_bridged};
 use serde_json::{Value as Json, json};
 use tonic::Code;
 
 use crate::bridged::Foreign;
-use crate::support::{UNKNOWN, json_of, secret};
+use crate::support::{UNKNOWN, json_of, object, secret};
 
 fn terraform_config(package: &str) -> CallRequest {
     CallRequest { tok: format!("pulumi:providers:{package}/terraformConfig"), ..CallRequest::default() }
@@ -73,6 +78,13 @@ async fn pulumi_convert_learns_the_names() {
     assert_eq!(server["tag"], json!({"type": 5, "element": {"schema": {"type": 4}}, "optional": true}));
     let key = json!({"type": 4, "optional": true, "sensitive": true});
     assert_eq!(mapping["provider"]["schema"]["api_key"], key);
+    assert_eq!(mapping["functions"]["join"], json!({"tok": "acme:index/join:join"}));
+    let join = json!({
+        "parameters": [{"name": "first", "type": "string"}],
+        "variadicParameter": {"name": "rest", "type": "dynamic", "allowNullValue": true},
+        "return": "string",
+    });
+    assert_eq!(mapping["provider"]["functions"]["join"], join);
 }
 
 #[tokio::test]
@@ -83,4 +95,23 @@ async fn a_plugin_has_the_version_of_what_it_has_become() {
     let package = foreign.door.client.get_plugin_info(()).await.expect("answers").into_inner();
     assert_ne!(plugin.version, "1.2.3");
     assert_eq!(package.version, "1.2.3");
+}
+
+#[test]
+fn values_under_names_from_before_the_identifiers_repair_are_read_with_their_secrets() {
+    let ty = Type::object([("6qi", Type::String)]);
+    let mut schema = ProviderSchema::default();
+    schema.provider.block.attributes.push(Attribute { optional: true, ..Attribute::new("with-dash", ty) });
+    let repairs = Repairs::all().with_identifiers(true);
+    let package = generate_bridged(&schema, &BridgedOptions { repairs, ..BridgedOptions::new("acme", "1.0.0") });
+    let names = &package.unwrap().names.provider;
+    let properties = |json| wire::decode(Some(object(json))).unwrap();
+    let old = properties(json!({"with-dash": {"6qi": secret(json!("s"))}}));
+    for origin in [inputs::Origin::Program, inputs::Origin::State] {
+        let (value, errors) = inputs::root(&old, names, origin);
+        assert_eq!(errors, []);
+        let current = &outputs::root(&value, names)["withDash"];
+        assert!(current.contains_secret());
+        assert_eq!(current.without_secrets(), PropertyValue::Object(properties(json!({"sixQi": "s"}))));
+    }
 }

@@ -11,7 +11,7 @@ use denobridge_core::schema::{
 };
 
 use super::naming::{camel, property_name, upper_first};
-use super::{Repair, Repairs};
+use super::{Repair, Repairs, identifiers};
 use crate::error::SchemaError;
 use crate::names::{Field, ObjectNames, ResourceId, Returns, Shape, Source, wrap};
 use crate::native::{self, ComponentKind};
@@ -86,7 +86,13 @@ impl Builder<'_> {
         if self.repairs.contains(Repair::PropertyNames) {
             make_distinct(&mut fields);
         }
-        Arc::new(ObjectNames::new(fields))
+        self.with_identifiers(fields)
+    }
+
+    /// Builds the table, applying the `identifiers` repair if it is enabled.
+    fn with_identifiers(&self, mut fields: Vec<Field>) -> Arc<ObjectNames> {
+        let renamed = self.repairs.has_identifiers().then(|| identifiers::repair_properties(&mut fields));
+        Arc::new(ObjectNames::new(fields).with_renamed(renamed.unwrap_or_default()))
     }
 
     fn block_fields(&self, block: &Block, place: &str, depth: usize) -> Result<Vec<Field>, SchemaError> {
@@ -173,7 +179,9 @@ impl Builder<'_> {
                 Shape::Object(self.table(members.collect::<Result<_, SchemaError>>()?))
             }
             Type::Tuple(elements) if self.repairs.contains(Repair::Tuples) => {
-                let elements = elements.iter().map(|ty| self.shape(ty, of, place, depth + 1));
+                // Tuples are untyped in SDKs: any name compiles, and no compiler would report a rename.
+                let untyped = Builder { repairs: &self.repairs.clone().with_identifiers(false), ..*self };
+                let elements = elements.iter().map(|ty| untyped.shape(ty, of, place, depth + 1));
                 Shape::Tuple(elements.collect::<Result<_, _>>()?)
             }
             Type::Tuple(_) => return Err(SchemaError::Tuple { place: place.to_owned() }),
@@ -226,7 +234,7 @@ impl Builder<'_> {
         for field in fields.iter_mut().filter(|field| native::is_reserved(kind.level(), &field.pulumi)) {
             field.pulumi = format!("{}Value", field.pulumi).into();
         }
-        Ok(Arc::new(ObjectNames::new(fields)))
+        Ok(self.with_identifiers(fields))
     }
 
     /// What a list finds: objects with what people call them, their identity if such objects have one, and, if it was
@@ -306,6 +314,9 @@ impl Builder<'_> {
         if let Some(rest) = &signature.variadic {
             let field = self.parameter(rest, Type::list(rest.ty.clone()), &fields, place)?;
             fields.push(Field { optional: true, ..field });
+        }
+        if self.repairs.has_identifiers() {
+            identifiers::repair_parameters(&mut fields);
         }
         let returns = match self.shape(&signature.returns, TypesOf::Functions, &inside(place, "result", 0)?, 1)? {
             Shape::Object(names) => Returns::Object(names),

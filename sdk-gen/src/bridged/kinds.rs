@@ -32,21 +32,28 @@ pub(super) fn components(
 ) -> Result<Vec<(Arc<ComponentNames>, Module)>, SchemaError> {
     let known = tokens.resources.values().chain(tokens.data_sources.values()).chain(tokens.functions.values());
     let mut taken: BTreeSet<String> = known.map(|name| name.to_lowercase()).collect();
+    let mut components = Vec::new();
+    for (kind, type_name, component) in offered(schema, options) {
+        let name = free_name(&name_of(kind, type_name, &tokens.prefix), &mut taken);
+        let names = names(kind, type_name, &name, component, schema, builder, context.package)?;
+        let module = module(context, &name, &names, component);
+        components.push((names, module));
+    }
+    Ok(components)
+}
+
+/// The components of these kinds that pass the package's include and exclude filters.
+pub(super) fn offered<'s>(
+    schema: &'s ProviderSchema,
+    options: &BridgedOptions,
+) -> impl Iterator<Item = (ComponentKind, &'s Arc<str>, &'s Schema)> {
     let kinds = [
         (ComponentKind::EphemeralResource, &schema.ephemeral_resources),
         (ComponentKind::Action, &schema.actions),
         (ComponentKind::ListResource, &schema.list_resources),
     ];
-    let mut components = Vec::new();
-    for (kind, of_kind) in kinds {
-        for (type_name, component) in of_kind.iter().filter(|(type_name, _)| options.offers(type_name)) {
-            let name = free_name(&name_of(kind, type_name, &tokens.prefix), &mut taken);
-            let names = names(kind, type_name, &name, component, schema, builder, context.package)?;
-            let module = module(context, &name, &names, component);
-            components.push((names, module));
-        }
-    }
-    Ok(components)
+    let all = kinds.into_iter().flat_map(|(kind, all)| all.iter().map(move |(name, schema)| (kind, name, schema)));
+    all.filter(|(_, name, _)| options.offers(name))
 }
 
 fn name_of(kind: ComponentKind, type_name: &str, prefix: &str) -> String {

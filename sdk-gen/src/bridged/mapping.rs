@@ -3,9 +3,11 @@
 
 use std::sync::Arc;
 
-use denobridge_core::schema::ProviderSchema;
+use denobridge_core::cty::{Type, type_json};
+use denobridge_core::schema::{FunctionParameter, FunctionSignature, ProviderSchema};
 use serde_json::{Map, Value, json};
 
+use super::naming::property_name;
 use super::tokens::common_word;
 use crate::names::{ComponentNames, Field, ObjectNames, PackageNames, Shape, Source};
 use crate::native::ComponentKind;
@@ -28,7 +30,7 @@ pub fn mapped_provider(schema: &ProviderSchema, names: &PackageNames) -> String 
     common_word(schema.resources.keys()).unwrap_or_else(|| names.package.to_string())
 }
 
-/// The mapping of a package in this version.
+/// The mapping of a package in this version, without functions. See [`mapping_with_functions`].
 #[must_use]
 pub fn mapping(names: &PackageNames, version: &str) -> Value {
     let of_kind = |kind| {
@@ -55,16 +57,84 @@ pub fn mapping(names: &PackageNames, version: &str) -> Value {
     })
 }
 
+/// The complete response to `GetMapping`: [`mapping`] plus the tokens and signatures of the package's functions.
+#[must_use]
+pub fn mapping_with_functions(schema: &ProviderSchema, names: &PackageNames, version: &str) -> Value {
+    let (mut tokens, mut signatures) = (Map::new(), Map::new());
+    for (name, signature) in &schema.functions {
+        if let Some(token) = names.token(ComponentKind::Function, name) {
+            tokens.insert(name.to_string(), json!({"tok": &**token}));
+            signatures.insert(name.to_string(), function(signature));
+        }
+    }
+    let mut mapping = mapping(names, version);
+    for (parent, functions) in [("", tokens), ("/provider", signatures)] {
+        if !functions.is_empty()
+            && let Some(Value::Object(parent)) = mapping.pointer_mut(parent)
+        {
+            parent.insert("functions".to_owned(), functions.into());
+        }
+    }
+    mapping
+}
+
+fn function(signature: &FunctionSignature) -> Value {
+    omit_empty([
+        ("parameters", signature.parameters.iter().map(parameter).collect()),
+        ("variadicParameter", signature.variadic.as_ref().map(parameter).into()),
+        ("return", type_signature(&signature.returns)),
+        ("summary", json!(signature.summary)),
+        ("description", json!(signature.description.text)),
+        ("deprecationMessage", json!(signature.deprecation)),
+    ])
+}
+
+fn parameter(parameter: &FunctionParameter) -> Value {
+    omit_empty([
+        ("name", json!(&*parameter.name)),
+        ("type", type_signature(&parameter.ty)),
+        ("allowNullValue", parameter.allow_null.into()),
+        ("description", json!(parameter.description.text)),
+    ])
+}
+
+fn type_signature(ty: &Type) -> Value {
+    // The encoder always writes valid JSON.
+    serde_json::from_slice(&type_json::encode(ty)).unwrap_or_default()
+}
+
+/// Builds an object without its empty entries, like Go's `omitempty`.
+fn omit_empty<'k>(entries: impl IntoIterator<Item = (&'k str, Value)>) -> Value {
+    let empty = [Value::Null, json!(false), json!(""), json!([]), json!({})];
+    entries.into_iter().filter(|(_, value)| !empty.contains(value)).collect()
+}
+
 fn data_source((name, component): (String, &Arc<ComponentNames>)) -> (String, Value) {
     (name, json!({"tok": &*component.token, "fields": renamed(&component.fields)}))
 }
 
 /// Fields that are called otherwise than the rule for names says: the converter knows the rule.
 fn renamed(names: &ObjectNames) -> Value {
-    let reserved =
-        |field: &&Field| matches!(&*field.terraform, "id" | "urn" | "pulumi") && field.pulumi != field.terraform;
-    let fields = names.fields().filter(reserved);
-    fields.map(|field| (field.terraform.to_string(), json!({"name": &*field.pulumi}))).collect::<Map<_, _>>().into()
+    let siblings = names.fields().map(|field| &*field.terraform).collect();
+    omit_empty(names.fields().map(|field| {
+        let is_array = matches!(field.shape, Shape::List(_) | Shape::Set(_)) && !field.flattened;
+        let default = property_name(&field.terraform, is_array.then_some(&siblings));
+        let name = Some(&*field.pulumi).filter(|name| *name != default);
+        let element = renamed_element(&field.shape, field.source == Source::Attribute);
+        (&*field.terraform, omit_empty([("name", name.into()), ("element", element)]))
+    }))
+}
+
+/// The name overrides inside a value. They have one `element` level for each that [`of_shape`] writes.
+fn renamed_element(shape: &Shape, is_plain: bool) -> Value {
+    match (shape, shape.element()) {
+        (Shape::Object(names), _) => omit_empty([("fields", renamed(names))]),
+        (Shape::List(_) | Shape::Set(_), Some(object @ Shape::Object(_))) if !is_plain => {
+            renamed_element(object, is_plain)
+        }
+        (_, Some(element)) => omit_empty([("element", renamed_element(element, is_plain))]),
+        (_, None) => Value::Null,
+    }
 }
 
 fn object(names: &ObjectNames) -> Value {

@@ -14,6 +14,7 @@
 //! [`module`] the schema, [`mapping()`] what `pulumi convert` is told.
 
 mod fields;
+mod identifiers;
 mod inflect;
 mod kinds;
 mod mapping;
@@ -33,7 +34,8 @@ use std::sync::Arc;
 use denobridge_core::schema::ProviderSchema;
 
 use self::fields::Builder;
-pub use self::mapping::{mapped_provider, mapping};
+pub use self::identifiers::needs_identifier_repair;
+pub use self::mapping::{mapped_provider, mapping, mapping_with_functions};
 use self::module::Module;
 pub use self::package::unparameterized;
 use self::references::References;

@@ -1,5 +1,5 @@
 //! What we do better than the Go bridge, each difference by name, so that every one can be switched off and counted.
-//! `docs/reference/schema-repairs.md` gives the reason for each. No repair takes a property away or gives it another name.
+//! `docs/reference/schema-repairs.md` gives the reason for each. Only `identifiers` renames existing properties.
 
 use std::collections::BTreeSet;
 
@@ -63,25 +63,49 @@ impl Repair {
 
 /// The repairs that are on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Repairs(BTreeSet<Repair>);
+pub struct Repairs {
+    enabled: BTreeSet<Repair>,
+    identifiers: bool,
+}
 
 impl Repairs {
-    /// Every repair.
+    /// The name of the repair that [`Self::with_identifiers`] enables.
+    pub const IDENTIFIERS: &str = "identifiers";
+
+    /// Every [`Repair`]. This excludes [`Self::with_identifiers`], which changes names that programs may use.
     #[must_use]
     pub fn all() -> Self {
-        Self(Repair::ALL.into())
+        Self::from_iter(Repair::ALL)
     }
 
     /// None: names, types and texts are the Go bridge's.
     #[must_use]
     pub fn none() -> Self {
-        Self(BTreeSet::new())
+        Self::from_iter([])
     }
 
     /// Whether a repair is on.
     #[must_use]
     pub fn contains(&self, repair: Repair) -> bool {
-        self.0.contains(&repair)
+        self.enabled.contains(&repair)
+    }
+
+    /// Enables or disables renaming of properties that are not valid identifiers, such as `with-dash`.
+    #[must_use]
+    pub fn with_identifiers(self, identifiers: bool) -> Self {
+        Self { identifiers, ..self }
+    }
+
+    /// Whether properties that are not valid identifiers are renamed.
+    #[must_use]
+    pub fn has_identifiers(&self) -> bool {
+        self.identifiers
+    }
+
+    /// The names of the enabled repairs.
+    pub fn names(&self) -> impl Iterator<Item = &'static str> {
+        let enabled = Repair::ALL.into_iter().filter(|repair| self.contains(*repair));
+        enabled.map(Repair::name).chain(self.identifiers.then_some(Self::IDENTIFIERS))
     }
 }
 
@@ -93,6 +117,6 @@ impl Default for Repairs {
 
 impl FromIterator<Repair> for Repairs {
     fn from_iter<I: IntoIterator<Item = Repair>>(repairs: I) -> Self {
-        Self(repairs.into_iter().collect())
+        Self { enabled: repairs.into_iter().collect(), identifiers: false }
     }
 }

@@ -82,6 +82,8 @@ pub struct ObjectNames {
     by_pulumi: Vec<usize>,
     /// Positions in `fields`, sorted by script name.
     by_script: Vec<usize>,
+    /// The Pulumi names that the `identifiers` repair assigned, keyed by the names that they replace.
+    renamed: BTreeMap<Arc<str>, Arc<str>>,
 }
 
 /// One attribute or nested block: its names and what there is to know for translating its value.
@@ -210,7 +212,17 @@ impl ObjectNames {
             positions
         };
         let (by_pulumi, by_script) = (order(|field| &field.pulumi), order(|field| &field.script));
-        Self { fields, by_pulumi, by_script }
+        Self { fields, by_pulumi, by_script, renamed: BTreeMap::new() }
+    }
+
+    pub(crate) fn with_renamed(self, renamed: BTreeMap<Arc<str>, Arc<str>>) -> Self {
+        Self { renamed, ..self }
+    }
+
+    /// The field's Pulumi name before the `identifiers` repair, if that renamed it. State and inputs may still use it.
+    #[must_use]
+    pub fn old_name(&self, field: &Field) -> Option<&str> {
+        self.renamed.iter().find(|(_, current)| **current == field.pulumi).map(|(old, _)| &**old)
     }
 
     /// The field with that Terraform name.
@@ -220,9 +232,10 @@ impl ObjectNames {
         self.fields.get(position)
     }
 
-    /// The field with that Pulumi name.
+    /// The field with that Pulumi name, or with that [old name](Self::old_name).
     #[must_use]
     pub fn by_pulumi(&self, name: &str) -> Option<&Field> {
+        let name = self.renamed.get(name).map_or(name, |current| current);
         self.look_up(&self.by_pulumi, name, |field| &field.pulumi)
     }
 

@@ -5,6 +5,8 @@
 
 mod difference;
 mod goldens;
+mod identifiers;
+mod odd_names;
 mod pairs;
 mod recorded;
 mod repairs;

@@ -1,4 +1,4 @@
-# Names inside of an object type that are no names in any language come back as they were.
+# Attribute names that are not identifiers are renamed in the SDK and reach the provider unchanged.
 . "$SUPPORT/report.sh"
 provider
 both_tools

@@ -1,0 +1,30 @@
+from contextlib import ExitStack
+
+import pytest
+
+from harness.pulumi import Pulumi
+from harness.servers.kubernetes import Kubernetes
+from harness.session import Session
+from harness.workspace import Workspace
+
+
+def pytest_addoption(parser):
+    parser.addoption("--aws-stack", metavar="FILE", help="reuse the stack of `python3 -m regressions.aws_stack FILE`")
+
+
+@pytest.fixture(scope="session")
+def session():
+    with Session() as session:
+        yield session
+
+
+@pytest.fixture
+def project(session):
+    """Creates a Pulumi project for the given Terraform resource types."""
+    with ExitStack() as workspaces:
+        yield lambda *types: Pulumi(workspaces.enter_context(Workspace(session, types)))
+
+
+@pytest.fixture
+def kubernetes(session):
+    return session.shared(Kubernetes)

@@ -1,0 +1,1 @@
+"""Runs generated sequences under Terraform and Pulumi and compares the results. See docs/differential-testing.md."""

@@ -1,0 +1,74 @@
+"""The differences that the Pulumi engine forces on any provider.
+
+No rule may accept different server contents. Each rule is listed in docs/differential-testing.md.
+"""
+
+from differential.compare import Difference, Kind, StepResult
+from differential.execute import Record
+from harness.config import REFERENCE
+from harness.engine_events import UNKNOWN
+from harness.outcome import Outcome
+from harness.package import property_path
+
+_IMPACT = {None: 0, "update": 1, "replace": 2}
+
+
+def _unknown_inflated_preview(name: str, outcome: Outcome) -> bool:
+    """Whether the resource had an unknown input in the preview, and the update did less than previewed."""
+    if name not in outcome.previewed_steps or UNKNOWN not in repr(outcome.previewed_steps[name]["new"]["inputs"]):
+        return False
+    applied = outcome.applied.get(name)
+    return applied in _IMPACT and _IMPACT[applied] < _IMPACT.get(outcome.planned[name], 0)
+
+
+def unknown_input_resolved(difference: Difference, result: StepResult) -> bool:
+    """Terraform carries out a plan based on unknown values. Pulumi plans again once they are known, and may do less."""
+    name = difference.resource
+    if difference.kind not in (Kind.PREVIEW, Kind.KEPT) or not _unknown_inflated_preview(name, result.pulumi.outcome):
+        return False
+    planned = result.pulumi.outcome.planned[name]
+    return any(attempt.terraform.outcome.planned.get(name) == planned for attempt in result.attempts)
+
+
+def partly_unknown_output(difference: Difference, result: StepResult) -> bool:
+    """The engine hides a whole output from YAML programs if a part is unknown, although the provider knew the rest."""
+    outcome = result.pulumi.outcome
+    if difference.kind is not Kind.PREVIEW or not _unknown_inflated_preview(difference.resource, outcome):
+        return False
+    for parent, path in REFERENCE.findall(repr((result.step.config or {})[difference.resource])):
+        output, _, field = property_path(path).partition(".")
+        value = outcome.previewed_outputs.get(parent, {}).get(output)
+        if isinstance(value, dict) and UNKNOWN in repr(value) and value.get(field, UNKNOWN) != UNKNOWN:
+            return True
+    return False
+
+
+def progress_before_failure(difference: Difference, result: StepResult) -> bool:
+    """The engines order operations differently, so a failure leaves them with different parts of one plan done."""
+
+    def progress(record: Record) -> object:
+        objects = {key: item.content for key, item in record.objects.items() if key[0] == difference.resource}
+        return set(record.outcome.completed), objects
+
+    failure = result.failure
+    if failure is None or progress(failure.terraform) == progress(failure.pulumi):
+        return False
+    planned = failure.terraform.outcome.planned.get(difference.resource)
+    if difference.kind in (Kind.DESTROYED, Kind.KEPT):
+        return planned in ("create", "replace", "delete")
+    return difference.kind is Kind.UPDATED and planned is not None
+
+
+def update_after_failure(difference: Difference, result: StepResult) -> bool:
+    """The engine always updates a resource whose last update failed, even if nothing is left to change."""
+    if difference.kind is not Kind.UPDATED or result.failure is None:
+        return False
+    failed_update = result.failure.terraform.outcome.planned.get(difference.resource) == "update"
+    return failed_update and bool(result.pulumi.outcome.previewed_steps[difference.resource]["old"].get("initErrors"))
+
+
+RULES = (unknown_input_resolved, partly_unknown_output, progress_before_failure, update_after_failure)
+
+
+def explain(difference: Difference, result: StepResult) -> str | None:
+    return next((rule.__name__ for rule in RULES if rule(difference, result)), None)

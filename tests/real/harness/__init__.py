@@ -1,0 +1,1 @@
+"""Runs Terraform and Pulumi with real providers against servers on loopback."""

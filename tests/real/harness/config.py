@@ -1,0 +1,57 @@
+"""A description of infrastructure that can be rendered for Terraform and for Pulumi.
+
+Attributes have their Terraform names. A list of dictionaries is a list of blocks, and `${name.attribute}` in a
+string refers to another resource.
+"""
+
+import re
+from dataclasses import dataclass, field
+from typing import Any
+
+REFERENCE = re.compile(r"\$\{(\w+)\.([\w.]+)\}")
+
+# Replaced by the workspace's name prefix, so that concurrent runs can share a server.
+PREFIX = "@"
+
+PROVIDER_SETTINGS: dict[str, dict[str, Any]] = {
+    "aws": {
+        "s3_use_path_style": True,
+        "skip_credentials_validation": True,
+        "skip_metadata_api_check": "true",
+        "skip_requesting_account_id": True,
+        "max_retries": 2,
+    },
+    "vault": {"skip_child_token": True},
+}
+
+
+@dataclass(frozen=True)
+class Resource:
+    type: str
+    attributes: dict[str, Any]
+    pulumi_options: dict[str, Any] = field(default_factory=dict, repr=False)
+
+
+@dataclass(frozen=True)
+class Unknown:
+    """A value that is unknown until the resource named `source`, an `UNKNOWN_SOURCE`, is created."""
+
+    value: Any
+    source: str
+
+
+Config = dict[str, Resource]
+
+UNKNOWN_SOURCE = Resource("random_integer", {"min": 0, "max": 0})
+
+
+def resource(resource_type: str, /, **attributes: Any) -> Resource:
+    return Resource(resource_type, attributes)
+
+
+def provider_of(resource_type: str) -> str:
+    return resource_type.partition("_")[0]
+
+
+def dependencies(dependent: Resource) -> set[str]:
+    return {name for name, _ in REFERENCE.findall(repr(dependent.attributes))}

@@ -1,0 +1,126 @@
+"""Tool locations, a temporary directory and the isolated environment of all child processes."""
+
+import os
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack, suppress
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+TOOLS = ROOT / ".tools"
+TIMEOUT_SECONDS = 900
+
+Command = Sequence[str | Path]
+
+
+class SetupError(Exception):
+    """The harness failed, so the run proves nothing about denobridge."""
+
+
+def tool(relative: str) -> Path:
+    path = TOOLS / relative
+    if not path.exists():
+        raise SetupError(f"{path} does not exist\nhint: run `cargo xtask tools`")
+    return path
+
+
+def provider_binary(name: str) -> Path:
+    return tool(f"providers/terraform-provider-{name}")
+
+
+def denobridge_binary() -> Path:
+    path = Path(os.environ.get("DENOBRIDGE", ROOT / "target/debug/denobridge")).resolve()
+    if not path.is_file():
+        raise SetupError(f"{path} does not exist\nhint: run `cargo build` or set DENOBRIDGE")
+    return path
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return int(listener.getsockname()[1])
+
+
+class Sandbox(ExitStack):
+    """Stops its servers and removes its directory on exit."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="denobridge-real-")))
+        # A bound socket that does not listen refuses connections. As the proxy, it keeps all traffic on loopback.
+        closed = self.enter_context(socket.socket())
+        closed.bind(("127.0.0.1", 0))
+        nowhere = f"127.0.0.1:{closed.getsockname()[1]}"
+        cli_config = self.directory / "terraformrc"
+        cli_config.write_text(
+            f'provider_installation {{\nfilesystem_mirror {{\npath = "{self.mkdir("mirror")}"\n}}\n}}\n'
+        )
+        self.env = {
+            "PATH": f"{TOOLS / 'bin'}:{os.defpath}",
+            "HOME": str(self.directory),
+            "NO_COLOR": "1",
+            "AWS_EC2_METADATA_DISABLED": "true",
+            "CHECKPOINT_DISABLE": "1",
+            "TF_CLI_CONFIG_FILE": str(cli_config),
+            "HTTP_PROXY": f"http://{nowhere}",
+            "HTTPS_PROXY": f"http://{nowhere}",
+            "NO_PROXY": "localhost",
+            "DOCKER_HOST": f"tcp://{nowhere}",
+        }
+
+    def mkdir(self, name: str) -> Path:
+        return Path(tempfile.mkdtemp(prefix=f"{name}-", dir=self.directory))
+
+    def run(
+        self, command: Command, *, cwd: Path | None = None, env: dict[str, str] | None = None, user: str | None = None
+    ) -> str:
+        """Run a setup command that must succeed, and return its output."""
+        result = subprocess.run(
+            command,
+            cwd=cwd or self.directory,
+            env=self.env | (env or {}),
+            user=user,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=TIMEOUT_SECONDS,
+            check=False,
+        )
+        if result.returncode:
+            raise SetupError(f"{' '.join(map(str, command))} failed:\n{result.stdout}{result.stderr}")
+        return result.stdout
+
+    def serve(
+        self,
+        command: Command,
+        ready: Callable[[], object],
+        *,
+        cwd: Path | None = None,
+        env: dict[str, str] | None = None,
+        user: str | None = None,
+        stop: signal.Signals = signal.SIGKILL,
+    ) -> None:
+        """Start a server and wait until `ready` stops raising."""
+        log = self.directory / f"{Path(command[0]).name}.log"
+        with log.open("w") as output:
+            server = subprocess.Popen(
+                command,
+                cwd=cwd or self.directory,
+                env=self.env | (env or {}),
+                user=user,
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+            )
+        self.callback(server.wait)
+        self.callback(server.send_signal, stop)
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while server.poll() is None and time.monotonic() < deadline:
+            with suppress(OSError, SetupError):
+                ready()
+                return
+            time.sleep(0.3)
+        raise SetupError(f"{command[0]} did not start:\n{log.read_text()[-2000:]}")

@@ -1,0 +1,107 @@
+"""PostgreSQL, and a relay for its wire protocol."""
+
+import json
+import os
+import re
+import shutil
+import signal
+import socket
+import tempfile
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from socketserver import StreamRequestHandler
+from typing import Any
+
+from harness.sandbox import Sandbox, free_port, tool
+from harness.servers.relay import Admit, listen
+
+_WRITE = re.compile(rb"\s*(ALTER|CREATE|DROP|GRANT|REASSIGN|REVOKE)\b", re.IGNORECASE)
+_REJECTION = b"SELECT 'injected failure'::int\0"
+# Replacements for the two messages that carry SQL: Query and Parse.
+_REJECTED_MESSAGES = {b"Q": _REJECTION, b"P": b"\0" + _REJECTION + b"\0\0"}
+
+
+class PostgreSQL:
+    def __init__(self, sandbox: Sandbox) -> None:
+        self._sandbox = sandbox
+        # PostgreSQL refuses to run as root, and `nobody` may be unable to read the checkout or TMPDIR.
+        user = "nobody" if os.getuid() == 0 else None
+        home = Path(sandbox.enter_context(tempfile.TemporaryDirectory(prefix="pg", dir="/tmp")))
+        installation = tool("conda/bin/postgres").resolve().parents[1]
+        if user:
+            _copy_installation(sandbox, installation, home)
+            sandbox.run(["chown", "-R", user, home])
+            installation = home
+        initdb = ["--no-sync", "--username=postgres", "--auth=trust", "--encoding=UTF8", "data"]
+        sandbox.run([installation / "bin/initdb", *initdb], cwd=home, user=user)
+        self._port = free_port()
+        flags = ["-F", "-D", "data", "-h", "127.0.0.1", "-p", str(self._port), "-k", "", "-N", "300", "--jit=off"]
+        sandbox.serve(
+            [installation / "bin/postgres", *flags],
+            lambda: self.sql("select"),
+            cwd=home,
+            user=user,
+            stop=signal.SIGQUIT,
+        )
+
+    def sql(self, statement: str) -> str:
+        """Run SQL directly, bypassing fault injection."""
+        return self._sandbox.run([tool("conda/bin/psql"), "-XAtc", statement], env=_client_env(self._port)).strip()
+
+    def rows(self, query: str) -> list[dict[str, Any]]:
+        return list(json.loads(self.sql(f"select json_agg(result) from ({query}) result") or "[]"))
+
+    @contextmanager
+    def relay(self, admit: Admit) -> Iterator[dict[str, str]]:
+        address = ("127.0.0.1", self._port)
+
+        class Handler(StreamRequestHandler):
+            def handle(self) -> None:
+                with socket.create_connection(address) as server:
+                    server.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    threading.Thread(target=_pipe, args=(server, self.connection), daemon=True).start()
+                    try:
+                        self.forward(server)
+                    finally:
+                        with suppress(OSError):
+                            server.shutdown(socket.SHUT_RDWR)
+
+            def forward(self, server: socket.socket) -> None:
+                kind = b""  # The startup message has no type byte.
+                while length := self.rfile.read(4):
+                    body = self.rfile.read(int.from_bytes(length, "big") - 4)
+                    if kind in _REJECTED_MESSAGES and not admit(bool(_WRITE.match(body)), self.connection):
+                        body = _REJECTED_MESSAGES[kind]
+                    server.sendall(kind + (len(body) + 4).to_bytes(4, "big") + body)
+                    kind = self.rfile.read(1)
+
+        with listen(Handler) as port:
+            yield _client_env(port)
+
+
+def _client_env(port: int) -> dict[str, str]:
+    return {"PGHOST": "127.0.0.1", "PGPORT": str(port), "PGUSER": "postgres", "PGSSLMODE": "disable"}
+
+
+def _pipe(source: socket.socket, target: socket.socket) -> None:
+    with suppress(OSError):
+        while data := source.recv(65536):
+            target.sendall(data)
+        target.shutdown(socket.SHUT_RDWR)
+
+
+def _copy_installation(sandbox: Sandbox, source: Path, target: Path) -> None:
+    """Relocate the server's packages and shared libraries. The target path must not be longer than the source."""
+    manifests = (next(source.glob(f"conda-meta/{name}-[0-9]*.json")) for name in ("postgresql", "libpq", "tzdata"))
+    files = {file for manifest in manifests for file in json.loads(manifest.read_text())["files"]}
+    libraries = sandbox.run(["ldd", source / "bin/postgres", source / "bin/initdb"])
+    files |= {f"lib/{name}" for name in re.findall(r"(\S+) =>", libraries) if (source / "lib" / name).exists()}
+    for file in files:
+        (target / file).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(source / file, target / file)
+    # conda writes the installation path into the programs. Slashes pad the new path to the same length.
+    old = bytes(source)
+    for program in (target / "bin/postgres", target / "bin/initdb"):
+        program.write_bytes(program.read_bytes().replace(old, bytes(target).ljust(len(old), b"/")))

@@ -1,0 +1,32 @@
+"""The listener that all relays share."""
+
+import socket
+import socketserver
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from typing import Any
+
+# Receives whether a request is a write, and the client's socket. Returns whether to forward the request.
+Admit = Callable[[bool, socket.socket], bool]
+
+
+class _Listener(socketserver.ThreadingTCPServer):
+    daemon_threads = True
+    request_queue_size = 128
+
+    def finish_request(self, request: Any, client_address: Any) -> None:
+        request.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        with suppress(ConnectionError):  # Providers exit without closing their connections.
+            super().finish_request(request, client_address)
+
+
+@contextmanager
+def listen(handler: type[socketserver.BaseRequestHandler]) -> Iterator[int]:
+    """Serve `handler` in the background and yield its port."""
+    with _Listener(("127.0.0.1", 0), handler) as listener:
+        threading.Thread(target=listener.serve_forever, args=(0.1,), daemon=True).start()
+        try:
+            yield listener.server_address[1]
+        finally:
+            listener.shutdown()

@@ -1,0 +1,48 @@
+"""Drives Terraform with its default behaviour, which includes a refresh before every plan."""
+
+import json
+from typing import Any
+
+from harness import hcl
+from harness.config import Config
+from harness.faults import Fault
+from harness.outcome import Outcome
+from harness.sandbox import provider_binary, tool
+from harness.workspace import Workspace
+
+
+class Terraform:
+    def __init__(self, workspace: Workspace) -> None:
+        self.workspace = workspace
+        # Development overrides need no `terraform init` and skip hashing the provider on every command.
+        overrides = "".join(f'"hashicorp/{name}" = "{provider_binary(name).parent}"\n' for name in workspace.providers)
+        cli_config = workspace.directory / "terraformrc"
+        cli_config.write_text(f"provider_installation {{\ndev_overrides {{\n{overrides}}}\n}}\n")
+        workspace.env["TF_CLI_CONFIG_FILE"] = str(cli_config)
+
+    def up(self, config: Config, fault: Fault | None = None) -> Outcome:
+        settings = {name: values for name, values in self.workspace.providers.items() if values}
+        (self.workspace.directory / "main.tf").write_text(self.workspace.expand(hcl.render(config, settings)))
+        return self._run("apply", fault)
+
+    def destroy(self) -> Outcome:
+        return self._run("destroy")
+
+    def state(self) -> dict[str, Any]:
+        resources = json.loads((self.workspace.directory / "terraform.tfstate").read_text())["resources"]
+        return {resource["name"]: resource["instances"][0]["attributes"] for resource in resources}
+
+    def _run(self, command: str, fault: Fault | None = None) -> Outcome:
+        flags = ["-auto-approve", "-json", "-parallelism=40"]
+        ok, events, stderr = self.workspace.run([tool("bin/terraform"), command, *flags], fault)
+
+        def changes(kind: str, field: str) -> list[tuple[str, str]]:
+            return [(e[field]["resource"]["resource_name"], e[field]["action"]) for e in events if e["type"] == kind]
+
+        errors = [e["diagnostic"] for e in events if e["type"] == "diagnostic" and e["@level"] == "error"]
+        return Outcome(
+            ok,
+            "".join(f"{error['summary']} {error['detail']}\n" for error in errors) + stderr,
+            planned=dict(changes("planned_change", "change")),
+            completed=changes("apply_complete", "hook"),
+        )

@@ -1,0 +1,64 @@
+"""One project directory, with its own name prefix and its own relays to the shared servers."""
+
+import itertools
+import json
+import signal
+import subprocess
+from collections.abc import Iterable
+from contextlib import ExitStack
+from typing import Any
+
+from harness.config import PREFIX, PROVIDER_SETTINGS, provider_of
+from harness.faults import Fault, Gate
+from harness.sandbox import TIMEOUT_SECONDS, Command
+from harness.servers.kubernetes import Kubernetes
+from harness.servers.moto import Moto
+from harness.servers.postgresql import PostgreSQL
+from harness.servers.vault import Vault
+from harness.session import Session
+
+_SERVERS: dict[str, Any] = {"aws": Moto, "kubernetes": Kubernetes, "postgresql": PostgreSQL, "vault": Vault}
+# The tools and providers are short-lived Go programs that otherwise spend much of their time collecting garbage.
+_GO_TUNING = {"GOGC": "400", "GOMAXPROCS": "1"}
+_numbers = itertools.count()
+
+
+class Workspace(ExitStack):
+    def __init__(self, session: Session, types: Iterable[str]) -> None:
+        super().__init__()
+        self.session = session
+        self.types = sorted(set(types))
+        self.providers = {name: PROVIDER_SETTINGS.get(name, {}) for name in map(provider_of, self.types)}
+        self.prefix = f"w{next(_numbers):05}"
+        self.directory = session.mkdir(self.prefix)
+        self.env = session.env | _GO_TUNING
+        self.gate = Gate()
+        for name in self.providers.keys() & _SERVERS.keys():
+            relay = session.shared(_SERVERS[name]).relay(lambda is_write, client: self.gate.admit(is_write, client))
+            self.env |= self.enter_context(relay)
+
+    def expand(self, text: str) -> str:
+        return text.replace(PREFIX, self.prefix)
+
+    def sql(self, statement: str) -> str:
+        return self.session.shared(PostgreSQL).sql(self.expand(statement)).replace(self.prefix, PREFIX)
+
+    def run(self, command: Command, fault: Fault | None = None) -> tuple[bool, list[Any], str]:
+        """Run a command that prints JSON lines. Return whether it succeeded, those lines, and its stderr."""
+        with subprocess.Popen(
+            command,
+            cwd=self.directory,
+            env=self.env,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            encoding="utf-8",
+            errors="replace",
+        ) as process:
+            self.gate = Gate(fault, lambda: process.send_signal(signal.SIGINT))
+            try:
+                stdout, stderr = process.communicate(timeout=TIMEOUT_SECONDS)
+            finally:
+                process.kill()
+        events = [json.loads(line) for line in stdout.split("\n") if line.startswith('{"')]
+        return process.returncode == 0, events, stderr

@@ -1,0 +1,1 @@
+"""Regression tests with real providers."""

@@ -36,6 +36,9 @@ fn packages() -> Result<Vec<Package>, SchemaError> {
         packages.push(golden::named(word)?);
     }
     packages.extend(recorded::PROVIDERS.map(|name| recorded::package(name, Repairs::all())));
-    packages.push(generate_bridged(&odd_names::provider(), &odd_names::options())?);
+    let mut odd = odd_names::provider();
+    // Go SDKs with a bridged list resource do not compile, which would hide errors that names cause.
+    odd.list_resources.clear();
+    packages.push(generate_bridged(&odd, &odd_names::options())?);
     Ok(packages)
 }

@@ -29,7 +29,8 @@ under_pulumi() {
 
 # Makes the package of the provider, as `pulumi package add` does.
 sdk() {
-  rm -rf sdks
+  # Pulumi caches schemas by package parameter, which stays the same when a local provider changes.
+  rm -rf sdks "$PULUMI_HOME/schemas"
   quiet pulumi package gen-sdk "$PROGRAMS/pulumi-resource-denobridge" --language yaml --out sdks --non-interactive -- ./terraform-provider-x "$@"
 }
 

@@ -5,7 +5,8 @@ plugin=$PROGRAMS/pulumi-resource-terraform-provider
 package_of() {
   [ -e "$PEERS/$1" ] || fail "there is no $1: the case is run by cargo xtask peers"
   ln -sf "$PEERS/$1" terraform-provider-aws
-  rm -rf sdks
+  # Pulumi caches schemas by package parameter, which stays the same when a local provider changes.
+  rm -rf sdks "$PULUMI_HOME/schemas"
   quiet pulumi package gen-sdk "$plugin" --language yaml --out sdks -- ./terraform-provider-aws
   sed -i 's/^version: .*/version: 0.0.0-dev/' sdks/*/*.yaml
 }

@@ -9,7 +9,7 @@ exported --show-secrets > twice.json
 
 # The engine itself drops what it knows of dependencies by property.
 step "after one refresh"
-diff created.json once.json
+diff created.json once.json | grep '^[<>]'
 step "after two"
 diff once.json twice.json
 step "and nothing to do"

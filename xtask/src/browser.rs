@@ -27,5 +27,5 @@ pub fn run(project: &Project) -> Result<()> {
     };
     let wanted: Vec<Tool> = Tool::for_tests().collect();
     let tools = tools::install(project, &wanted)?;
-    test::end_to_end(project, &tools, "browser/", &[(VARIABLE, &browser)])
+    test::end_to_end(project, &tools, "browser/", (VARIABLE, browser))
 }

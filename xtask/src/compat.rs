@@ -10,7 +10,7 @@ use crate::tools::{self, Tool};
 /// What to run them under.
 #[derive(Args)]
 pub struct Options {
-    /// OpenTofu instead of Terraform.
+    /// OpenTofu instead of Terraform. It is built from Go modules first, which takes minutes once.
     #[arg(long)]
     opentofu: bool,
     /// Arguments for the test program, such as the name of a case.
@@ -20,7 +20,7 @@ pub struct Options {
 
 /// Installs the tools and runs the cases.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
-    let host = if options.opentofu { Tool::OpenTofu } else { Tool::Terraform };
+    let host = if options.opentofu { Tool::OpenTofuFromSource } else { Tool::Terraform };
     let tools = tools::install(project, &[Tool::Deno, host])?;
     let mut test = project.cargo();
     test.args(["test", "--workspace", "--test", "compat", "--"]).args(&options.arguments);

@@ -53,7 +53,7 @@ enum Task {
     Differential(differential::Options),
     /// Run the Go provider's configurations with our program in its place.
     Compat(compat::Options),
-    /// Run OpenTofu with integrations around its providers.
+    /// Run OpenTofu with integrations around its providers. It is built from Go modules first, which takes minutes once.
     #[command(name = "opentofu")]
     OpenTofu(opentofu::Options),
     /// Run the cases in which the Go bridge takes our place and we take its, and those with the AWS provider. Both are had

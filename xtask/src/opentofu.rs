@@ -15,9 +15,9 @@ pub struct Options {
     filter: String,
 }
 
-/// Installs the tools and runs the cases.
+/// Installs the tools, builds OpenTofu, which takes minutes once, and runs the cases.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
-    let wanted: Vec<Tool> = Tool::for_tests().collect();
+    let wanted: Vec<Tool> = Tool::for_tests().chain([Tool::OpenTofuFromSource]).collect();
     let tools = tools::install(project, &wanted)?;
-    test::end_to_end(project, &tools, &options.filter, &[])
+    test::end_to_end(project, &tools, &options.filter, ("DENOBRIDGE_TEST_OPENTOFU", tools.get(Tool::OpenTofu)?))
 }

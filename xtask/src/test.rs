@@ -90,12 +90,17 @@ pub fn environment(test: &mut Command, tools: &Paths) -> Result<()> {
     Ok(())
 }
 
-/// Runs the end-to-end cases that match `filter`, with additional environment variables.
-pub fn end_to_end(project: &Project, tools: &Paths, filter: &str, variables: &[(&str, &OsStr)]) -> Result<()> {
+/// Runs the end-to-end cases that match `filter`, with one additional environment variable.
+pub fn end_to_end(
+    project: &Project,
+    tools: &Paths,
+    filter: &str,
+    (variable, value): (&str, impl AsRef<OsStr>),
+) -> Result<()> {
     let mut run = project.cargo();
     run.args(["test", "--workspace", "--test", "end_to_end", "--", filter]);
     environment(&mut run, tools)?;
-    process::run(run.envs(variables.iter().copied()))
+    process::run(run.env(variable, value))
 }
 
 /// What was run so far, and how long it took.

@@ -35,8 +35,10 @@ pub enum Tool {
     Terraform,
     /// The oldest supported Terraform version, which runs a few cases.
     OldestTerraform,
-    /// The OpenTofu CLI.
+    /// The prebuilt OpenTofu that the default suite runs.
     OpenTofu,
+    /// A newer OpenTofu for optional tasks, which takes minutes to build.
+    OpenTofuFromSource,
     /// The Pulumi CLI.
     Pulumi,
     /// Pulumi's language host for YAML programs.
@@ -105,7 +107,8 @@ impl Tool {
             Self::Deno => "deno",
             Self::Terraform => "terraform",
             Self::OldestTerraform => "terraform-1.11",
-            Self::OpenTofu => "tofu",
+            Self::OpenTofu => "tofu-1.11",
+            Self::OpenTofuFromSource => "tofu",
             Self::Pulumi => "pulumi",
             Self::PulumiYaml => "pulumi-language-yaml",
             Self::LanguageHosts => "pulumi-language-hosts",
@@ -154,6 +157,7 @@ impl Tool {
             | Self::EverythingProvider
             | Self::ClassicProvider
             | Self::BenchProvider
+            | Self::OpenTofuFromSource
             | Self::GoBridge => Source::Go,
         })
     }

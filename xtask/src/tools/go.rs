@@ -80,6 +80,13 @@ fn program(tool: Tool) -> Result<GoProgram> {
             version_variable: None,
             folder: "bin",
         },
+        Tool::OpenTofuFromSource => GoProgram {
+            pin: "tests/tools/opentofu",
+            module: "github.com/opentofu/opentofu",
+            package: "github.com/opentofu/opentofu/cmd/tofu",
+            version_variable: None,
+            folder: "opentofu",
+        },
         Tool::GoBridge => GoProgram {
             pin: "tests/tools/go-bridge",
             module: "github.com/pulumi/pulumi-terraform-bridge/v3",

@@ -21,7 +21,8 @@ package_of aws-3/terraform-provider-aws
 pulumi package get-schema "$plugin" -- ./terraform-provider-aws |
   pick '{part: len(it[part]) for part in ["resources", "functions", "types"]} | {"variables": len(it["config"]["variables"])}'
 pu_preview | tee ours.txt
-with_go pu_preview >theirs.txt
+# The Go bridge drops the leading "./" and looks the provider up on PATH.
+PATH="$PWD:$PATH" with_go pu_preview >theirs.txt || fail "the Go bridge cannot preview: $(cat theirs.txt)"
 # Settings of the provider are text in the Go bridge.
 resources() { sed -n '/^    + aws:/,$p' "$1"; }
 diff <(resources ours.txt) <(resources theirs.txt) && echo "the Go bridge plans the same"

@@ -114,7 +114,9 @@ class _Generator:
         current = self._values[path]
         current = current.value if isinstance(current, Unknown) else current
         value = self._choices[path].edit(self._rng, current)
-        if value is not None and self._chance(15):
+        # With SDKv2, Terraform itself can fail to apply an unknown entry in a new map.
+        new_map_entry = current is None and len(path) > 2
+        if value is not None and self._chance(15) and not new_map_entry:
             unchanged = current is not None and self._chance(25)
             value = Unknown(current if unchanged else value, next(self._sources))
         return self._set(path, value)

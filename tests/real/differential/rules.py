@@ -43,6 +43,17 @@ def partly_unknown_output(difference: Difference, result: StepResult) -> bool:
     return False
 
 
+def dependent_edited_too(difference: Difference, result: StepResult) -> bool:
+    """The engine deletes a parent before it has seen the edit that replaces the dependent."""
+    name = difference.resource
+    step = result.pulumi.outcome.completed_steps.get(name)
+    if difference.kind is not Kind.ORDER or step is None or result.previous is None:
+        return False
+    old, new = ((side.step.config or {})[name].attributes for side in (result.previous, result))
+    edited = tuple(property_path(key) for key in old | new if old.get(key) != new.get(key))
+    return any(cause.startswith(edited) for cause in step.get("keys") or ())
+
+
 def progress_before_failure(difference: Difference, result: StepResult) -> bool:
     """The engines order operations differently, so a failure leaves them with different parts of one plan done."""
 
@@ -67,7 +78,13 @@ def update_after_failure(difference: Difference, result: StepResult) -> bool:
     return failed_update and bool(result.pulumi.outcome.previewed_steps[difference.resource]["old"].get("initErrors"))
 
 
-RULES = (unknown_input_resolved, partly_unknown_output, progress_before_failure, update_after_failure)
+RULES = (
+    unknown_input_resolved,
+    partly_unknown_output,
+    dependent_edited_too,
+    progress_before_failure,
+    update_after_failure,
+)
 
 
 def explain(difference: Difference, result: StepResult) -> str | None:

@@ -19,6 +19,8 @@ class Terraform:
         cli_config = workspace.directory / "terraformrc"
         cli_config.write_text(f"provider_installation {{\ndev_overrides {{\n{overrides}}}\n}}\n")
         workspace.env["TF_CLI_CONFIG_FILE"] = str(cli_config)
+        # Generating certificates for the plugin socket and trace logs takes almost half of a short command's time.
+        workspace.env |= {"TF_DISABLE_PLUGIN_TLS": "1", "TF_LOG_SDK": "off"}
 
     def up(self, config: Config, fault: Fault | None = None) -> Outcome:
         settings = {name: values for name, values in self.workspace.providers.items() if values}

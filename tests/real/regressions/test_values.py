@@ -51,3 +51,15 @@ def test_object_is_recorded_if_the_response_is_not_utf8(project):
         pulumi.destroy().check()
 
     assert [method for method in methods if method != "GET"] == ["POST", "DELETE"]
+
+
+def test_preview_shows_an_unknown_entry_in_a_new_map(project):
+    pulumi = project("kubernetes_config_map_v1", "random_integer")
+    pulumi.up({"settings": resource("kubernetes_config_map_v1", metadata=[{"name": "@"}])}).check()
+    labelled = resource(
+        "kubernetes_config_map_v1", metadata=[{"name": "@", "labels": {"team": Unknown("a", "source")}}]
+    )
+
+    outcome = pulumi.up({"source": UNKNOWN_SOURCE, "settings": labelled}).check()
+
+    assert outcome.planned == outcome.applied == {"source": "create", "settings": "update"}

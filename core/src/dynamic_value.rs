@@ -1,5 +1,7 @@
 //! A value on its way through the seam: still encoded, or already a value.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 
 use crate::cty::{self, Type, Value};
@@ -31,6 +33,25 @@ impl DynamicValue {
             Self::MessagePack(bytes) => cty::msgpack::decode(bytes, ty),
             Self::Json(bytes) => cty::json::decode(bytes, ty).map_err(Into::into),
             Self::Value(value) => Ok(value.clone()),
+        }
+    }
+
+    /// The attributes that can be decoded from an object that [`decode`](Self::decode) rejects. This recovers the ID of a
+    /// created object from an otherwise invalid response.
+    #[must_use]
+    pub fn decode_valid_attributes(&self, ty: &Type) -> Vec<(Arc<str>, Value)> {
+        let Type::Object(object) = ty else { return Vec::new() };
+        match self {
+            Self::Absent => Vec::new(),
+            Self::MessagePack(bytes) => cty::msgpack::valid_attributes(bytes, object),
+            Self::Json(bytes) => {
+                let json: serde_json::Value = serde_json::from_str(&cty::utf8::repaired(bytes)).unwrap_or_default();
+                let decoded = object.attributes.iter().filter_map(|(name, ty)| {
+                    Some((Arc::clone(name), cty::json::from_json(json.get(&**name)?, ty).ok()?))
+                });
+                decoded.collect()
+            }
+            Self::Value(value) => value.as_entries().cloned().into_iter().flatten().collect(),
         }
     }
 

@@ -38,7 +38,8 @@ impl From<Failure> for JsonError {
 /// The text is not such a value, or exceeds [`crate::limits`].
 pub fn decode(bytes: &[u8], ty: &Type) -> Result<Value, JsonError> {
     // The parser's message says where in the text, and quotes none of it beyond a character.
-    let json: Json = serde_json::from_slice(bytes).map_err(|error| Failure::new(format!("invalid JSON: {error}")))?;
+    let json: Json = serde_json::from_str(&super::utf8::repaired(bytes))
+        .map_err(|error| Failure::new(format!("invalid JSON: {error}")))?;
     from_json(&json, ty)
 }
 

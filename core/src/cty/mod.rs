@@ -17,6 +17,7 @@ mod set;
 mod ty;
 pub mod type_json;
 pub mod unify;
+pub(crate) mod utf8;
 mod value;
 
 pub use marks::Marks;

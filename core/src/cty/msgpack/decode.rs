@@ -7,7 +7,7 @@ use super::read::{Numeral, Reader};
 use super::refinement;
 use crate::cty::failure::{Failure, too_deep};
 use crate::cty::value::normalize;
-use crate::cty::{Number, NumberError, ObjectType, PathStep, Type, Value, ValueKind, canonical, type_json};
+use crate::cty::{Number, NumberError, ObjectType, PathStep, Type, Value, ValueKind, canonical, type_json, utf8};
 use crate::limits::MAX_DEPTH;
 
 pub(super) fn decode(bytes: &[u8], ty: &Type) -> Result<Value, Failure> {
@@ -15,6 +15,24 @@ pub(super) fn decode(bytes: &[u8], ty: &Type) -> Result<Value, Failure> {
     let mut reader = Reader::new(bytes);
     let value = value(&mut reader, &ty, MAX_DEPTH)?;
     if reader.is_at_end() { Ok(value) } else { Err(Failure::new("extra data after the value")) }
+}
+
+/// Decodes the attributes of an object one by one. Skips invalid ones, and stops where the data is malformed.
+pub(crate) fn valid_attributes(bytes: &[u8], object: &ObjectType) -> Vec<(Arc<str>, Value)> {
+    let mut reader = Reader::new(bytes);
+    let mut valid = Vec::new();
+    for _ in 0..reader.map_length("an object is required").unwrap_or(0) {
+        let Ok(name) = reader.blob("an attribute name is required") else { break };
+        if let Some((name, ty)) = object.attributes.get_key_value(&*utf8::repaired(name))
+            && let Ok(value) = value(&mut reader.clone(), &ty.to_value_type(), MAX_DEPTH - 1)
+        {
+            valid.push((Arc::clone(name), value));
+        }
+        if reader.skip().is_err() {
+            break;
+        }
+    }
+    valid
 }
 
 /// Reads one value that nests at most `depth` levels.
@@ -28,7 +46,7 @@ fn value(reader: &mut Reader<'_>, ty: &Type, depth: usize) -> Result<Value, Fail
     match ty {
         Type::Bool => return reader.bool().map(Value::bool),
         Type::Number => return number(reader).map(Value::number),
-        Type::String => return reader.text("a string is required").map(Value::string),
+        Type::String => return reader.blob("a string is required").map(utf8::repaired).map(Value::string),
         _ => {}
     }
     let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
@@ -90,7 +108,7 @@ fn map(reader: &mut Reader<'_>, element: &Type, depth: usize) -> Result<Value, F
     let length = reader.map_length("a map is required")?;
     let mut entries = Vec::with_capacity(length);
     for _ in 0..length {
-        let key = normalize(reader.text("the keys of a map must be strings")?);
+        let key = normalize(&utf8::repaired(reader.blob("the keys of a map must be strings")?));
         match value(reader, element, depth) {
             Ok(value) => entries.push((key, value)),
             Err(failure) => return Err(failure.within(PathStep::Key(key))),
@@ -103,7 +121,7 @@ fn attributes(reader: &mut Reader<'_>, object: &ObjectType, depth: usize) -> Res
     let length = reader.map_length("an object is required")?;
     let mut attributes = Vec::with_capacity(length);
     for _ in 0..length {
-        let given = reader.text("the attribute names of an object must be strings")?;
+        let given = &*utf8::repaired(reader.blob("the attribute names of an object must be strings")?);
         let known = object.attributes.get_key_value(given);
         let Some((name, ty)) = known.or_else(|| object.attributes.get_key_value(&*normalize(given))) else {
             return Err(Failure::new(format!("unsupported attribute {given:?}")));

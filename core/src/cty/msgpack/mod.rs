@@ -16,6 +16,8 @@ mod refinement;
 mod tests;
 mod write;
 
+pub(crate) use decode::valid_attributes;
+
 /// Why bytes are not a value of a type.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{}{message}", at(path))]

@@ -3,6 +3,7 @@
 use crate::cty::failure::Failure;
 
 /// A position in bytes. Every read fails at the end instead of going past it.
+#[derive(Clone)]
 pub(super) struct Reader<'b> {
     bytes: &'b [u8],
 }
@@ -140,6 +141,24 @@ impl<'b> Reader<'b> {
             _ => return Err(Failure::new(required)),
         };
         if length > self.bytes.len() / 2 { Err(ended()) } else { Ok(length) }
+    }
+
+    /// Skips one item of any type, with everything inside it.
+    pub(super) fn skip(&mut self) -> Result<(), Failure> {
+        const REQUIRED: &str = "a value is required";
+        let mut pending = 1_usize;
+        while pending > 0 {
+            let children = match self.peek()? {
+                0x80..=0x8f | 0xde | 0xdf => 2 * self.map_length(REQUIRED)?,
+                0x90..=0x9f | 0xdc | 0xdd => self.array_length(REQUIRED)?,
+                0xc0 | 0xc2 | 0xc3 => self.marker().map(|_| 0)?,
+                0xa0..=0xbf | 0xc4..=0xc6 | 0xd9..=0xdb => self.blob(REQUIRED).map(|_| 0)?,
+                0xc7..=0xc9 | 0xd4..=0xd8 => self.extension().map(|_| 0)?,
+                _ => self.numeral().map(|_| 0)?,
+            };
+            pending = (pending - 1).saturating_add(children);
+        }
+        Ok(())
     }
 
     /// The next item if it is an extension value.

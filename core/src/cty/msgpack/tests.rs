@@ -74,7 +74,6 @@ fn text_is_normalised() {
     let decomposed = encode(&Value::string("he\u{301}"), &Type::String).unwrap();
     assert_eq!(hex(&decomposed), "a368c3a9");
     assert_eq!(decode(b"\xa4he\xcc\x81", &Type::String).unwrap(), Value::string("hé"));
-    assert_eq!(refused("a1ff", &Type::String), "text is not UTF-8");
 }
 
 #[test]
@@ -213,4 +212,11 @@ fn long_prefixes_are_shortened() {
     let value = decode(&bytes, &Type::String).unwrap();
     let ValueKind::Unknown(_, Some(refinement)) = value.kind() else { panic!("{value:?}") };
     assert_eq!(refinement.string_prefix.as_deref(), Some("é".repeat(126).as_str()));
+}
+
+#[test]
+fn each_byte_of_invalid_utf8_is_replaced() {
+    assert_eq!(super::decode(b"\xa4a\xe2\x82b", &Type::String), Ok(Value::string("a\u{fffd}\u{fffd}b")));
+    let map = Value::map(Type::Bool, [("\u{fffd}", Value::bool(true))]);
+    assert_eq!(super::decode(b"\x81\xa1\xff\xc3", &map.ty()), Ok(map));
 }

@@ -62,6 +62,11 @@ pub struct PulumiStep {
     pub verb: &'static str,
 }
 
+/// An extension of a [`Call`] that marks a hypothetical request, such as a plan of candidate inputs during an import. Its
+/// result is never applied, so policies and reports skip it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Speculative;
+
 struct Silent;
 
 impl LogSink for Silent {

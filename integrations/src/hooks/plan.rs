@@ -1,5 +1,6 @@
 //! Around PlanResourceChange.
 
+use denobridge_core::call::Speculative;
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, decide_action};
 use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeResponse};
@@ -119,7 +120,7 @@ impl Hooks {
     fn is_silent_plan(&self, call: &Call, request: &PlanResourceChangeRequest, plan: Option<&String>) -> bool {
         let (name, config) = (&request.type_name, &request.config);
         let is_creation = request.prior_state.is_null();
-        if plan.is_some_and(|plan| self.previews.has_now(plan)) {
+        if call.extension::<Speculative>().is_some() || plan.is_some_and(|plan| self.previews.has_now(plan)) {
             return true;
         }
         if is_creation && self.repeats.take(Kind::Creation, name, self.subject(call), config) {

@@ -40,7 +40,8 @@ pub(super) async fn start(
             launch(LaunchOptions { start_limit, ..LaunchOptions::new(&found.title, program, log, spawner) }).await
         }
     };
-    started.map_err(|error| {
+    // After Ctrl-C, the response is the only record of what the provider created.
+    started.map(|provider| provider.with_stop_grace(Duration::MAX)).map_err(|error| {
         let advice = match error {
             LaunchError::Silent { .. } => format!("\nIf it needs longer, set {START_TIMEOUT} to more seconds."),
             _ => String::new(),

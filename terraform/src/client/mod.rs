@@ -79,6 +79,13 @@ impl ForeignProvider {
         Self { name, transport, process, stop_grace, schema, overheard, stopped }
     }
 
+    /// Sets how long a cancelled call is awaited before it is abandoned.
+    #[must_use]
+    pub fn with_stop_grace(mut self, stop_grace: Duration) -> Self {
+        self.stop_grace = stop_grace;
+        self
+    }
+
     /// What is put here of its schema is not asked for any more.
     pub(crate) fn overheard(&self) -> &Arc<Overheard> {
         &self.overheard

@@ -74,6 +74,11 @@ impl EngineLog {
         }
     }
 
+    /// The engine's address, if there is an engine.
+    pub(crate) fn address(&self) -> Option<String> {
+        self.0.address.lock().unwrap_or_else(PoisonError::into_inner).clone().filter(|address| !address.is_empty())
+    }
+
     /// Remembers what is secret in properties, so that it is never shown.
     pub fn learn(&self, properties: &PropertyMap) {
         let mut found = Secrets::default();

@@ -17,6 +17,7 @@
 mod assets;
 mod configured;
 mod conventions;
+mod deployment;
 pub mod engine;
 mod errors;
 mod instances;

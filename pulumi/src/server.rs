@@ -45,7 +45,8 @@ pub struct Options {
     /// Where the engine listens, from the command line. None: this process was started by hand and the engine attaches
     /// to it; then it lives until it is interrupted.
     pub engine_address: Option<String>,
-    /// How long a provider may go on after it was told to stop, before its call is given up. Default: 10 seconds.
+    /// How long to wait for a cancelled call before abandoning it, along with any object that it creates. Default: no
+    /// limit. Calls to bridged providers are never abandoned.
     pub stop_grace: Duration,
     /// How long to wait for running calls when the process is asked to end. The engine kills it after five seconds; default: 4.
     pub shutdown_limit: Duration,
@@ -65,7 +66,7 @@ impl Options {
             plugin_name: plugin_name.into(),
             plugin_version: plugin_version.into(),
             engine_address,
-            stop_grace: Duration::from_secs(10),
+            stop_grace: Duration::MAX,
             shutdown_limit: Duration::from_secs(4),
             recorder: None,
         }

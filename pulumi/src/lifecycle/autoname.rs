@@ -24,6 +24,7 @@ const SUFFIX_LENGTH: usize = 7;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Naming {
     old_inputs: PropertyMap,
+    pub(super) old_outputs: PropertyMap,
     seed: Vec<u8>,
     wish: Wish,
 }
@@ -41,12 +42,22 @@ enum Wish {
 }
 
 impl Naming {
-    pub(crate) fn new(request: &CheckRequest, old_inputs: PropertyMap) -> Self {
+    pub(crate) fn new(request: &CheckRequest, old_inputs: PropertyMap, old_outputs: PropertyMap) -> Self {
         let wish = request.autonaming.as_ref().map_or(Wish::Unsaid, |options| match options.mode() {
             Mode::Disable => Wish::Disabled,
             Mode::Propose | Mode::Enforce => Wish::Name(options.proposed_name.clone()),
         });
-        Self { old_inputs, seed: request.random_seed.clone(), wish }
+        Self { old_inputs, old_outputs, seed: request.random_seed.clone(), wish }
+    }
+
+    /// Whether a new object gets a generated name.
+    pub(super) fn is_enabled(&self) -> bool {
+        self.wish != Wish::Disabled
+    }
+
+    /// Whether the inputs are for an object that does not exist yet: a new resource or a replacement.
+    pub(super) fn is_new(&self) -> bool {
+        self.old_inputs.is_empty() && self.old_outputs.is_empty()
     }
 }
 
@@ -79,6 +90,13 @@ impl Operation {
             && matches!(kept.plain(), PropertyValue::String(_))
         {
             return Ok(kept.clone());
+        }
+        if !naming.is_new() {
+            // A generated name would rename or replace the object.
+            let current = naming.old_outputs.get(&*field.pulumi).filter(|_| field.required);
+            return current
+                .cloned()
+                .ok_or_else(|| "the program must set it, because the resource already exists".to_owned());
         }
         let name = match &naming.wish {
             Wish::Disabled => {

@@ -8,7 +8,7 @@ use denobridge_core::provider::*;
 use denobridge_core::{Diagnostics, DynamicValue};
 use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath, Shape};
 
-use super::{CAPABILITIES, Naming, Operation};
+use super::{CAPABILITIES, Edit, Naming, Operation, unknowns};
 use crate::assets;
 use crate::errors::{Failure, diagnostic_text};
 use crate::property_value::{Output, PropertyMap, PropertyValue};
@@ -33,9 +33,10 @@ impl Operation {
         naming: &Naming,
     ) -> Result<(PropertyMap, Vec<CheckFailure>), Failure> {
         self.learn(&[&inputs]);
+        self.end_probes();
         let given = inputs.clone();
         let mut inputs = inputs;
-        let (named, refused) = match self.autoname(&mut inputs, naming) {
+        let (mut named, refused) = match self.autoname(&mut inputs, naming) {
             Ok(named) => (named, None),
             Err(refused) => (Vec::new(), Some(refused)),
         };
@@ -43,11 +44,24 @@ impl Operation {
         // The program may say by another property how to name it (`name_prefix`), or the provider may want other names:
         // what is wrong only because of a name that nobody asked for is not wrong.
         if !failures.is_empty() && !named.is_empty() && self.checked(&given).await?.is_ok() {
-            (inputs, failures) = (given, Vec::new());
+            (inputs, failures, named) = (given, Vec::new(), Vec::new());
         }
         if let Some(refused) = refused {
             failures.retain(|failure| failure.property != refused.property);
             failures.insert(0, refused);
+        }
+        let existing = Some(&naming.old_outputs).filter(|outputs| !outputs.is_empty());
+        let existing = existing.map(|outputs| Edit::none(outputs, &inputs).live_object(false));
+        let previous = self.track(|progress| {
+            progress.checked = true;
+            progress.auto_named = !named.is_empty() && naming.is_enabled();
+            std::mem::replace(&mut progress.live, existing)
+        });
+        // A second Check, without the old state, means that the engine has decided on a replacement.
+        if let Some(old) =
+            previous.filter(|old| !old.applied && naming.is_new() && failures.is_empty() && !self.is_action())
+        {
+            self.begin_replacement(&old.outputs, inputs.clone()).await?;
         }
         Ok((secret_inputs(inputs, self.fields()), failures))
     }
@@ -75,7 +89,11 @@ impl Operation {
             return Ok(Err(failures.collect()));
         }
         let checked = Checked { config, own };
-        let failures = self.told(&self.validate(&checked).await?);
+        // The update validates these blocks when they are known.
+        let block = &self.schema()?.block;
+        let diagnostics = self.validate(&checked).await?.into_iter();
+        let failures =
+            self.told(&diagnostics.filter(|it| !unknowns::blames_unknown_blocks(block, &checked.config, it)).collect());
         Ok(if failures.is_empty() { Ok(checked) } else { Err(failures) })
     }
 

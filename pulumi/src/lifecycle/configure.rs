@@ -171,8 +171,13 @@ pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse 
         detailed.add(path, change, false, true);
     }
     if detailed.is_empty() {
-        // The engine compares the rest, such as the version, itself.
-        return DiffResponse::default();
+        // Left to itself, the engine reports an update whenever the settings are not identical. That is right for a new
+        // version and for a value that must now be encrypted, but not for the Go bridge's encoding of the same value.
+        let is_secret = |value: &PropertyValue| value.contains_secret() || decoded_setting(value).contains_secret();
+        let must_store = ENGINE_SETTINGS.iter().any(|name| present(old, name) != present(new, name))
+            || new.iter().any(|(name, value)| value.contains_secret() && !old.get(name).is_some_and(is_secret));
+        let changes = if must_store || old == new { DiffChanges::DiffUnknown } else { DiffChanges::DiffNone };
+        return DiffResponse { changes: changes.into(), ..DiffResponse::default() };
     }
     DiffResponse {
         diffs: detailed.properties(),
@@ -189,14 +194,20 @@ fn present(settings: &PropertyMap, name: &str) -> Option<PropertyValue> {
 
 /// Whether two settings mean the same, of which one may be JSON text and the other not.
 fn same_setting(before: &PropertyValue, after: &PropertyValue) -> bool {
-    let structure = |value: &PropertyValue| match value {
-        PropertyValue::String(text) if text.starts_with(['[', '{']) => {
-            from_json_text(text).map_or_else(|_| value.clone(), |value| value.without_secrets())
-        }
+    let [old, new] = [before, after].map(|value| decoded_setting(value).without_secrets());
+    match (before, after) {
+        // "1.10" and "1.1" are different strings.
+        (PropertyValue::String(text), PropertyValue::String(_)) if !text.starts_with(['[', '{']) => before == after,
+        _ => old == new,
+    }
+}
+
+/// The value that a setting encodes if it is a JSON string, or else the setting itself.
+fn decoded_setting(value: &PropertyValue) -> PropertyValue {
+    match value {
+        PropertyValue::String(text) => from_json_text(text).unwrap_or_else(|_| value.clone()),
         other => other.clone(),
-    };
-    let is_text = |value: &PropertyValue| matches!(value, PropertyValue::String(_));
-    before == after || ((is_text(before) || is_text(after)) && structure(before) == structure(after))
+    }
 }
 
 /// Settings with what the schema calls sensitive as secrets. One that is JSON text with something sensitive or secret
@@ -295,8 +306,16 @@ mod tests {
     fn the_form_of_a_setting_is_no_difference() {
         let native = PropertyValue::Object(settings(&[("a", PropertyValue::Bool(true))]));
         let of = |value: PropertyValue| settings(&[("nested", value)]);
-        assert_eq!(diff_config(&of(native.clone()), &of(r#"{"a": true}"#.into())), DiffResponse::default());
-        assert_eq!(diff_config(&of(r#"{"a":true}"#.into()), &of(r#"{ "a": true }"#.into())), DiffResponse::default());
+        for (old, new, expected) in [
+            (r#"{"a": true}"#, native.clone(), DiffChanges::DiffNone),
+            (r#"{"a":true}"#, r#"{ "a": true }"#.into(), DiffChanges::DiffNone),
+            ("true", PropertyValue::Bool(true), DiffChanges::DiffNone),
+            ("4", PropertyValue::Number(4.0), DiffChanges::DiffNone),
+            ("1.10", "1.1".into(), DiffChanges::DiffSome),
+            ("token", PropertyValue::from("token").into_secret(), DiffChanges::DiffUnknown),
+        ] {
+            assert_eq!(diff_config(&of(old.into()), &of(new)).changes(), expected, "{old}");
+        }
         assert_eq!(diff_config(&of(native), &of(r#"{"a": false}"#.into())).diffs, ["nested"]);
     }
 }

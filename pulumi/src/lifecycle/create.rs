@@ -1,9 +1,9 @@
 //! Create: plan from nothing, and carry it out unless this is a preview.
 
-use super::Operation;
+use super::{Edit, Operation};
 use crate::assets;
 use crate::errors::Failure;
-use crate::lifecycle::plan::Applied;
+use crate::lifecycle::plan::{Applied, Plan};
 use crate::property_value::PropertyMap;
 
 impl Operation {
@@ -12,15 +12,21 @@ impl Operation {
             return self.create_action(inputs).await;
         }
         self.learn(&[&inputs]);
-        let mut loaded = inputs.clone();
-        assets::load(&mut loaded).await?;
-        let nothing = self.nothing()?;
-        let config = self.config_over(loaded, &nothing.value, &[])?;
-        let plan = self.plan(nothing, config).await?;
+        let plan = self.plan_creation(inputs.clone()).await?;
         if self.is_preview() {
             let id = self.own_id(&plan.planned).unwrap_or_default();
             return Ok(Applied { id, outputs: self.previewed(&plan), left_out: Vec::new() });
         }
-        self.apply(plan, &inputs).await
+        let applied = self.apply(plan, &inputs).await?;
+        let live = Edit::none(&applied.outputs, &inputs).live_object(true);
+        self.track(|progress| (progress.created, progress.live) = (true, Some(live)));
+        Ok(applied)
+    }
+
+    pub(super) async fn plan_creation(&self, mut inputs: PropertyMap) -> Result<Plan, Failure> {
+        assets::load(&mut inputs).await?;
+        let nothing = self.nothing()?;
+        let config = self.config_over(inputs, &nothing.value, &[])?;
+        self.plan(nothing, config).await
     }
 }

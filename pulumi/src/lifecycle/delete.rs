@@ -4,25 +4,52 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::ApplyResourceChangeRequest;
 
-use super::Operation;
 use super::prior::Prior;
+use super::recovery::Current;
+use super::{Edit, Operation};
+use crate::deployment::Progress;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
+use crate::state::Status;
 
 impl Operation {
-    pub(crate) async fn delete(&self, outputs: &PropertyMap) -> Result<(), Failure> {
+    /// Deletes an object. `in_deployment` is false for a client other than the engine, which may delete what it has just
+    /// created. The engine never does, so its Delete after a Create is always for the replaced object.
+    pub(crate) async fn delete(
+        &self,
+        outputs: &PropertyMap,
+        old_inputs: &PropertyMap,
+        in_deployment: bool,
+    ) -> Result<(), Failure> {
         if self.is_action() {
             // What an action has done stays done.
             return Ok(());
         }
-        self.learn(&[outputs]);
+        self.learn(&[outputs, old_inputs]);
         self.require_configured()?;
-        let prior = self.prior(outputs).await?;
+        let stored = self.prior(outputs).await?;
+        let prior = match self.current(&stored, &Edit::none(outputs, old_inputs), false).await {
+            Ok(Current::Stored(prior) | Current::Refreshed(prior)) => prior,
+            Ok(Current::Gone) => return Ok(()),
+            // A half-created object may be unreadable. That must not make it impossible to delete.
+            Err(Failure::Provider(_)) if self.status(outputs)? == Status::Tainted => stored,
+            Err(failure) => return Err(failure),
+        };
+        let Progress { live, created, .. } = self.progress();
+        match live.filter(|live| in_deployment && (created || live.outputs != *outputs)) {
+            Some(live) => self.delete_superseded(prior, &live).await,
+            None => self.destroy(prior).await,
+        }
+    }
+
+    pub(super) async fn destroy(&self, prior: Prior) -> Result<(), Failure> {
         let schema = self.schema()?;
         let ty = schema.implied_type();
         // There is no configuration to hold the limit: providers look for it in the state.
-        let value = self.with_limit(&schema.block, &prior.value).unwrap_or_else(|| prior.value.clone());
-        let prior = Prior { value, ..prior };
+        let prior = match self.with_limit(&schema.block, &prior.value) {
+            Some(value) => Prior { value, private: self.private_with_limit(&prior.private), ..prior },
+            None => prior,
+        };
         let nothing = Value::null(ty.clone());
         let mut planned_private = prior.private.clone();
         let mut planned_identity = None;

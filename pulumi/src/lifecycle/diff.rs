@@ -1,218 +1,133 @@
-//! Diff: what would change, and whether the resource would have to be replaced.
+//! Diff: reports what would change, and whether the resource must be replaced.
 
-use denobridge_core::cty::{Path, PathStep, Value};
+use std::sync::Arc;
+
 use denobridge_core::planning::Action;
-use denobridge_sdk_gen::{Field, PropertyPath};
+use denobridge_sdk_gen::PropertyPath;
 
-use super::Operation;
-use super::detailed_diff::{Change, DetailedDiff, Difference, agrees, differences, overlap};
-use super::ignored;
-use super::plan::Plan;
+use super::prior::Prior;
+use super::recovery::{Current, UNTAINT};
+use super::{Operation, ignored};
+use crate::deployment::LiveObject;
 use crate::errors::Failure;
-use crate::property_value::{PropertyMap, PropertyValue};
+use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::diff_response::DiffChanges;
-use crate::translate::{inputs, outputs};
+use crate::state::Status;
+use crate::translate::outputs;
 
-impl Operation {
-    pub(crate) async fn diff(
-        &self,
-        outputs: &PropertyMap,
-        old_inputs: &PropertyMap,
-        inputs: PropertyMap,
-        ignored: &[PropertyPath],
-    ) -> Result<DiffResponse, Failure> {
-        if self.is_action() {
-            return self.diff_action(outputs, old_inputs, inputs, ignored).await;
-        }
-        self.learn(&[outputs, old_inputs, &inputs]);
-        let given = inputs.clone();
-        let prior = self.prior(outputs).await?;
-        let ignored = ignored::resolvable(ignored, &outputs::root(&prior.value, self.fields()));
-        let config = self.config_over(inputs, &prior.value, &ignored)?;
-        let plan = self.plan(prior, config).await?;
-        Ok(self.diff_of(&plan, &Seen { outputs, old_inputs, inputs: &given, ignored: &ignored }))
+/// A stored resource and the inputs that the program now gives it.
+#[derive(Clone, Copy)]
+pub(crate) struct Edit<'e> {
+    pub(crate) outputs: &'e PropertyMap,
+    pub(crate) old_inputs: &'e PropertyMap,
+    pub(crate) inputs: &'e PropertyMap,
+    /// The paths of the `ignoreChanges` option.
+    pub(crate) ignored: &'e [PropertyPath],
+}
+
+impl<'e> Edit<'e> {
+    /// A stored resource in a request that carries no new inputs.
+    pub(crate) fn none(outputs: &'e PropertyMap, old_inputs: &'e PropertyMap) -> Self {
+        Self { outputs, old_inputs, inputs: old_inputs, ignored: &[] }
     }
 
-    fn diff_of(&self, plan: &Plan, seen: &Seen<'_>) -> DiffResponse {
-        let none =
-            DiffResponse { changes: DiffChanges::DiffNone.into(), has_detailed_diff: true, ..Default::default() };
-        if plan.action == Action::NoOp {
-            // What the program gives is all that can be shown of it, and the engine compares that by itself.
-            return match self.former_type(seen.outputs) {
-                Some(_) => DiffResponse { changes: DiffChanges::DiffSome.into(), ..DiffResponse::default() },
-                None => none,
-            };
+    pub(super) fn live_object(&self, applied: bool) -> Arc<LiveObject> {
+        let (outputs, inputs, ignored) = (self.outputs.clone(), self.inputs.clone(), self.ignored.to_vec());
+        Arc::new(LiveObject { outputs, inputs, ignored, applied })
+    }
+}
+
+impl Operation {
+    pub(crate) async fn diff(&self, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
+        if self.is_action() {
+            return self.diff_action(edit.outputs, edit.old_inputs, edit.inputs.clone(), edit.ignored).await;
         }
-        let mut detailed = DetailedDiff::default();
-        // What the provider computes anew is a consequence, not what the user has changed.
-        let shown = |difference: &Difference| {
-            let planned = !difference.unknown && self.conventions().shows_planned_defaults();
-            planned || !self.is_consequence(&difference.path, plan, seen.old_inputs)
+        self.learn(&[edit.outputs, edit.old_inputs, edit.inputs]);
+        if self.is_probe(edit) {
+            return self.probe(edit).await;
+        }
+        let progress = self.progress();
+        if progress.refreshed && !progress.checked {
+            // The engine only displays this result, as the outcome of the refresh.
+            self.track(|progress| progress.refreshed = false);
+            return self.diff_from(self.prior(edit.outputs).await?, edit).await;
+        }
+        let response = self.diff_edit(edit).await?;
+        if self.is_bridged() && response.delete_before_replace && !response.replaces.is_empty() {
+            self.warn_of_other_plugins();
+        }
+        let live = progress.checked.then(|| edit.live_object(false));
+        self.track(|progress| {
+            progress.has_changes = Some(response.changes() == DiffChanges::DiffSome);
+            progress.live = live;
+        });
+        Ok(response)
+    }
+
+    /// Compares the inputs with the real state of the object, as far as that is known.
+    pub(super) async fn diff_edit(&self, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
+        let (status, name) = (self.status(edit.outputs)?, &self.subject.name);
+        if status == Status::Tainted {
+            self.warn_once(&format!(
+                "{name:?} is tainted because its creation failed, so it must be replaced.\n\
+                 hint: to keep the object, run `pulumi up` once with {UNTAINT}={name:?}"
+            ));
+            return self.forced_replacement(edit).await;
+        }
+        let prior = match self.current(&self.prior(edit.outputs).await?, edit, false).await? {
+            Current::Stored(prior) | Current::Refreshed(prior) => prior,
+            Current::Gone => {
+                self.warn_once(&format!("{name:?} no longer exists, so it must be created again"));
+                return self.forced_replacement(edit).await;
+            }
         };
-        self.add_changes(plan, seen, &mut detailed, shown);
-        self.add_write_only(plan, seen, &mut detailed);
-        self.add_replacements(plan, seen, &mut detailed);
-        if detailed.is_empty() {
-            self.add_changes(plan, seen, &mut detailed, |_| true);
+        let response = self.diff_from(prior, edit).await?;
+        // Only an update can remove a mark, or store the state under the resource's new type.
+        let must_store = status != Status::Ready || self.former_type(edit.outputs).is_some();
+        if must_store && response.changes() == DiffChanges::DiffNone {
+            let has_detailed_diff = status != Status::Ready;
+            return Ok(DiffResponse { changes: DiffChanges::DiffSome.into(), has_detailed_diff, ..Default::default() });
         }
-        if detailed.is_empty() {
-            return none;
+        Ok(response)
+    }
+
+    async fn diff_from(&self, prior: Prior, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
+        let ignored = ignored::resolvable(edit.ignored, &outputs::root(&prior.value, self.fields()));
+        let config = self.config_over(edit.inputs.clone(), &prior.value, &ignored)?;
+        let plan = self.plan(prior, config).await?;
+        if plan.action == Action::NoOp && plan.config.is_wholly_known() {
+            return Ok(no_changes());
         }
-        DiffResponse {
-            // Also where the provider replaces nothing: the user's `replaceOnChanges` may make a replacement of an update.
-            delete_before_replace: self.deletes_first(plan, seen.inputs),
+        let detailed = self.changes(&plan, &Edit { ignored: &ignored, ..*edit });
+        if detailed.is_empty() {
+            return Ok(no_changes());
+        }
+        Ok(DiffResponse {
+            // Also set for an update, which `replaceOnChanges` can turn into a replacement.
+            delete_before_replace: self.deletes_first(Some(&plan), edit.inputs),
             diffs: detailed.properties(),
             replaces: detailed.replaced(),
             changes: DiffChanges::DiffSome.into(),
             detailed_diff: detailed.into_wire(),
             has_detailed_diff: true,
             ..DiffResponse::default()
-        }
-    }
-
-    fn add_changes(
-        &self,
-        plan: &Plan,
-        seen: &Seen<'_>,
-        detailed: &mut DetailedDiff,
-        wanted: impl Fn(&Difference) -> bool,
-    ) {
-        for difference in differences(&plan.prior.value, &plan.planned).into_iter().filter(wanted) {
-            let path = self.fields().to_pulumi(&self.placed(&difference, seen, Array::Shown));
-            // Paths are ignored as the engine does it: they lead into the inputs.
-            let asked = self.fields().to_pulumi(&self.placed(&difference, seen, Array::Inputs));
-            if !seen.is_ignored(&asked) {
-                let replace = plan.requires_replace.iter().any(|cause| overlap(cause, &difference.path));
-                detailed.add(path, difference.change, replace, false);
-            }
-        }
-    }
-
-    /// The path of a difference with the place that an element of a set has in an array: one that goes in the array of
-    /// that kind, one that comes in the program's inputs. Of sets inside of something else there is no place.
-    fn placed(&self, difference: &Difference, seen: &Seen<'_>, array: Array) -> Path {
-        let steps = difference.path.steps();
-        let [PathStep::Attribute(name), PathStep::Element(element), rest @ ..] = steps else {
-            return difference.path.clone();
-        };
-        let place = self.fields().by_terraform(name).and_then(|field| match difference.change {
-            _ if field.flattened => Some(0),
-            Change::Delete if rest.is_empty() => match array {
-                Array::Shown => place_in(seen.outputs, field, inputs::Origin::State, element),
-                Array::Inputs => place_in(seen.old_inputs, field, inputs::Origin::Program, element),
-            },
-            _ => place_in(seen.inputs, field, inputs::Origin::Program, element),
-        });
-        match place.and_then(|place| i64::try_from(place).ok()) {
-            Some(place) => {
-                [PathStep::Attribute(name.clone()), PathStep::Index(place)].iter().chain(rest).cloned().collect()
-            }
-            None => Path::root().attribute(name.clone()),
-        }
-    }
-
-    /// Whether the provider alone decides about what is at the path: the program neither sets it nor has set it before.
-    fn is_consequence(&self, path: &Path, plan: &Plan, old_inputs: &PropertyMap) -> bool {
-        let field = path.first_attribute().and_then(|name| self.fields().by_terraform(name));
-        field.is_some_and(|field| {
-            let configured = plan.config.attribute(&field.terraform).is_some_and(|value| !value.is_null());
-            field.computed && !configured && !old_inputs.contains_key(&*field.pulumi)
         })
     }
 
-    /// Changes of write-only properties, which no state shows: the engine is told to compare inputs. They are only worth
-    /// showing beside a change that the provider has planned.
-    fn add_write_only(&self, plan: &Plan, seen: &Seen<'_>, detailed: &mut DetailedDiff) {
-        for field in self.fields().fields().filter(|field| field.write_only) {
-            let part = |inputs: &PropertyMap| inputs.get(&*field.pulumi).map(|value| value.without_secrets());
-            let change = match (part(seen.old_inputs), part(seen.inputs)) {
-                (None, Some(_)) => Change::Add,
-                (Some(_), None) => Change::Delete,
-                (before, after) if before != after => Change::Update,
-                _ => continue,
-            };
-            let terraform = Path::root().attribute(field.terraform.clone());
-            let path = self.fields().to_pulumi(&terraform);
-            if !seen.is_ignored(&path) {
-                let replace = plan.requires_replace.iter().any(|cause| overlap(cause, &terraform));
-                detailed.add(path, change, replace, true);
-            }
-        }
-    }
-
-    /// Causes of a replacement that no difference shows: write-only properties, and values that are not known yet.
-    fn add_replacements(&self, plan: &Plan, seen: &Seen<'_>, detailed: &mut DetailedDiff) {
-        for cause in &plan.requires_replace {
-            let path = self.fields().to_pulumi(cause);
-            let shown = detailed.replaced();
-            if !seen.is_ignored(&path)
-                && !path.first_property().is_some_and(|name| shown.iter().any(|shown| shown == name))
-            {
-                detailed.add(path, Change::Update, true, false);
-            }
-        }
-    }
-
-    /// Whether the old resource must go before the new one can come; the user's option `deleteBeforeReplace` overrides
-    /// this.
-    ///
-    /// It must where both have the same name, which is what a program has given. A name that was made up is another one
-    /// for the new resource. Where no name tells, it is a matter of convention.
-    fn deletes_first(&self, plan: &Plan, inputs: &PropertyMap) -> bool {
-        let mut named = self.fields().fields().filter(|field| field.is_autonamed()).map(|field| {
-            let name = inputs.get(&*field.pulumi).map(PropertyValue::plain);
-            match name {
-                Some(PropertyValue::String(name)) if self.is_made_up(name) => Name::MadeUp,
-                Some(PropertyValue::String(name)) => {
-                    let before = plan.prior.value.attribute(&field.terraform).and_then(Value::as_str);
-                    if before == Some(name) { Name::Stays } else { Name::Changes }
-                }
-                Some(_) => Name::Changes,
-                None => Name::MadeUp,
-            }
-        });
-        if self.conventions().deletes_before_replacing() {
-            !named.any(|name| name == Name::MadeUp)
-        } else {
-            named.any(|name| name == Name::Stays)
-        }
+    /// A replacement that no property causes. Like the engine's own `--replace`, it names the ID.
+    async fn forced_replacement(&self, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
+        // The provider and policies must accept the new object before the old one is deleted.
+        self.plan_creation(edit.inputs.clone()).await?;
+        Ok(DiffResponse {
+            changes: DiffChanges::DiffSome.into(),
+            replaces: vec!["id".to_owned()],
+            delete_before_replace: self.deletes_first(None, edit.inputs),
+            ..DiffResponse::default()
+        })
     }
 }
 
-/// What the user sees of a resource, in programs and in the state.
-struct Seen<'d> {
-    outputs: &'d PropertyMap,
-    old_inputs: &'d PropertyMap,
-    inputs: &'d PropertyMap,
-    ignored: &'d [PropertyPath],
-}
-
-impl Seen<'_> {
-    fn is_ignored(&self, path: &PropertyPath) -> bool {
-        self.ignored.iter().any(|ignored| ignored.contains(path))
-    }
-}
-
-/// The array in which the place of a set's element that goes is looked up.
-#[derive(Clone, Copy)]
-enum Array {
-    /// The outputs, which the engine shows.
-    Shown,
-    /// The inputs of before.
-    Inputs,
-}
-
-/// What becomes of a resource's name.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Name {
-    MadeUp,
-    Stays,
-    Changes,
-}
-
-/// The place of a set's element in the array for the set: the first that is it, or can have become it.
-fn place_in(given: &PropertyMap, field: &Field, origin: inputs::Origin, element: &Value) -> Option<usize> {
-    let items = inputs::elements(field, given.get(&*field.pulumi), origin).ok()?;
-    items.iter().position(|item| agrees(item, element))
+pub(super) fn no_changes() -> DiffResponse {
+    DiffResponse { changes: DiffChanges::DiffNone.into(), has_detailed_diff: true, ..DiffResponse::default() }
 }

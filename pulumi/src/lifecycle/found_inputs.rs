@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
-use denobridge_core::planning::{Action, same_value};
+use denobridge_core::planning::same_value;
+use denobridge_core::schema::Nesting;
 use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
 
 use super::Operation;
@@ -15,69 +16,12 @@ use crate::translate::{align, inputs, outputs};
 
 impl Operation {
     /// Inputs that would make a resource like this one, which a later Check and plan leave as they are.
-    ///
-    /// What is false, zero or empty is left out if the provider agrees that this changes nothing: it is asked to plan
-    /// with what is left.
     pub(super) async fn imported_inputs(&self, found: &Prior) -> Result<PropertyMap, Failure> {
         let all = derived_inputs(&found.value, self.fields());
         if !self.conventions().imports_what_matters() {
             return Ok(all);
         }
-        let short = what_matters(&all, self.fields(), true);
-        Ok(if short != all && self.changes_nothing(found, short.clone()).await { short } else { all })
-    }
-
-    /// Whether the provider would leave a resource as it is with these inputs. One that cannot say would not.
-    async fn changes_nothing(&self, found: &Prior, inputs: PropertyMap) -> bool {
-        let Ok(config) = self.config_over(inputs, &found.value, &[]) else { return false };
-        let plan = self.plan(found.clone(), config).await;
-        plan.is_ok_and(|plan| plan.action == Action::NoOp)
-    }
-}
-
-/// Inputs without what is false, zero or empty, which providers of the older kind have where nobody has set anything, and
-/// without an `id` that the provider chooses.
-fn what_matters(inputs: &PropertyMap, names: &ObjectNames, is_root: bool) -> PropertyMap {
-    let matters = |field: &Field, value: &PropertyValue| {
-        let chosen = is_root && &*field.terraform == "id" && field.computed;
-        field.required || !(chosen || is_zero(value))
-    };
-    inputs
-        .iter()
-        .filter_map(|(name, value)| {
-            let field = names.by_pulumi(name)?;
-            let value = inside(value, &field.shape);
-            matters(field, &value).then(|| (name.clone(), value))
-        })
-        .collect()
-}
-
-fn inside(value: &PropertyValue, shape: &Shape) -> PropertyValue {
-    match (value, shape) {
-        (PropertyValue::Secret(inner), shape) => inside(inner, shape).into_secret(),
-        (PropertyValue::Object(entries), Shape::Object(names)) => {
-            PropertyValue::Object(what_matters(entries, names, false))
-        }
-        (PropertyValue::Object(entries), Shape::Map(element)) => {
-            PropertyValue::Object(entries.iter().map(|(key, value)| (key.clone(), inside(value, element))).collect())
-        }
-        (PropertyValue::Array(items), Shape::List(element) | Shape::Set(element)) => {
-            PropertyValue::Array(items.iter().map(|item| inside(item, element)).collect())
-        }
-        // A flattened list or set is its only element by itself.
-        (value @ PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => inside(value, element),
-        (value, _) => value.clone(),
-    }
-}
-
-fn is_zero(value: &PropertyValue) -> bool {
-    match value.plain() {
-        PropertyValue::Null | PropertyValue::Bool(false) => true,
-        PropertyValue::Number(number) => *number == 0.0,
-        PropertyValue::String(text) => text.is_empty(),
-        PropertyValue::Array(items) => items.is_empty(),
-        PropertyValue::Object(entries) => entries.is_empty(),
-        _ => false,
+        self.minimal_inputs(found, &all).await
     }
 }
 
@@ -154,7 +98,7 @@ fn derived_input(field: &Field, object: &Value) -> Option<PropertyValue> {
     let property = settable(property, &field.shape);
     // A group block is there even when nothing in it is set.
     let empty = matches!(&property, PropertyValue::Object(entries) if entries.is_empty());
-    if empty && matches!(field.source, Source::Block(_)) { None } else { Some(property) }
+    if empty && field.source == Source::Block(Nesting::Group) { None } else { Some(property) }
 }
 
 /// What of a value a program may set.

@@ -12,15 +12,6 @@ impl Conventions {
         self == Self::GoBridge
     }
 
-    /// The old resource goes before the new one comes, unless that is known not to be needed.
-    ///
-    /// That is Terraform's order, for which our providers are written: with the other one, deleting the old resource
-    /// would delete the new one if both have the same name. Stacks of the Go bridge have always had Pulumi's order, and
-    /// may count on there being one of the two at all times.
-    pub(crate) fn deletes_before_replacing(self) -> bool {
-        self == Self::Own
-    }
-
     /// What an import takes for inputs is cut down to what matters.
     ///
     /// A provider of the older kind has false, zero and empty text for all that nobody has set.

@@ -48,6 +48,12 @@ impl<'n> Entries<'n> {
             Self::All(shape) => Some(shape),
         }
     }
+
+    /// Whether an unset entry means a map without keys, rather than an absent block or a value that the provider chooses.
+    fn is_empty_map_when_unset(&self, name: &str) -> bool {
+        let computed = matches!(self, Self::Fields(names) if names.by_pulumi(name).is_some_and(|field| field.computed));
+        !computed && matches!(self.shape(name), Some(Shape::Map(_) | Shape::Dynamic))
+    }
 }
 
 fn is_kept(field: &Field) -> bool {
@@ -59,7 +65,7 @@ fn keep_entries(entries: &mut PropertyMap, stored: &PropertyMap, paths: &[Steps<
     for name in names {
         let Some(shape) = known.shape(&name) else { continue };
         let inside = paths_into(paths, &name);
-        match (entries.get_mut(&name), stored.get(&name)) {
+        match (entries.get_mut(&name).filter(|value| !value.is_null()), stored.get(&name)) {
             (None, None) => {}
             (Some(value), Some(stored)) => keep(value, stored, &inside, shape),
             (None, Some(stored)) if is_all(&inside) => {
@@ -67,6 +73,16 @@ fn keep_entries(entries: &mut PropertyMap, stored: &PropertyMap, paths: &[Steps<
             }
             (Some(_), None) if is_all(&inside) => {
                 entries.remove(&name);
+            }
+            (None, Some(stored)) if known.is_empty_map_when_unset(&name) => {
+                let mut parent = PropertyValue::Object(PropertyMap::new());
+                keep(&mut parent, stored, &inside, shape);
+                if parent.children().next().is_some() {
+                    entries.insert(name, parent);
+                }
+            }
+            (Some(value), None) if known.is_empty_map_when_unset(&name) => {
+                keep(value, &PropertyValue::Object(PropertyMap::new()), &inside, shape);
             }
             _ => {}
         }

@@ -2,7 +2,9 @@
 //! them.
 
 mod action;
+mod apply;
 mod autoname;
+mod changes;
 mod check;
 mod configure;
 mod create;
@@ -14,19 +16,25 @@ mod found_inputs;
 mod habits;
 mod identity;
 mod ignored;
+mod import_inputs;
 mod invoke;
 mod operation;
 mod plan;
 mod prior;
 mod read;
+mod recovery;
+mod replacement;
 mod stored_assets;
 mod timeouts;
 mod unasked;
 mod unknown_properties;
+mod unknowns;
 mod update;
+mod wait;
 
 pub(crate) use autoname::Naming;
 pub(crate) use configure::diff_config;
+pub(crate) use diff::Edit;
 pub(crate) use invoke::Answer;
 pub(crate) use operation::{Limits, Operation, Subject, Surroundings};
 

@@ -1,21 +1,20 @@
 //! One operation on one resource, function or provider: whom it is about, what bounds it, and how it reports.
 
-use std::future::Future;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use denobridge_core::call::PulumiStep;
+use denobridge_core::call::{PulumiStep, Speculative};
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::rules::Violation;
 use denobridge_core::schema::Schema;
-use denobridge_core::{Call, CallError, Diagnostics, DynamicValue, Provider, Severity};
+use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
 use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
 use tokio_util::sync::CancellationToken;
 
 use crate::conventions::Conventions;
+use crate::deployment::{Deployment, Progress};
 use crate::engine::EngineLog;
-use crate::errors::{Failure, diagnostic_text, error_texts, in_seconds, joined, violation_text};
+use crate::errors::{Failure, diagnostic_text, error_texts, joined, violation_text};
 use crate::package::LoadedPackage;
 use crate::property_value::PropertyMap;
 use crate::wording::Wording;
@@ -65,12 +64,18 @@ pub(crate) struct Limits {
 #[derive(Clone)]
 pub(crate) struct Surroundings {
     pub(crate) engine: EngineLog,
+    pub(crate) deployment: Arc<Deployment>,
+    /// Cancelled by Ctrl-C, and when the engine abandons this request.
     pub(crate) cancellation: CancellationToken,
+    /// Cancelled by Ctrl-C only.
+    pub(crate) interrupt: CancellationToken,
     pub(crate) limits: Limits,
 }
 
 /// One operation on one resource or function, or on the provider itself.
+#[derive(Clone)]
 pub(crate) struct Operation {
+    pub(super) deployment: Arc<Deployment>,
     pub(crate) package: Arc<LoadedPackage>,
     pub(crate) subject: Subject,
     /// Terraform's name of the component; empty for the provider itself.
@@ -80,9 +85,10 @@ pub(crate) struct Operation {
     /// What the user would call it: `create`, `read`, …; also the name of its limit among `customTimeouts`.
     verb: &'static str,
     engine: EngineLog,
-    call: Call,
-    limits: Limits,
-    timed_out: AtomicBool,
+    pub(super) call: Call,
+    pub(super) limits: Limits,
+    pub(super) cancellation: CancellationToken,
+    pub(super) deadline: Option<Instant>,
 }
 
 impl Operation {
@@ -132,17 +138,39 @@ impl Operation {
         surroundings: Surroundings,
     ) -> Self {
         let type_name = component.as_ref().map(|names| Arc::clone(&names.type_name)).unwrap_or_default();
-        let Surroundings { engine, cancellation, limits } = surroundings;
+        let Surroundings { engine, deployment, cancellation, interrupt, limits } = surroundings;
         let log = engine.about(&subject.urn);
-        let call = Call::new()
-            .with_cancellation(cancellation)
-            .with_deadline(limits.timeout.and_then(|timeout| Instant::now().checked_add(timeout)))
+        let deadline = limits.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        // Cancelling a call to a bridged provider sends Stop, which cancels every call in its process.
+        let call = match package.served.conventions {
+            Conventions::GoBridge => Call::new().with_cancellation(interrupt),
+            Conventions::Own => Call::new().with_cancellation(cancellation.clone()).with_deadline(deadline),
+        };
+        let call = call
             .with_subject(subject.urn.as_str())
             .with_extension(Arc::new(PulumiStep { verb }))
             .with_progress(Arc::clone(&log) as _)
             .with_log(log);
-        let timed_out = AtomicBool::new(false);
-        Self { package, subject, type_name, component, verb, engine, call, limits, timed_out }
+        Self { deployment, package, subject, type_name, component, verb, engine, call, limits, cancellation, deadline }
+    }
+
+    /// The same operation for requests whose results are never applied. It logs no warnings.
+    pub(super) fn speculative(&self) -> Self {
+        Self { call: self.call.clone().with_preview(true).with_extension(Arc::new(Speculative)), ..self.clone() }
+    }
+
+    /// Whether the provider is a third-party Terraform provider.
+    pub(super) fn is_bridged(&self) -> bool {
+        self.conventions() == Conventions::GoBridge
+    }
+
+    /// The requests that the current deployment has made for this resource.
+    pub(super) fn progress(&self) -> Progress {
+        self.track(|progress| progress.clone())
+    }
+
+    pub(super) fn track<T>(&self, access: impl FnOnce(&mut Progress) -> T) -> T {
+        self.deployment.track(&self.subject.urn, access)
     }
 
     /// The same operation as a preview or not.
@@ -200,73 +228,9 @@ impl Operation {
         schema.ok_or_else(|| Failure::Bridge(format!("no schema for {}", self.type_name)))
     }
 
-    /// Asks the provider, within the limits. After the user has cancelled or the time is up, the provider is told to
-    /// stop and has a grace period to say what became of the resource: what exists must not be lost.
-    pub(crate) async fn ask<'a, T, F>(
-        &'a self,
-        request: impl FnOnce(&'a dyn Provider, &'a Call) -> F,
-    ) -> Result<T, Failure>
-    where
-        F: Future<Output = Result<T, CallError>> + Send + 'a,
-    {
-        let cancellation = self.call.cancellation();
-        // What was called off between two steps must not go on to the next: it may be the one that changes something.
-        if cancellation.is_cancelled() {
-            return Err(self.stopped("the provider was not asked any more"));
-        }
-        let answer = request(&*self.package.served.provider, &self.call);
-        tokio::pin!(answer);
-        let time_is_up = async {
-            match self.call.deadline() {
-                Some(deadline) => tokio::time::sleep_until(deadline.into()).await,
-                None => std::future::pending().await,
-            }
-        };
-        tokio::select! {
-            biased;
-            answer = &mut answer => return answer.map_err(|error| self.no_answer(&error)),
-            () = cancellation.cancelled() => {}
-            () = time_is_up => {
-                self.timed_out.store(true, Ordering::Relaxed);
-                cancellation.cancel();
-            }
-        }
-        match tokio::time::timeout(self.limits.grace, answer).await {
-            Ok(answer) => answer.map_err(|error| self.no_answer(&error)),
-            Err(_) => Err(self.stopped(&format!(
-                "the provider did not say within {} what became of the resource",
-                in_seconds(self.limits.grace)
-            ))),
-        }
-    }
-
-    fn no_answer(&self, error: &CallError) -> Failure {
-        match error {
-            CallError::Cancelled | CallError::DeadlineExceeded { .. } if self.timed_out.load(Ordering::Relaxed) => {
-                self.stopped("the provider has stopped")
-            }
-            CallError::Cancelled => self.stopped("the provider has stopped"),
-            other => Failure::Provider(self.message(&other.to_string())),
-        }
-    }
-
-    fn stopped(&self, what: &str) -> Failure {
-        match self.limit_reached() {
-            Some(limit) => Failure::TimedOut(self.message(&format!("{limit}; {what}"))),
-            None => Failure::Cancelled(self.message(&format!("cancelled; {what}"))),
-        }
-    }
-
-    /// What to say if the user's limit was reached.
-    fn limit_reached(&self) -> Option<String> {
-        let timeout = self.limits.timeout.filter(|_| self.timed_out.load(Ordering::Relaxed))?;
-        let limit = in_seconds(timeout);
-        Some(format!("not done within {limit}, the limit that `customTimeouts.{}` sets", self.verb))
-    }
-
-    fn message(&self, what: &str) -> String {
+    pub(super) fn message(&self, what: &str) -> String {
         // A diff always looks ahead, and so never says.
-        let looks_ahead = self.is_preview() && self.verb != "diff";
+        let looks_ahead = self.is_preview() && !matches!(self.verb, "diff" | "check");
         let when = if looks_ahead { " in the preview" } else { "" };
         let did = match self.kind() {
             None => self.verb.to_owned(),
@@ -324,7 +288,9 @@ impl Operation {
 
     /// Warns about what the operation is about, unless that was said already.
     pub(crate) fn warn_once(&self, text: &str) {
-        self.engine.warn_once(&self.subject.urn, text);
+        if self.call.extension::<Speculative>().is_none() {
+            self.engine.warn_once(&self.subject.urn, text);
+        }
     }
 
     /// The errors among diagnostics, as texts. A limit that was reached is the first reason: the provider only knows

@@ -1,4 +1,4 @@
-//! Planning and applying a change through the seam, with the checks that Terraform core makes of each answer.
+//! Plans a change and validates the response as Terraform does.
 
 use std::sync::Arc;
 
@@ -6,12 +6,11 @@ use bytes::Bytes;
 use denobridge_core::cty::{Path, Value, ValueKind};
 use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::{ApplyResourceChangeRequest, PlanResourceChangeRequest};
-use denobridge_core::schema::Block;
-use denobridge_sdk_gen::{ObjectNames, ResourceId};
+use denobridge_sdk_gen::{PropertyPath, ResourceId};
 
 use super::prior::Prior;
-use super::{CAPABILITIES, Operation, timeouts};
-use crate::errors::{Failure, Incomplete};
+use super::{CAPABILITIES, Operation, timeouts, unknowns};
+use crate::errors::Failure;
 use crate::property_value::{PropertyMap, wire};
 use crate::state::{self, Kept};
 use crate::translate::{align, outputs};
@@ -36,6 +35,18 @@ pub(crate) struct Plan {
 impl Operation {
     /// Plans the change from `prior` to what `config` wants.
     pub(crate) async fn plan(&self, prior: Prior, config: Value) -> Result<Plan, Failure> {
+        let result = self.plan_once(prior.clone(), config.clone()).await;
+        if matches!(result, Err(Failure::Provider(_))) && self.is_bridged() {
+            for alternative in unknowns::alternatives(&self.schema()?.block, &config) {
+                if let Ok(plan) = self.plan_once(prior.clone(), alternative).await {
+                    return Ok(plan);
+                }
+            }
+        }
+        result
+    }
+
+    async fn plan_once(&self, prior: Prior, config: Value) -> Result<Plan, Failure> {
         let schema = self.schema()?;
         let block = &schema.block;
         let config = planning::unset_computed_blocks(block, &config);
@@ -50,6 +61,13 @@ impl Operation {
         let request = self.plan_request(&prior, proposed, config.clone());
         let answer = self.ask(|provider, call| provider.plan_resource_change(call, request)).await?;
         self.learn_from(&answer.diagnostics, &config);
+        let is_premature = |error| unknowns::blames_unknown_blocks(block, &config, error);
+        if self.is_preview() && answer.diagnostics.has_errors() && answer.diagnostics.errors().all(is_premature) {
+            self.warn_once(
+                "the provider cannot plan a block that is still unknown, so the preview may omit a replacement",
+            );
+            return self.plan_unasked(prior, config);
+        }
         self.settle(&answer.diagnostics)?;
         self.require(&rules::deferral(false, answer.deferred))?;
         let planned = self.decode(&answer.planned_state, &schema.implied_type())?;
@@ -79,66 +97,15 @@ impl Operation {
         })
     }
 
-    /// Carries a plan out. Where something exists although something went wrong, the failure holds what exists.
-    pub(crate) async fn apply(&self, plan: Plan, inputs: &PropertyMap) -> Result<Applied, Failure> {
-        let schema = self.schema()?;
-        let block = &schema.block;
-        let Plan { prior, planned, config, private, identity, .. } = &plan;
-        let request = ApplyResourceChangeRequest {
-            planned_identity: identity.clone().map(Into::into),
-            ..self.apply_request(prior, planned.clone(), config.clone(), private.clone())
-        };
-        let answer = self.ask(|provider, call| provider.apply_resource_change(call, request)).await?;
-        let decoded = self.decode(&answer.new_state, &schema.implied_type());
-        if let Ok(actual) = &decoded {
-            self.learn_from(&answer.diagnostics, actual);
-        }
-        self.warn(&answer.diagnostics);
-        let mut reasons = self.reasons(&answer.diagnostics);
-        let actual = decoded?;
-        if actual.is_null() {
-            if reasons.is_empty() {
-                reasons = self.broken(&rules::known_after_apply(expected(plan.action), &actual));
-            }
-            return Err(self.failed(&reasons));
-        }
-        let nonconforming = rules::object_conforms(block, &actual);
-        reasons.extend(self.broken(&nonconforming));
-        let actual = if nonconforming.is_empty() {
-            actual
-        } else {
-            salvaged(&actual, &nonconforming, self.fields()).ok_or_else(|| self.failed(&reasons))?
-        };
-        let mut violations = rules::known_after_apply(expected(plan.action), &actual);
-        violations.extend(rules::write_only_null(block, &actual));
-        if reasons.is_empty() && !plan.legacy {
-            violations.extend(rules::apply_result(block, &plan.planned, &actual));
-        }
-        let (identity, wrong) = self.identity_in(answer.new_identity.as_ref(), false);
-        // Of what failed half-way not everything need be known.
-        violations.extend(wrong.into_iter().filter(|_| reasons.is_empty()));
-        reasons.extend(self.broken(&violations));
-        let actual = planning::unknowns_as_null(&planning::write_only_nulled(block, &actual));
-        let actual = timeouts::restored(actual, plan.timeouts.as_ref());
-        let actual = self.marked(&actual, &plan.config, &plan.prior.value);
-        let private_is_secret = has_write_only(block, &plan.config)
-            || (plan.prior.private_is_secret && plan.prior.private == answer.private);
-        let untouched = same_but_for_marks(&actual, &plan.prior.value) && answer.private == plan.prior.private;
-        let applied = self.kept(&Prior { value: actual, private: answer.private, private_is_secret, identity })?;
-        reasons.extend(applied.left_out.iter().cloned());
-        if reasons.is_empty() {
-            return Ok(applied);
-        }
-        if untouched {
-            // Nothing happened to the resource, so it is not left half-way: the engine keeps its state as it was.
-            return Err(self.failed(&reasons));
-        }
-        Err(Failure::Incomplete(Box::new(Incomplete {
-            id: applied.id,
-            properties: applied.outputs,
-            inputs: inputs.clone(),
-            reasons: reasons.iter().map(|reason| self.reason(reason)).collect(),
-        })))
+    /// Plans inputs only to learn the provider's opinion. The plan is never applied or displayed.
+    pub(super) async fn trial_plan(
+        &self,
+        prior: &Prior,
+        inputs: PropertyMap,
+        ignored: &[PropertyPath],
+    ) -> Result<Plan, Failure> {
+        let config = self.config_over(inputs, &prior.value, ignored)?;
+        self.speculative().plan(prior.clone(), config).await
     }
 
     pub(crate) fn plan_request(&self, prior: &Prior, proposed: Value, config: Value) -> PlanResourceChangeRequest {
@@ -241,31 +208,4 @@ pub(crate) struct Applied {
     pub(crate) outputs: PropertyMap,
     /// What had to be left out of the outputs, as reasons for a failure.
     pub(crate) left_out: Vec<String>,
-}
-
-/// Whether the configuration sets a write-only attribute.
-fn has_write_only(block: &Block, config: &Value) -> bool {
-    let paths = planning::write_only_paths(block, config);
-    paths.iter().any(|path| path.find(config).is_some_and(|value| !value.is_null()))
-}
-
-fn same_but_for_marks(left: &Value, right: &Value) -> bool {
-    left.clone().without_marks_deep() == right.clone().without_marks_deep()
-}
-
-/// What an answer is held to: an apply without a change must still return an object.
-fn expected(action: Action) -> Action {
-    if action == Action::NoOp { Action::Update } else { action }
-}
-
-/// What of a result can be kept although it does not conform to the schema: all attributes but the broken ones, above
-/// all the id. Without it, a resource that exists would be lost.
-fn salvaged(actual: &Value, broken: &[rules::Violation], names: &ObjectNames) -> Option<Value> {
-    actual.as_entries()?;
-    let attributes = names.fields().map(|field| {
-        let broken = broken.iter().any(|violation| violation.path.first_attribute() == Some(&field.terraform));
-        let value = actual.attribute(&field.terraform).filter(|_| !broken).cloned();
-        (Arc::clone(&field.terraform), value.unwrap_or_else(|| Value::null(field.ty.clone())))
-    });
-    Some(Value::object(attributes))
 }

@@ -9,7 +9,7 @@ use denobridge_core::planning::rules;
 use denobridge_core::provider::{RawState, UpgradeResourceStateRequest};
 use denobridge_sdk_gen::PropertyPath;
 
-use super::{Operation, ignored, stored_assets};
+use super::{Operation, ignored, stored_assets, unknowns};
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 use crate::state::{self, StateError};
@@ -93,7 +93,11 @@ impl Operation {
 
     /// The configuration that a program's inputs make. What is wrong with them is reported per property.
     pub(crate) fn config(&self, properties: &PropertyMap) -> (Value, Vec<TranslateError>) {
-        inputs::root(properties, self.fields(), inputs::Origin::Program)
+        let (config, errors) = inputs::root(properties, self.fields(), inputs::Origin::Program);
+        match self.schema() {
+            Ok(schema) if self.is_bridged() => (unknowns::expand_blocks(&schema.block, &config), errors),
+            _ => (config, errors),
+        }
     }
 
     /// The configuration that checked inputs make, where there may be a prior state to compare with: properties that

@@ -10,11 +10,12 @@ use denobridge_core::provider::{ImportResourceStateRequest, ReadResourceRequest}
 use super::found_inputs::refreshed_inputs;
 use super::plan::Applied;
 use super::prior::Prior;
-use super::{CAPABILITIES, Operation, timeouts};
+use super::recovery::Current;
+use super::{CAPABILITIES, Edit, Operation, timeouts};
 use crate::conventions::Conventions;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
-use crate::state;
+use crate::state::{self, Status};
 use crate::translate::inputs;
 
 /// What the Go bridge calls a resource whose `id` is no text, or that has none.
@@ -67,15 +68,22 @@ impl Operation {
         old_inputs: &PropertyMap,
     ) -> Result<Option<Found>, Failure> {
         let prior = self.prior(properties).await?;
-        let Some(found) = self.look(&prior).await? else { return Ok(None) };
+        let found = match self.current(&prior, &Edit::none(properties, old_inputs), true).await? {
+            Current::Stored(found) | Current::Refreshed(found) => found,
+            Current::Gone => return Ok(None),
+        };
+        self.track(|progress| progress.refreshed = true);
         let inputs = refreshed_inputs(old_inputs, &prior.value, &found.value, self.fields());
         let mut applied = self.kept_as(id, &found)?;
         state::keep_order(self.conventions(), &mut applied.outputs, properties, self.fields());
+        if self.status(properties)? == Status::Tainted {
+            Status::Tainted.mark(&mut applied.outputs)?;
+        }
         Ok(Some(Found { applied, inputs }))
     }
 
     /// The state as the provider finds it now. What was secret still is.
-    async fn look(&self, prior: &Prior) -> Result<Option<Prior>, Failure> {
+    pub(super) async fn look(&self, prior: &Prior) -> Result<Option<Prior>, Failure> {
         let schema = self.schema()?;
         // There is no configuration to hold the limit: providers look for it in the state.
         let limited = self.with_limit(&schema.block, &prior.value);

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::{AttributeType, Block, Nesting};
 
@@ -18,7 +19,21 @@ const TIMEOUTS: &str = "timeouts";
 /// What a provider calls the time of operations that it does not name.
 const DEFAULT: &str = "default";
 
+/// The key under which SDKv2 stores timeouts in private data.
+const SDK_TIMEOUTS: &str = "e2bfb730-ecaa-11e6-8f88-34363bc7c4c0";
+
 impl Operation {
+    /// Private data with this operation's timeout. SDKv2 reads the timeout of a deletion from there, not from the state.
+    pub(super) fn private_with_limit(&self, private: &Bytes) -> Bytes {
+        let updated = || {
+            let mut json: serde_json::Value = serde_json::from_slice(private).ok()?;
+            let nanoseconds = i64::try_from(self.timeout()?.as_nanos()).ok()?;
+            json.get_mut(SDK_TIMEOUTS)?.as_object_mut()?.insert(self.verb().to_owned(), nanoseconds.into());
+            Some(json.to_string().into())
+        };
+        updated().unwrap_or_else(|| private.clone())
+    }
+
     /// A configuration or state with this operation's limit in its `timeouts`; `None` where there is nothing to fill in.
     pub(super) fn with_limit(&self, block: &Block, value: &Value) -> Option<Value> {
         let limit = self.timeout().filter(|_| !value.is_null())?;

@@ -1,45 +1,67 @@
-//! Update: plan from the stored state, and carry it out unless this is a preview.
+//! Update: plans from the current state, and applies the plan unless this is a preview.
 
 use denobridge_core::planning::Action;
-use denobridge_sdk_gen::PropertyPath;
 
 use super::Operation;
+use super::apply::incomplete;
+use super::diff::Edit;
+use super::plan::Plan;
+use super::recovery::Current;
 use crate::assets;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
+use crate::state::Status;
 
 impl Operation {
-    pub(crate) async fn update(
-        &self,
-        outputs: &PropertyMap,
-        inputs: PropertyMap,
-        ignored: &[PropertyPath],
-    ) -> Result<PropertyMap, Failure> {
+    pub(crate) async fn update(&self, edit: &Edit<'_>) -> Result<PropertyMap, Failure> {
         if self.is_action() {
-            return self.update_action(outputs, inputs).await.map(|applied| applied.outputs);
+            return self.update_action(edit.outputs, edit.inputs.clone()).await.map(|applied| applied.outputs);
         }
-        self.learn(&[outputs, &inputs]);
-        let mut loaded = inputs.clone();
+        self.learn(&[edit.outputs, edit.old_inputs, edit.inputs]);
+        let stored = self.prior(edit.outputs).await?;
+        // The engine only updates an unchanged resource if its last operation failed.
+        let is_retry = self.is_bridged() && self.progress().has_changes == Some(false);
+        let (prior, refreshed) = match self.current(&stored, edit, is_retry).await? {
+            Current::Stored(prior) => (prior, false),
+            Current::Refreshed(prior) => (prior, true),
+            Current::Gone => {
+                return Err(self.failed(&["the object no longer exists.\nhint: run `pulumi up --refresh`".to_owned()]));
+            }
+        };
+        let mut loaded = edit.inputs.clone();
         assets::load(&mut loaded).await?;
-        let prior = self.prior(outputs).await?;
-        let config = self.config_over(loaded, &prior.value, ignored)?;
+        let config = self.config_over(loaded, &prior.value, edit.ignored)?;
         let plan = self.plan(prior, config).await?;
+        if self.status(edit.outputs)? == Status::Tainted {
+            // An error hook retries a failed create as an update. A plain error would drop the object from the state.
+            let reason = self.reason("an update cannot finish a failed creation.\nhint: run `pulumi up` to replace it");
+            return Err(incomplete(self.kept(&stored)?, &Status::Tainted, edit.inputs, vec![reason]));
+        }
         if plan.action == Action::Replace {
-            let properties: Vec<_> =
-                plan.requires_replace.iter().map(|path| format!("`{}`", self.fields().to_pulumi(path))).collect();
-            return Err(self.failed(&[format!(
-                "the provider now wants to replace the resource because of {}, although it did not say so when the \
-                 change was planned; run the command again",
-                properties.join(", ")
-            )]));
+            return Err(self.unplanned_replacement(&plan));
         }
         if self.is_preview() {
             return Ok(self.previewed(&plan));
         }
-        if plan.action == Action::NoOp && self.former_type(outputs).is_some() {
-            return self.written_anew(&plan.prior, &plan.config);
-        }
-        // Also where nothing changes: the engine asks for that after a create that failed half-way.
-        self.apply(plan, &inputs).await.map(|applied| applied.outputs)
+        let only_state_changes = (refreshed && self.is_bridged()) || self.former_type(edit.outputs).is_some();
+        let outputs = if plan.action == Action::NoOp && only_state_changes {
+            self.written_anew(&plan.prior, &plan.config)?
+        } else {
+            // A script finishes a failed create in an update without changes.
+            self.apply(plan, edit.inputs).await?.outputs
+        };
+        let live = Edit { outputs: &outputs, ..*edit }.live_object(true);
+        self.track(|progress| progress.live = Some(live));
+        Ok(outputs)
+    }
+
+    fn unplanned_replacement(&self, plan: &Plan) -> Failure {
+        let paths: Vec<_> =
+            plan.requires_replace.iter().map(|path| format!("`{}`", self.fields().to_pulumi(path))).collect();
+        self.failed(&[format!(
+            "the provider now wants to replace the resource because of {}, but an update was planned.\n\
+             hint: run `pulumi up --refresh`",
+            paths.join(", ")
+        )])
     }
 }

@@ -24,6 +24,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::{Request, Response, Status};
 
+use crate::deployment::Deployment;
 use crate::engine::EngineLog;
 use crate::errors::{Failure, in_seconds};
 use crate::instances::Instance;
@@ -47,6 +48,7 @@ pub(crate) struct Shared {
     packages: Packages,
     engine: EngineLog,
     leases: Leases,
+    deployment: Arc<Deployment>,
     /// Cancels everything that runs. Replaced by Cancel, which may come before anything else.
     running: Mutex<CancellationToken>,
     tasks: TaskTracker,
@@ -60,7 +62,7 @@ impl Shared {
         let packages = Packages::new(source);
         let (leases, running) = (Leases::default(), Mutex::default());
         let (tasks, is_configured) = (TaskTracker::new(), AtomicBool::new(false));
-        Self { options, packages, engine, leases, running, tasks, is_configured }
+        Self { options, packages, engine, leases, deployment: Arc::default(), running, tasks, is_configured }
     }
 
     /// Tells everything that runs to stop, and the providers too. Closes what was opened once nothing runs that may still
@@ -98,6 +100,7 @@ impl Shared {
     fn cancel_calls(&self) {
         let running = std::mem::take(&mut *self.running.lock().unwrap_or_else(PoisonError::into_inner));
         running.cancel();
+        self.deployment.journal.close();
     }
 
     async fn close_leases(&self) {
@@ -163,6 +166,8 @@ impl Shared {
         Surroundings {
             engine: self.engine.clone(),
             cancellation,
+            interrupt: self.child_token(),
+            deployment: Arc::clone(&self.deployment),
             limits: Limits { timeout, grace: self.options.stop_grace },
         }
     }

@@ -7,7 +7,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::Shared;
 use crate::errors::Failure;
-use crate::lifecycle::Naming;
+use crate::lifecycle::{Edit, Naming};
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{
     CheckRequest, CheckResponse, CreateRequest, CreateResponse, DeleteRequest, DiffRequest, DiffResponse, ReadRequest,
@@ -25,7 +25,7 @@ pub(super) async fn check(
     request: CheckRequest,
 ) -> Result<CheckResponse, Failure> {
     let operation = shared.operation("check", token, &request, 0.0).await?;
-    let naming = Naming::new(&request, wire::decode(request.olds.clone())?);
+    let naming = Naming::new(&request, wire::decode(request.olds.clone())?, wire::decode(request.old_outputs.clone())?);
     let (inputs, failures) = operation.check(wire::decode(request.news)?, &naming).await?;
     Ok(CheckResponse { inputs: Some(wire::encode(&inputs)), failures })
 }
@@ -38,7 +38,8 @@ pub(super) async fn diff(
     let operation = shared.operation("diff", token, &request, 0.0).await?.preview(true);
     let ignored = paths(&request.ignore_changes)?;
     let (outputs, old_inputs) = (wire::decode(request.olds)?, wire::decode(request.old_inputs)?);
-    operation.diff(&outputs, &old_inputs, wire::decode(request.news)?, &ignored).await
+    let inputs = wire::decode(request.news)?;
+    operation.diff(&Edit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored }).await
 }
 
 pub(super) async fn create(
@@ -62,7 +63,10 @@ pub(super) async fn update(
 ) -> Result<UpdateResponse, Failure> {
     let operation = shared.operation("update", token, &request, request.timeout).await?.preview(request.preview);
     let ignored = paths(&request.ignore_changes)?;
-    let outputs = operation.update(&wire::decode(request.olds)?, wire::decode(request.news)?, &ignored).await?;
+    let (outputs, old_inputs) = (wire::decode(request.olds)?, wire::decode(request.old_inputs)?);
+    let inputs = wire::decode(request.news)?;
+    let edit = Edit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored };
+    let outputs = operation.update(&edit).await?;
     Ok(UpdateResponse { properties: Some(wire::encode(&outputs)), refresh_before_update: false })
 }
 
@@ -91,5 +95,7 @@ pub(super) async fn delete(
     request: DeleteRequest,
 ) -> Result<(), Failure> {
     let operation = shared.operation("delete", token, &request, request.timeout).await?;
-    operation.delete(&wire::decode(request.properties)?).await
+    // The engine issues a status token for each step of a deployment.
+    let in_deployment = !request.resource_status_token.is_empty();
+    operation.delete(&wire::decode(request.properties)?, &wire::decode(request.old_inputs)?, in_deployment).await
 }

@@ -13,6 +13,7 @@ pub mod go_bridge;
 mod names;
 pub mod own;
 mod raw;
+mod status;
 
 use bytes::Bytes;
 use denobridge_core::cty::{Value, json};
@@ -20,6 +21,7 @@ use denobridge_sdk_gen::ObjectNames;
 use serde_json::{Map, Value as Json};
 use thiserror::Error;
 
+pub(crate) use self::status::{Attempted, Status};
 use crate::Conventions;
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::{TranslateError, outputs};

@@ -90,7 +90,7 @@ async fn inputs_are_what_the_provider_takes() {
     let (_, failures) = server.check(json!({ "sizeGb": "", "disk": UNKNOWN, "tags": [null, ""] })).await;
     assert_eq!(failures, []);
     let config = server.acme.last("validate").config;
-    assert_eq!((&config["size_gb"], &config["disk"]), (&json!(null), &json!(["(unknown)"])));
+    assert_eq!((&config["size_gb"], &config["disk"]), (&json!(null), &json!([{ "size_gb": "(unknown)" }])));
     assert_eq!(config["tag"], json!([null, ""]));
 }
 
@@ -128,7 +128,7 @@ async fn settings_come_and_go_in_their_own_form() {
         ..DiffRequest::default()
     };
     let same = acme.door.client.diff_config(diff(credentials.clone())).await.expect("diffs").into_inner();
-    assert_eq!(same.changes(), DiffChanges::DiffUnknown);
+    assert_eq!(same.changes(), DiffChanges::DiffNone);
     let other = acme.door.client.diff_config(diff(json!({ "flag": false }))).await.expect("diffs").into_inner();
     assert_eq!((other.changes(), other.replaces.len()), (DiffChanges::DiffSome, 0));
 }

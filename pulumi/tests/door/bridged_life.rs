@@ -230,7 +230,7 @@ async fn an_import_takes_what_matters_for_inputs() {
     *server.acme.found.lock().expect("lock") = Some(zero);
     let imported = server.import("i-1").await.expect("imports");
     let inputs = json_of(&imported.inputs.expect("inputs"));
-    assert_eq!((&inputs["sizeGb"], &inputs["enabled"]), (&json!(0), &json!(false)));
+    assert_eq!((&inputs["sizeGb"], &inputs["enabled"]), (&json!(0), &Json::Null));
     let gone = server.import("gone").await.expect("answers");
     assert_eq!((gone.id.as_str(), gone.properties), ("", None));
 }

@@ -6,7 +6,7 @@ use denobridge_core::schema::{
     NestedBlock, Nesting, ProviderSchema, Schema,
 };
 
-fn attribute(name: &str, ty: Type, flags: &str) -> Attribute {
+pub fn attribute(name: &str, ty: Type, flags: &str) -> Attribute {
     let mut attribute = Attribute::new(name, ty);
     attribute.required = flags.contains('r');
     attribute.optional = flags.contains('o');
@@ -16,12 +16,12 @@ fn attribute(name: &str, ty: Type, flags: &str) -> Attribute {
     attribute
 }
 
-fn block(name: &str, nesting: Nesting, max_items: u64, attributes: Vec<Attribute>) -> NestedBlock {
+pub fn block(name: &str, nesting: Nesting, max_items: u64, attributes: Vec<Attribute>) -> NestedBlock {
     let block = Block { attributes, ..Block::default() };
     NestedBlock { name: name.into(), nesting, block, min_items: 0, max_items }
 }
 
-fn schema_of(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> Schema {
+pub fn schema_of(attributes: Vec<Attribute>, blocks: Vec<NestedBlock>) -> Schema {
     Schema { version: 0, block: Block { attributes, blocks, ..Block::default() } }
 }
 

@@ -1,0 +1,136 @@
+//! Applies a plan, validates the result as Terraform does, and decides what to store after a failure.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_core::planning::{self, Action, rules};
+use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
+use denobridge_core::schema::{Block, Schema};
+
+use super::plan::{Applied, Plan};
+use super::prior::Prior;
+use super::{Operation, timeouts};
+use crate::errors::{Failure, Incomplete};
+use crate::property_value::PropertyMap;
+use crate::state::{Attempted, Status};
+
+impl Operation {
+    /// Applies a plan. If the object exists after a failure, the error carries the state to store.
+    pub(crate) async fn apply(&self, plan: Plan, inputs: &PropertyMap) -> Result<Applied, Failure> {
+        let request = ApplyResourceChangeRequest {
+            planned_identity: plan.identity.clone().map(Into::into),
+            ..self.apply_request(&plan.prior, plan.planned.clone(), plan.config.clone(), plan.private.clone())
+        };
+        let is_bridged_update = self.is_bridged() && plan.action != Action::Create;
+        let response = match self.ask(|provider, call| provider.apply_resource_change(call, request)).await {
+            Ok(response) => response,
+            // A provider that crashed may have made part of the change.
+            Err(failure) if is_bridged_update => {
+                let Some((state, status)) = self.after_failed_update(&plan, None).await else { return Err(failure) };
+                return Err(incomplete(self.kept(&state)?, &status, inputs, vec![failure.to_string()]));
+            }
+            Err(failure) => return Err(failure),
+        };
+        let provider_failed = response.diagnostics.has_errors();
+        let mut reasons = self.reasons(&response.diagnostics);
+        let returned = self.returned_state(self.schema()?, &plan, &response, &mut reasons);
+        self.warn(&response.diagnostics);
+        let outcome = match returned {
+            Some(state) if reasons.is_empty() => Some((state, Status::Ready)),
+            returned if is_bridged_update && (provider_failed || returned.is_none()) => {
+                self.after_failed_update(&plan, returned).await
+            }
+            None => None,
+            Some(state) if is_untouched(&state, &plan.prior) => None,
+            Some(state) if !self.is_bridged() => Some((state, Status::Ready)),
+            Some(state) if provider_failed => Some((state, Status::Tainted)),
+            Some(state) => Some((state, Status::Unconfirmed(Attempted::new()))),
+        };
+        let Some((state, status)) = outcome else { return Err(self.failed(&reasons)) };
+        let applied = self.kept(&state)?;
+        reasons.extend(applied.left_out.iter().cloned());
+        if reasons.is_empty() {
+            return Ok(applied);
+        }
+        Err(incomplete(applied, &status, inputs, reasons.iter().map(|reason| self.reason(reason)).collect()))
+    }
+
+    /// The state in a response, or `None` if it has no object. Adds each violation to `reasons`.
+    fn returned_state(
+        &self,
+        schema: &Schema,
+        plan: &Plan,
+        response: &ApplyResourceChangeResponse,
+        reasons: &mut Vec<String>,
+    ) -> Option<Prior> {
+        let (block, ty) = (&schema.block, schema.implied_type());
+        // An apply without changes must still return an object.
+        let expected = if plan.action == Action::NoOp { Action::Update } else { plan.action };
+        let mut actual = response.new_state.decode(&ty).unwrap_or_else(|error| {
+            reasons.push(format!("the provider returned an invalid object: {error}"));
+            let valid = response.new_state.decode_valid_attributes(&ty).into_iter();
+            valid.fold(planning::unknowns_as_null(&plan.planned), |state, (name, value)| {
+                state.with_attribute(name, value)
+            })
+        });
+        self.learn_from(&response.diagnostics, &actual);
+        if actual.is_null() {
+            if reasons.is_empty() {
+                *reasons = self.broken(&rules::known_after_apply(expected, &actual));
+            }
+            return None;
+        }
+        let nonconforming = rules::object_conforms(block, &actual);
+        if !nonconforming.is_empty() {
+            reasons.extend(self.broken(&nonconforming));
+            actual = self.salvaged(&actual, &nonconforming)?;
+        }
+        let mut violations = rules::known_after_apply(expected, &actual);
+        violations.extend(rules::write_only_null(block, &actual));
+        let (identity, invalid_identity) = self.identity_in(response.new_identity.as_ref(), false);
+        // A partial result need not match the plan or have a complete identity.
+        if reasons.is_empty() {
+            if !plan.legacy {
+                violations.extend(rules::apply_result(block, &plan.planned, &actual));
+            }
+            violations.extend(invalid_identity);
+        }
+        reasons.extend(self.broken(&violations));
+        let actual = planning::unknowns_as_null(&planning::write_only_nulled(block, &actual));
+        let actual = timeouts::restored(actual, plan.timeouts.as_ref());
+        let value = self.marked(&actual, &plan.config, &plan.prior.value);
+        let private = response.private.clone();
+        let private_is_secret =
+            has_write_only(block, &plan.config) || (plan.prior.private_is_secret && plan.prior.private == private);
+        Some(Prior { value, private, private_is_secret, identity })
+    }
+
+    /// Replaces the attributes that violate the schema with null, so that the object and its ID can be stored.
+    fn salvaged(&self, actual: &Value, violations: &[rules::Violation]) -> Option<Value> {
+        actual.as_entries()?;
+        Some(Value::object(self.fields().fields().map(|field| {
+            let invalid = violations.iter().any(|violation| violation.path.first_attribute() == Some(&field.terraform));
+            let value = actual.attribute(&field.terraform).filter(|_| !invalid).cloned();
+            (Arc::clone(&field.terraform), value.unwrap_or_else(|| Value::null(field.ty.clone())))
+        })))
+    }
+}
+
+/// An error that makes the engine store `applied` with the given mark.
+pub(super) fn incomplete(applied: Applied, status: &Status, inputs: &PropertyMap, reasons: Vec<String>) -> Failure {
+    let Applied { id, outputs: mut properties, .. } = applied;
+    match status.mark(&mut properties) {
+        Ok(()) => Failure::Incomplete(Box::new(Incomplete { id, properties, inputs: inputs.clone(), reasons })),
+        Err(error) => error.into(),
+    }
+}
+
+fn is_untouched(state: &Prior, prior: &Prior) -> bool {
+    planning::same_value(&state.value, &prior.value) && state.private == prior.private
+}
+
+/// Whether the configuration sets a write-only attribute.
+fn has_write_only(block: &Block, config: &Value) -> bool {
+    let paths = planning::write_only_paths(block, config);
+    paths.iter().any(|path| path.find(config).is_some_and(|value| !value.is_null()))
+}

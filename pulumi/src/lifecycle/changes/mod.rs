@@ -1,0 +1,103 @@
+//! Turns a plan into the detailed diff that a preview displays.
+//!
+//! A detailed diff holds only paths. The engine takes old values from the stored outputs and new values from the inputs
+//! (`TranslateDetailedDiff`), and never sees the plan. Each path must therefore be truthful about those two.
+
+mod matching;
+mod walk;
+
+use std::sync::Arc;
+
+use denobridge_core::planning::{Action, same_value};
+use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Source};
+
+pub(super) use self::matching::{is_zero, object_names, satisfies};
+use self::walk::{Cause, Difference, Sides, Walk};
+use super::Operation;
+use super::detailed_diff::{Change, DetailedDiff};
+use super::diff::Edit;
+use super::plan::Plan;
+use crate::property_value::{PropertyMap, PropertyValue};
+use crate::translate::outputs;
+
+impl Operation {
+    pub(super) fn changes(&self, plan: &Plan, edit: &Edit<'_>) -> DetailedDiff {
+        let mut found: Vec<_> = self.fields().fields().flat_map(|field| differences(field, plan, edit)).collect();
+        let is_ignored = |path: &PropertyPath| edit.ignored.iter().any(|ignored| ignored.contains(path));
+        let causes = plan.requires_replace.iter().map(|path| self.fields().to_pulumi(path));
+        let causes: Vec<_> = causes.filter(|path| !is_ignored(path)).collect();
+
+        // Side effects are only listed when nothing else explains the change.
+        let shown = if self.conventions().shows_planned_defaults() { Cause::Provider } else { Cause::Program };
+        if found.iter().any(|difference| difference.cause <= shown) {
+            found.retain(|difference| difference.cause <= shown);
+        }
+        let mut replacing: Vec<&[PropertyStep]> = Vec::new();
+        let mut unexplained = Vec::new();
+        for cause in &causes {
+            // An insertion shifts list elements, so the provider may blame an index that is not displayed.
+            let list = cause.steps().split(|step| matches!(step, PropertyStep::Index(_))).next().unwrap_or_default();
+            let is_listed = |steps: &&[PropertyStep]| found.iter().any(|found| overlap(steps, found.path.steps()));
+            match [cause.steps(), list].into_iter().find(is_listed) {
+                Some(steps) => replacing.push(steps),
+                None => unexplained.push(cause),
+            }
+        }
+        let mut detailed = DetailedDiff::default();
+        for Difference { path, change, input_diff, .. } in found {
+            let replace = replacing.iter().any(|steps| overlap(steps, path.steps()));
+            detailed.add(path, change, replace, input_diff);
+        }
+        if replacing.is_empty() {
+            unexplained.into_iter().for_each(|path| detailed.add(path.clone(), Change::Update, true, true));
+        }
+        detailed
+    }
+}
+
+/// The differences in one top-level property.
+fn differences(field: &Field, plan: &Plan, edit: &Edit<'_>) -> Vec<Difference> {
+    let path: PropertyPath = [PropertyStep::Name(Arc::clone(&field.pulumi))].into_iter().collect();
+    if edit.ignored.iter().any(|ignored| ignored.contains(&path)) {
+        return Vec::new();
+    }
+    let property = |map: &PropertyMap| map.get(&*field.pulumi).map(PropertyValue::without_secrets);
+    let (stored, old_input, input) = (property(edit.outputs), property(edit.old_inputs), property(edit.inputs));
+    let whole = |change, cause, input_diff| vec![Difference { path: path.clone(), change, cause, input_diff }];
+    if field.write_only {
+        // A write-only value only reaches the provider along with another change.
+        let changed = plan.action != Action::NoOp && old_input != input;
+        let change = Change::between(old_input.is_some(), input.is_some());
+        return if changed { whole(change, Cause::Program, true) } else { Vec::new() };
+    }
+    let [before, after] = [&plan.prior.value, &plan.planned]
+        .map(|state| outputs::field_property(field, state).map(|value| value.without_secrets()));
+    let mut walk = Walk::new(path.clone(), edit.ignored);
+    let sides = Sides {
+        before: before.as_ref(),
+        after: after.as_ref(),
+        stored: stored.as_ref(),
+        old_input: old_input.as_ref(),
+        input: input.as_ref(),
+    };
+    walk.field(field, sides);
+    let found = walk.into_differences();
+
+    // SDKv2 can plan an unknown block as unchanged.
+    let is_unknown_block = matches!(field.source, Source::Block(_))
+        && plan.config.attribute(&field.terraform).is_some_and(|block| !block.is_wholly_known());
+    if is_unknown_block && !found.iter().any(|difference| difference.cause == Cause::Program) {
+        return whole(Change::between(old_input.is_some(), true), Cause::Program, true);
+    }
+    // Property values lose types and the digits beyond a double.
+    let exact = plan.prior.value.attribute(&field.terraform).zip(plan.planned.attribute(&field.terraform));
+    if before == after && before.is_some() && exact.is_some_and(|(before, after)| !same_value(before, after)) {
+        return whole(Change::Update, if old_input == input { Cause::SideEffect } else { Cause::Program }, true);
+    }
+    found
+}
+
+/// Whether one path is a prefix of the other.
+fn overlap(left: &[PropertyStep], right: &[PropertyStep]) -> bool {
+    left.iter().zip(right).all(|(left, right)| left == right)
+}

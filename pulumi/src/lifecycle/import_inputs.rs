@@ -1,0 +1,224 @@
+//! Chooses the inputs of an imported bridged resource, from which Pulumi generates code.
+//!
+//! The protocol's schema has no defaults, conflicts or value constraints, and SDKv2 stores a zero value for every unset
+//! attribute. The search therefore starts from the non-zero attributes, then adds or removes one attribute at a time until
+//! the provider validates the inputs and plans no change. It only ever uses values that were read.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use denobridge_core::planning::Action;
+use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
+
+use super::Operation;
+use super::changes::{is_zero, object_names};
+use super::prior::Prior;
+use crate::errors::Failure;
+use crate::property_value::{PropertyMap, PropertyValue};
+use crate::proto::pulumirpc::CheckFailure;
+use crate::translate::outputs::{self, element_shape};
+
+/// The most candidates that one import sends to the provider.
+const MAX_TRIALS: usize = 500;
+
+/// An optional attribute, at any depth, that the inputs may include or omit.
+struct Choice {
+    path: PropertyPath,
+    computed: bool,
+    included: bool,
+}
+
+/// The provider's opinion of a candidate.
+struct Trial {
+    errors: Vec<CheckFailure>,
+    /// For each value that the plan changes, its top-level property. `None` if there is no plan.
+    changes: Option<Vec<String>>,
+}
+
+impl Trial {
+    /// Lower is better, and validity comes first.
+    fn cost(&self) -> (usize, usize) {
+        (self.errors.len(), self.changes.as_ref().map_or(usize::MAX, Vec::len))
+    }
+
+    fn blames(&self, choice: &Choice) -> bool {
+        let mut blamed = self.errors.iter().map(|error| &error.property).chain(self.changes.iter().flatten());
+        blamed.any(|name| choice.path.first_property() == Some(name))
+    }
+}
+
+impl Operation {
+    /// Reduces `all` configurable values of an object to inputs that are valid and plan no change.
+    pub(super) async fn minimal_inputs(&self, found: &Prior, all: &PropertyMap) -> Result<PropertyMap, Failure> {
+        let mut choices = self.initial_choices(all)?;
+        let mut best = self.try_inputs(found, self.chosen(all, &choices), usize::MAX).await?;
+        let mut trials = 0..MAX_TRIALS;
+        while best.cost() != (0, 0) {
+            let (blamed, others): (Vec<_>, Vec<_>) = (0..choices.len()).partition(|at| best.blames(&choices[*at]));
+            // An error need not name the attribute that causes it.
+            let is_rejected = !best.errors.is_empty() || best.changes.is_none();
+            let candidates = blamed.into_iter().chain(others.into_iter().filter(move |_| is_rejected));
+            let (errors, changes) = best.cost();
+            let mut improvement = None;
+            for (index, _) in candidates.zip(&mut trials) {
+                choices[index].included ^= true;
+                let trial = self.try_inputs(found, self.chosen(all, &choices), errors).await?;
+                choices[index].included ^= true;
+                if trial.cost() < best.cost() {
+                    (best, improvement) = (trial, Some(index));
+                    // A fix that causes a change is a last resort: the other side of a conflict may be the one to drop.
+                    if best.cost().1 <= changes {
+                        break;
+                    }
+                }
+            }
+            let Some(index) = improvement else { break };
+            choices[index].included ^= true;
+        }
+        let inputs = self.chosen(all, &choices);
+        self.warn_of_unreadable(&inputs, &best);
+        Ok(inputs)
+    }
+
+    fn initial_choices(&self, all: &PropertyMap) -> Result<Vec<Choice>, Failure> {
+        let block = &self.schema()?.block;
+        // These repeat other attributes or other resources, and would override them.
+        let is_redundant = |field: &Field| {
+            let deprecated = block.attribute(&field.terraform).is_some_and(|it| it.deprecation.is_some())
+                || block.nested_block(&field.terraform).is_some_and(|it| it.block.deprecation.is_some());
+            deprecated || (field.computed && matches!(&*field.terraform, "id" | "tags_all"))
+        };
+        let mut choices = Vec::new();
+        filter_fields(all, self.fields(), &mut PropertyPath::root(), &mut |path, field, value| {
+            if !field.required {
+                let omitted = is_zero(value, &field.shape) || (path.steps().len() == 1 && is_redundant(field));
+                choices.push(Choice { path: path.clone(), computed: field.computed, included: !omitted });
+            }
+            true
+        });
+        // Of two conflicting attributes, drop the computed one, then the longer name: `name_prefix` before `name`.
+        choices.sort_by_cached_key(|choice| (!choice.computed, Reverse(choice.path.to_string().len())));
+        Ok(choices)
+    }
+
+    fn chosen(&self, all: &PropertyMap, choices: &[Choice]) -> PropertyMap {
+        let omitted: HashSet<_> = choices.iter().filter(|choice| !choice.included).map(|choice| &choice.path).collect();
+        filter_fields(all, self.fields(), &mut PropertyPath::root(), &mut |path, _, _| !omitted.contains(path))
+    }
+
+    /// Validates a candidate, and plans it unless it has more than `max_errors` errors.
+    async fn try_inputs(&self, found: &Prior, mut inputs: PropertyMap, max_errors: usize) -> Result<Trial, Failure> {
+        // Placeholders let the provider assess the rest. They are not part of the result.
+        inputs.extend(self.missing_inputs(&inputs).into_iter().map(|name| (name, PropertyValue::Unknown)));
+        let errors = match self.speculative().checked(&inputs).await {
+            Ok(checked) => checked.err().unwrap_or_default(),
+            // The object has been read, so a provider that cannot validate does not fail the import.
+            Err(Failure::Provider(_)) => Vec::new(),
+            Err(failure) => return Err(failure),
+        };
+        let plan = if errors.len() <= max_errors { self.trial_plan(found, inputs, &[]).await.ok() } else { None };
+        let changes = plan.map(|plan| {
+            let mut changes = Vec::new();
+            for field in self.fields().fields().filter(|field| field.is_input() && plan.action != Action::NoOp) {
+                let [before, after] = [&found.value, &plan.planned].map(|state| outputs::field_property(field, state));
+                let count = distance(before.as_ref(), after.as_ref(), &field.shape);
+                changes.extend(std::iter::repeat_n(field.pulumi.to_string(), count));
+            }
+            changes
+        });
+        Ok(Trial { errors, changes })
+    }
+
+    fn missing_inputs(&self, inputs: &PropertyMap) -> Vec<String> {
+        let required = self.fields().fields().filter(|field| field.required).map(|field| field.pulumi.to_string());
+        required.filter(|name| !inputs.contains_key(name)).collect()
+    }
+
+    fn warn_of_unreadable(&self, inputs: &PropertyMap, trial: &Trial) {
+        let mut names: BTreeSet<_> = self.missing_inputs(inputs).into_iter().collect();
+        names.extend(trial.errors.iter().map(|error| error.property.clone()).filter(|name| !name.is_empty()));
+        names.extend(trial.changes.iter().flatten().cloned());
+        let names: Vec<_> = names.iter().map(|name| format!("`{name}`")).collect();
+        let problem = match trial.cost() {
+            _ if !names.is_empty() => format!("cannot read back these inputs: {}", names.join(", ")),
+            (0, 0) => return,
+            _ => "rejects the inputs that it read".to_owned(),
+        };
+        let errors: String = trial.errors.iter().map(|error| format!("\n- {}", error.reason)).collect();
+        self.warn_once(&format!(
+            "the provider of {:?} {problem}{errors}\n\
+             hint: to manage the resource, set them in the program or list them in `ignoreChanges`",
+            self.subject.name
+        ));
+    }
+}
+
+/// The number of primitive values and empty collections that a plan changes. A value that is computed again is no change.
+fn distance(before: Option<&PropertyValue>, after: Option<&PropertyValue>, shape: &Shape) -> usize {
+    let mut balance = HashMap::new();
+    let mut recomputed = Vec::new();
+    for (value, weight) in [(before, 1_isize), (after, -1)] {
+        let mut pending: Vec<_> = value.map(|value| (String::new(), value)).into_iter().collect();
+        while let Some((path, value)) = pending.pop() {
+            match value.plain() {
+                PropertyValue::Unknown => recomputed.push(path),
+                PropertyValue::Object(entries) => {
+                    pending.extend(entries.iter().map(|(key, value)| (format!("{path}{key}."), value)));
+                }
+                // Indexes are left out, because the order of a set depends on its values.
+                PropertyValue::Array(items) => pending.extend(items.iter().map(|item| (path.clone(), item))),
+                leaf => *balance.entry((path, format!("{leaf:?}"))).or_insert(0) += weight,
+            }
+        }
+    }
+    balance.retain(|(path, _), _| !recomputed.iter().any(|prefix| path.starts_with(prefix)));
+    let is_blank = |value: Option<&PropertyValue>| value.is_none_or(|value| is_zero(value, shape));
+    // An empty collection that becomes null has no primitive values to count.
+    let loses_empty = before.is_some() && after.is_none() && is_blank(before);
+    balance.values().map(|count| count.unsigned_abs()).sum::<usize>().max(usize::from(loses_empty))
+}
+
+type Keep<'k> = dyn FnMut(&PropertyPath, &Field, &PropertyValue) -> bool + 'k;
+
+/// Copies an object with only the attributes, at any depth, for which `keep` returns true.
+fn filter_fields(
+    object: &PropertyMap,
+    names: &ObjectNames,
+    path: &mut PropertyPath,
+    keep: &mut Keep<'_>,
+) -> PropertyMap {
+    let kept = object.iter().filter_map(|(name, value)| {
+        let field = names.by_pulumi(name)?;
+        path.push(PropertyStep::Name(Arc::clone(&field.pulumi)));
+        let kept = keep(path, field, value).then(|| (name.clone(), filter_value(value, &field.shape, path, keep)));
+        path.pop();
+        kept
+    });
+    kept.collect()
+}
+
+fn filter_value(value: &PropertyValue, shape: &Shape, path: &mut PropertyPath, keep: &mut Keep<'_>) -> PropertyValue {
+    let mut element = |step: PropertyStep, index: usize, value: &PropertyValue| {
+        path.push(step);
+        let kept = filter_value(value, element_shape(shape, index), path, keep);
+        path.pop();
+        kept
+    };
+    match (value, object_names(shape)) {
+        (PropertyValue::Array(items), _) => PropertyValue::Array(
+            items.iter().enumerate().map(|(index, item)| element(PropertyStep::Index(index), index, item)).collect(),
+        ),
+        (PropertyValue::Object(entries), None) => PropertyValue::Object(
+            entries
+                .iter()
+                .map(|(key, item)| (key.clone(), element(PropertyStep::Name(key.as_str().into()), 0, item)))
+                .collect(),
+        ),
+        (PropertyValue::Object(entries), Some(names)) => {
+            PropertyValue::Object(filter_fields(entries, names, path, keep))
+        }
+        (PropertyValue::Secret(inner), _) => filter_value(inner, shape, path, keep).into_secret(),
+        (leaf, _) => leaf.clone(),
+    }
+}

@@ -1,0 +1,162 @@
+//! Finds the real state of a bridged resource after a failed operation.
+//!
+//! A provider built on SDKv2 returns the planned values along with an error, and relies on Terraform to refresh before
+//! the next plan. Pulumi does not refresh, so denobridge does. The refresh starts from the values before the update: a
+//! provider echoes attributes that it cannot read, and may look the object up by a name that it never received.
+//!
+//! The engine's `refreshBeforeUpdate` flag is not used. It refreshes with the stored provider settings, which would
+//! block the correction of the very settings that caused the failure.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_core::planning::{Action, same_value, unknowns_as_null};
+use denobridge_sdk_gen::Field;
+
+use super::Operation;
+use super::changes::satisfies;
+use super::diff::Edit;
+use super::plan::Plan;
+use super::prior::Prior;
+use crate::errors::Failure;
+use crate::property_value::PropertyMap;
+use crate::state::{Attempted, Status};
+
+/// Lists the resources whose taint is cleared, by name or URN, separated by commas.
+pub(super) const UNTAINT: &str = "DENOBRIDGE_UNTAINT";
+
+/// The state that an operation starts from.
+pub(super) enum Current {
+    /// The stored state, which there is no reason to doubt.
+    Stored(Prior),
+    /// The result of a refresh.
+    Refreshed(Prior),
+    /// A refresh found that the object no longer exists.
+    Gone,
+}
+
+impl Operation {
+    /// The mark on stored outputs, taking [`UNTAINT`] into account.
+    pub(super) fn status(&self, outputs: &PropertyMap) -> Result<Status, Failure> {
+        let is_listed = |list: String| {
+            list.split(',').map(str::trim).any(|entry| entry == self.subject.name || entry == self.subject.urn)
+        };
+        Ok(match Status::of(outputs)? {
+            Status::Tainted if std::env::var(UNTAINT).is_ok_and(is_listed) => Status::Unconfirmed(Attempted::new()),
+            status => status,
+        })
+    }
+
+    /// Refreshes the `stored` state if `force` is set or the state may be wrong.
+    pub(super) async fn current(&self, stored: &Prior, edit: &Edit<'_>, force: bool) -> Result<Current, Failure> {
+        if self.is_unconfigured() {
+            return Ok(Current::Stored(stored.clone()));
+        }
+        let found = match self.status(edit.outputs)? {
+            Status::Unconfirmed(attempted) => self.locate(stored, &attempted).await?,
+            Status::Tainted => self.look(stored).await?,
+            Status::Ready => match self.before_unmarked_failure(stored, edit).await {
+                Some(before) => self.locate(&before, &self.attempted(&before.value, &stored.value)).await?,
+                None if force || self.progress().outlives_dependency => self.look(stored).await?,
+                None => return Ok(Current::Stored(stored.clone())),
+            },
+        };
+        Ok(found.map_or(Current::Gone, Current::Refreshed))
+    }
+
+    /// The state and mark to store after a failed update. Returns `None` if the stored state is still accurate.
+    pub(super) async fn after_failed_update(&self, plan: &Plan, returned: Option<Prior>) -> Option<(Prior, Status)> {
+        let prior = &plan.prior;
+        let returned = returned.unwrap_or_else(|| prior.clone());
+        let untouched = same_value(&returned.value, &prior.value) && returned.private == prior.private;
+        let confirmed = self.without_planned_values(plan, returned);
+        let attempted = self.attempted(&confirmed.value, &plan.planned);
+        match self.locate(&confirmed, &attempted).await {
+            Ok(Some(found)) if untouched && same_value(&found.value, &prior.value) => None,
+            Ok(Some(found)) => {
+                let value = self.marked(&found.value, &plan.config, &prior.value);
+                // The mark stays after a successful read, because the server may still be working on the change.
+                Some((Prior { value, ..found }, Status::Unconfirmed(Attempted::new())))
+            }
+            Ok(None) | Err(_) => Some((confirmed, Status::Unconfirmed(attempted))),
+        }
+    }
+
+    /// The prior state, plus the values that the provider computed during the update, such as a new ID.
+    fn without_planned_values(&self, plan: &Plan, returned: Prior) -> Prior {
+        let mut value = plan.prior.value.clone();
+        for field in self.fields().fields().filter(|field| field.computed) {
+            let name = &field.terraform;
+            let Some(new) = returned.value.attribute(name).filter(|new| !new.is_null()) else { continue };
+            let is_planned = plan.planned.attribute(name).is_some_and(|planned| same_value(planned, new));
+            if !is_planned && plan.config.attribute(name).is_none_or(Value::is_null) {
+                value = value.with_attribute(Arc::clone(name), new.clone());
+            }
+        }
+        let moved = self.own_id(&value) != self.own_id(&plan.prior.value);
+        let identity = if moved { returned.identity } else { plan.prior.identity.clone() };
+        let private = if returned.private.is_empty() { plan.prior.private.clone() } else { returned.private };
+        Prior { value, identity, private, private_is_secret: returned.private_is_secret }
+    }
+
+    fn attempted(&self, before: &Value, wanted: &Value) -> Attempted {
+        let changed = self.fields().fields().filter(|field| !field.sensitive).filter_map(|field| {
+            let new = wanted.attribute(&field.terraform).filter(|new| new.marks().is_empty())?.as_str()?;
+            let old = before.attribute(&field.terraform)?.as_str();
+            (field.is_input() && old != Some(new)).then(|| (field.terraform.to_string(), new.to_owned()))
+        });
+        changed.collect()
+    }
+
+    /// Reads the object. If it is missing, tries each attempted value and then all of them, in case it was renamed.
+    async fn locate(&self, state: &Prior, attempted: &Attempted) -> Result<Option<Prior>, Failure> {
+        let all: Vec<_> = attempted.iter().filter(|(name, _)| state.value.attribute(name).is_some()).collect();
+        let mut candidates = vec![&all[..0]];
+        candidates.extend(all.chunks(1).chain((all.len() > 1).then_some(&all[..])));
+        for changes in candidates {
+            let value = changes.iter().fold(state.value.clone(), |value, (name, new)| {
+                value.with_attribute(name.as_str(), Value::string(new))
+            });
+            if let Some(found) = self.look(&Prior { value, ..state.clone() }).await? {
+                return Ok(Some(found));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Recognises a failed update that version 0.1.0 stored without a mark, and returns the state before that update.
+    ///
+    /// The engine stored the old inputs with the planned outputs. Such outputs contradict the old inputs, or already
+    /// contain a value that only the new inputs set.
+    async fn before_unmarked_failure(&self, stored: &Prior, edit: &Edit<'_>) -> Option<Prior> {
+        if !self.is_bridged() || edit.old_inputs.is_empty() {
+            return None;
+        }
+        let holds = |field: &Field, inputs: &PropertyMap| {
+            satisfies(edit.outputs.get(&*field.pulumi), inputs.get(&*field.pulumi), &field.shape)
+        };
+        let is_premature = |field: &Field| {
+            let new = edit.inputs.get(&*field.pulumi);
+            let is_new = !satisfies(edit.old_inputs.get(&*field.pulumi), new, &field.shape);
+            is_new && holds(field, edit.inputs)
+        };
+        let inputs = self.fields().fields().filter(|field| field.is_input() && !field.write_only);
+        let suspects: Vec<_> = inputs.filter(|field| !holds(field, edit.old_inputs) || is_premature(field)).collect();
+        if suspects.is_empty() {
+            return None;
+        }
+        // Only the provider can tell a contradiction from a value that it normalised.
+        let plan = self.trial_plan(stored, edit.old_inputs.clone(), edit.ignored).await;
+        let Ok(plan) = plan else { return Some(stored.clone()) };
+        if plan.action == Action::NoOp && !suspects.iter().any(|field| is_premature(field)) {
+            return None;
+        }
+        let mut before = stored.clone();
+        for field in suspects {
+            if let Some(old) = plan.planned.attribute(&field.terraform).filter(|old| old.is_known()) {
+                before.value = before.value.with_attribute(Arc::clone(&field.terraform), unknowns_as_null(old));
+            }
+        }
+        Some(before)
+    }
+}

@@ -1,0 +1,122 @@
+//! Responds to the engine's probes of dependents (`calculateDependentReplacements`).
+//!
+//! Before a delete-first replacement, the engine calls Diff on each dependent with every dependent property unknown, and
+//! deletes the dependents that report a replacement. Terraform only treats the attributes that change as unknown. To get
+//! the same result, the replaced resource publishes a forecast, and a probe restores the values that stay.
+
+use denobridge_core::planning::Action;
+use denobridge_sdk_gen::PropertyPath;
+
+use crate::deployment::forecast::Prediction;
+use crate::errors::Failure;
+use crate::lifecycle::Operation;
+use crate::lifecycle::diff::{Edit, no_changes};
+use crate::property_value::{PropertyMap, PropertyValue};
+use crate::proto::pulumirpc::DiffResponse;
+use crate::state::Status;
+use crate::translate::{inputs, outputs};
+
+impl Operation {
+    /// Discards the previous forecast. The engine has finished its probes when it sends the next Check.
+    pub(in crate::lifecycle) fn end_probes(&self) {
+        self.deployment.journal.clear(&self.deployment_key());
+    }
+
+    /// Starts a replacement, before the engine deletes anything. Fails if the new object cannot be planned.
+    pub(in crate::lifecycle) async fn begin_replacement(
+        &self,
+        old_outputs: &PropertyMap,
+        inputs: PropertyMap,
+    ) -> Result<(), Failure> {
+        let progress = self.progress();
+        if progress.has_changes.is_none() && !progress.auto_named {
+            self.warn_once(
+                "Pulumi replaces this resource without consulting its provider, and by default creates the new object \
+                 first.\nhint: set `deleteBeforeReplace: true` if the old and new objects cannot coexist",
+            );
+        }
+        self.publish_forecast(old_outputs, inputs).await
+    }
+
+    async fn publish_forecast(&self, old_outputs: &PropertyMap, inputs: PropertyMap) -> Result<(), Failure> {
+        let plan = self.speculative().plan_creation(inputs).await?;
+        let (old, _) = inputs::root(old_outputs, self.fields(), inputs::Origin::State);
+        let (journal, key) = (&self.deployment.journal, self.deployment_key());
+        let mut forecast = journal.load(&key);
+        forecast.add(self.own_id(&old).as_deref(), old_outputs, &outputs::root(&plan.planned, self.fields()));
+        if let Err(error) = journal.store(&key, &forecast) {
+            self.warn_once(&format!(
+                "cannot share the plan of this replacement, so no dependent is deleted before it: {error}\n\
+                 hint: set TMPDIR to a writable directory"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Identifies the deployment by the engine's address, the stack and the project.
+    fn deployment_key(&self) -> String {
+        let engine = self.engine_log().address().unwrap_or_else(|| std::process::id().to_string());
+        self.subject.urn.split("::").take(2).fold(engine, |key, part| key + " " + part)
+    }
+
+    /// Whether a Diff is a probe: no Check precedes it, and it only turns whole properties into unknowns.
+    pub(in crate::lifecycle) fn is_probe(&self, edit: &Edit<'_>) -> bool {
+        !self.progress().checked
+            && edit.inputs.values().any(is_unknown)
+            && edit.inputs.keys().eq(edit.old_inputs.keys())
+            && edit.inputs.values().zip(edit.old_inputs.values()).all(|(new, old)| is_unknown(new) || new == old)
+    }
+
+    /// Reports a replacement only if there is evidence that Terraform would replace the resource.
+    pub(in crate::lifecycle) async fn probe(&self, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
+        let forecast = self.deployment.journal.load(&self.deployment_key());
+        let mut predicted = edit.old_inputs.clone();
+        let mut uncertain = Vec::new();
+        for (name, input) in predicted.iter_mut().filter(|(name, _)| edit.inputs.get(*name).is_some_and(is_unknown)) {
+            match forecast.predict(input) {
+                Prediction::Unchanged => {}
+                Prediction::Changed(value) => *input = value,
+                Prediction::Uncertain => uncertain.push(name.clone()),
+            }
+        }
+        let changes = predicted != *edit.old_inputs || self.status(edit.outputs)? == Status::Tainted;
+        let response =
+            if changes { self.diff_edit(&Edit { inputs: &predicted, ..*edit }).await? } else { no_changes() };
+        if response.replaces.is_empty() {
+            self.track(|progress| progress.outlives_dependency = true);
+            self.warn_of_uncertain(edit, &uncertain).await;
+        } else if let Err(Failure::Cancelled(message)) = self.publish_forecast(edit.outputs, predicted).await {
+            // Other errors concern the old inputs, which the program may have corrected.
+            return Err(Failure::Cancelled(message));
+        }
+        Ok(response)
+    }
+
+    /// Warns if a change to the uncertain properties would have replaced the resource.
+    async fn warn_of_uncertain(&self, edit: &Edit<'_>, uncertain: &[String]) {
+        let mut inputs = edit.old_inputs.clone();
+        inputs.extend(uncertain.iter().map(|name| (name.clone(), PropertyValue::Unknown)));
+        if !uncertain.is_empty() && self.would_replace(edit.outputs, inputs, edit.ignored).await.unwrap_or(true) {
+            self.warn_once(&format!(
+                "{:?} is not deleted before the resource that it depends on is replaced, because denobridge cannot \
+                 determine whether `{}` changes.\nhint: if it must be deleted first, add that resource to its \
+                 `replaceWith` option and deploy the option before the replacement",
+                self.subject.name,
+                uncertain.join("` or `")
+            ));
+        }
+    }
+
+    async fn would_replace(
+        &self,
+        outputs: &PropertyMap,
+        inputs: PropertyMap,
+        ignored: &[PropertyPath],
+    ) -> Result<bool, Failure> {
+        Ok(self.trial_plan(&self.prior(outputs).await?, inputs, ignored).await?.action == Action::Replace)
+    }
+}
+
+fn is_unknown(value: &PropertyValue) -> bool {
+    matches!(value, PropertyValue::Unknown)
+}

@@ -1,0 +1,80 @@
+//! Waits for a provider's response through Ctrl-C and `customTimeouts`.
+//!
+//! Abandoning a call does not undo it, and loses the ID of whatever it created. Like Terraform, denobridge waits for the
+//! response. A second Ctrl-C terminates the engine and the plugin.
+
+use std::time::Instant;
+
+use denobridge_core::{Call, CallError, Provider};
+
+use super::Operation;
+use crate::errors::{Failure, in_seconds};
+
+impl Operation {
+    /// Sends one request to the provider and returns its response.
+    pub(crate) async fn ask<'a, T, F>(
+        &'a self,
+        request: impl FnOnce(&'a dyn Provider, &'a Call) -> F,
+    ) -> Result<T, Failure>
+    where
+        F: Future<Output = Result<T, CallError>> + Send + 'a,
+    {
+        // A cancelled operation must not start its next step, which may be the one that changes something.
+        if self.cancellation.is_cancelled() {
+            return Err(self.stopped("the provider was not asked any more"));
+        }
+        let response = request(&*self.package.served.provider, &self.call);
+        let response = async { response.await.map_err(|error| self.call_failed(&error)) };
+        tokio::pin!(response);
+        let deadline = async {
+            match self.deadline {
+                Some(deadline) => tokio::time::sleep_until(deadline.into()).await,
+                None => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            biased;
+            response = &mut response => return response,
+            () = self.cancellation.cancelled() => {}
+            () = deadline => {}
+        }
+        if self.is_bridged() {
+            if let Some(limit) = self.limit_reached() {
+                if self.verb() == "read" {
+                    return Err(self.stopped("the read was abandoned"));
+                }
+                self.warn_once(&format!("{limit}; waiting for the provider's response so that it can be recorded"));
+            }
+            return response.await;
+        }
+        self.cancellation.cancel();
+        tokio::time::timeout(self.limits.grace, response).await.unwrap_or_else(|_| {
+            let grace = in_seconds(self.limits.grace);
+            Err(self.stopped(&format!("the provider did not say within {grace} what became of the resource")))
+        })
+    }
+
+    fn call_failed(&self, error: &CallError) -> Failure {
+        match error {
+            CallError::Cancelled => self.stopped("the provider has stopped"),
+            CallError::DeadlineExceeded { .. } if self.limit_reached().is_some() => {
+                self.stopped("the provider has stopped")
+            }
+            other => Failure::Provider(self.message(&other.to_string())),
+        }
+    }
+
+    fn stopped(&self, outcome: &str) -> Failure {
+        match self.limit_reached() {
+            Some(limit) => Failure::TimedOut(self.message(&format!("{limit}; {outcome}"))),
+            None => Failure::Cancelled(self.message(&format!("cancelled; {outcome}"))),
+        }
+    }
+
+    /// Describes the user's timeout if it has expired.
+    pub(super) fn limit_reached(&self) -> Option<String> {
+        let timeout =
+            self.limits.timeout.filter(|_| self.deadline.is_some_and(|deadline| deadline <= Instant::now()))?;
+        Some(format!("not done within {}, the limit that `customTimeouts.{}` sets", in_seconds(timeout), self.verb()))
+    }
+}

@@ -1,0 +1,56 @@
+//! The mark that a failed operation leaves on a bridged resource.
+//!
+//! Pulumi does not pass a resource's recorded errors back to its provider, so the mark is a field of [`META`]. The Go
+//! bridge ignores the field.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value as Json, json};
+
+use super::{META, StateError, record};
+use crate::property_value::{PropertyMap, PropertyValue};
+
+const TAINTED: &str = "tainted";
+const UNCONFIRMED: &str = "unconfirmed";
+
+/// String attributes that a failed update tried to change, by Terraform name. They locate the object if the update
+/// renamed it before failing. Secrets are never included.
+pub(crate) type Attempted = BTreeMap<String, String>;
+
+/// How far stored outputs can be trusted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Status {
+    /// The outputs carry no mark.
+    Ready,
+    /// The provider failed to finish creating the object, which must be replaced.
+    Tainted,
+    /// The object may differ from the outputs and must be refreshed before the next operation.
+    Unconfirmed(Attempted),
+}
+
+impl Status {
+    pub(crate) fn of(outputs: &PropertyMap) -> Result<Self, StateError> {
+        let mut meta = record(outputs, META)?.unwrap_or_default();
+        if meta.get(TAINTED) == Some(&Json::Bool(true)) {
+            return Ok(Self::Tainted);
+        }
+        meta.remove(UNCONFIRMED).map_or(Ok(Self::Ready), |attempted| {
+            serde_json::from_value(attempted)
+                .map(Self::Unconfirmed)
+                .map_err(|_| StateError::Meta("`unconfirmed` is not a map of strings"))
+        })
+    }
+
+    /// Adds the mark to newly written outputs.
+    pub(crate) fn mark(&self, outputs: &mut PropertyMap) -> Result<(), StateError> {
+        let (field, value) = match self {
+            Self::Ready => return Ok(()),
+            Self::Tainted => (TAINTED, json!(true)),
+            Self::Unconfirmed(attempted) => (UNCONFIRMED, json!(attempted)),
+        };
+        let mut meta = record(outputs, META)?.unwrap_or_default();
+        meta.insert(field.to_owned(), value);
+        outputs.insert(META.to_owned(), PropertyValue::String(Json::Object(meta).to_string()));
+        Ok(())
+    }
+}

@@ -1,0 +1,102 @@
+//! The paths that a preview lists, and the inputs that Check and import return.
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_pulumi::proto::pulumirpc::diff_response::DiffChanges;
+use serde_json::{Value as Json, json};
+
+use crate::sdk_engine::Stored;
+use crate::sdk_provider::SdkProvider;
+use crate::support::UNKNOWN;
+
+/// The detailed diff between two programs.
+async fn preview(mut old: Json, mut new: Json) -> Vec<String> {
+    (old["name"], new["name"]) = ("a".into(), "a".into());
+    let sdk = SdkProvider::default();
+    let stored = sdk.deployed("t", old).await;
+    let diff = sdk.run().await.register(&stored, &new).await.detailed_diff;
+    diff.iter()
+        .map(|(path, it)| format!("{:?} {path}{}", it.kind(), if it.input_diff { " (inputs)" } else { "" }))
+        .collect()
+}
+
+#[tokio::test]
+async fn list_edits_are_minimal() {
+    let hosts = |letters: &str| json!({"hosts": letters.chars().collect::<Vec<_>>()});
+    assert_eq!(preview(hosts("abcd"), hosts("xabcd")).await, ["Add hosts[0]"]);
+    assert_eq!(preview(hosts("abcd"), hosts("acd")).await, ["Delete hosts[1]"]);
+    assert_eq!(preview(hosts("abcd"), hosts("axcd")).await, ["Update hosts[1]"]);
+    assert_eq!(preview(hosts("abcd"), hosts("bcda")).await, ["Delete hosts[0]", "Add hosts[3]"]);
+}
+
+#[tokio::test]
+async fn a_nested_set_lists_only_the_removed_element() {
+    let verbs = |verbs: &[&str]| json!({"spec": {"verbs": verbs}});
+    assert_eq!(preview(verbs(&["list", "get", "delete"]), verbs(&["get", "delete"])).await, ["Delete spec.verbs[2]"]);
+}
+
+#[tokio::test]
+async fn normalised_and_unknown_set_elements_hide_no_change() {
+    let rules =
+        |protocols: &[&str]| json!({"rules": protocols.iter().map(|it| json!({"protocol": it})).collect::<Json>()});
+    assert_eq!(preview(rules(&["TCP", "UDP"]), rules(&["UDP", "ICMP"])).await, ["Delete rules[0]", "Add rules[1]"]);
+    let changed = preview(rules(&["tcp", "udp"]), rules(&[UNKNOWN, "udp", "icmp"])).await;
+    assert_eq!(changed, ["Update rules[0].protocol", "Add rules[2]"]);
+    let noted = json!({"rules": [{"protocol": "tcp", "note": "n"}]});
+    assert_eq!(preview(noted, rules(&["tcp", "udp"])).await, ["Delete rules[0].note", "Add rules[1]"]);
+}
+
+#[tokio::test]
+async fn unset_attributes_are_not_listed_as_added_or_removed() {
+    let program = |stage: &str| json!({"tags": {"stage": stage}, "spec": {"verbs": ["get"]}});
+    assert_eq!(preview(program("one"), program("two")).await, ["Update tags.stage", "Update tagsAll.stage (inputs)"]);
+}
+
+#[tokio::test]
+async fn unknown_blocks_are_valid_and_are_changes() {
+    let old = json!({"rules": [{"protocol": "tcp"}]});
+    assert_eq!(preview(old.clone(), json!({"rules": UNKNOWN})).await, ["Update rules (inputs)"]);
+    assert_eq!(preview(old, json!({"rules": [UNKNOWN]})).await, ["Update rules[0]"]);
+    assert_eq!(preview(json!({"spec": {}}), json!({"spec": UNKNOWN})).await, ["Update spec"]);
+}
+
+#[tokio::test]
+async fn an_unknown_inside_a_dynamic_value_gets_a_type() {
+    let manifest = |host: &str| json!({"manifest": {"host": host, "mode": "fast"}});
+    assert_eq!(preview(manifest("a"), manifest(UNKNOWN)).await, ["Update manifest.host"]);
+    assert_eq!(preview(manifest("a"), json!({"manifest": {"host": UNKNOWN}})).await, ["Update manifest"]);
+}
+
+#[tokio::test]
+async fn a_key_of_an_unset_map_can_be_ignored() {
+    let sdk = SdkProvider::default();
+    let tagged = sdk.deployed("t", json!({"name": "a", "tags": {"Owner": "ops"}})).await;
+    let stored = Stored { inputs: json!({"name": "a"}), ..tagged };
+    let diff = sdk.run().await.diff(&stored, stored.inputs.clone(), &["tags.Owner"]).await;
+    assert_eq!(diff.changes(), DiffChanges::DiffNone);
+}
+
+#[tokio::test]
+async fn an_existing_resource_is_not_auto_named() {
+    let sdk = SdkProvider::default();
+    let stored = Stored { inputs: json!({}), ..sdk.deployed("t", json!({"name": "chosen-by-provider"})).await };
+    assert_eq!(sdk.run().await.check(&stored, &json!({})).await, json!({}));
+}
+
+#[tokio::test]
+async fn import_keeps_needed_zeros_and_drops_conflicts() {
+    let sdk = SdkProvider::default();
+    let inputs = json!({"name": "a", "inherit": false, "zone": "west", "spec": {}});
+    sdk.deployed("t", inputs.clone()).await;
+    sdk.set("a", "zone_id", Value::string("z-1"));
+    assert_eq!(sdk.run().await.read(&Stored::new("t", json!({})), "a").await.inputs, inputs);
+}
+
+#[tokio::test]
+async fn import_names_the_inputs_that_it_cannot_read() {
+    let sdk = SdkProvider::default();
+    sdk.deployed("t", json!({"name": "a"})).await;
+    sdk.set("a", "inherit", Value::null(Type::Bool));
+    let mut run = sdk.run().await;
+    assert_eq!(run.read(&Stored::new("t", json!({})), "a").await.inputs, json!({"name": "a"}));
+    run.0.logged("cannot read back these inputs: `inherit`").await;
+}

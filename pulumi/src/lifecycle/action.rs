@@ -75,7 +75,8 @@ impl Operation {
         // The state says what has last triggered the action; write-only properties are in the inputs alone.
         own_names.fields().for_each(|field| compare(field, state, &own));
         self.fields().properties().for_each(|field| compare(field, old_inputs, &inputs));
-        let changes = if detailed.is_empty() { DiffChanges::DiffNone } else { DiffChanges::DiffSome };
+        let unchanged = detailed.is_empty() && !self.has_old_names(state);
+        let changes = if unchanged { DiffChanges::DiffNone } else { DiffChanges::DiffSome };
         Ok(DiffResponse {
             diffs: detailed.properties(),
             changes: changes.into(),

@@ -66,7 +66,7 @@ fn merged(input: &PropertyValue, found: PropertyValue, shape: &Shape) -> Propert
                 .into_iter()
                 .filter_map(|(name, found)| {
                     let field = names.by_pulumi(&name)?;
-                    let input = given.get(&name)?;
+                    let input = inputs::lookup(given, names, field)?;
                     Some((name, merged(input, found, &field.shape)))
                 })
                 .collect(),

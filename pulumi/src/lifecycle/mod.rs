@@ -23,6 +23,7 @@ mod plan;
 mod prior;
 mod read;
 mod recovery;
+mod renamed;
 mod replacement;
 mod stored_assets;
 mod timeouts;

@@ -36,9 +36,10 @@ pub(super) async fn diff(
     request: DiffRequest,
 ) -> Result<DiffResponse, Failure> {
     let operation = shared.operation("diff", token, &request, 0.0).await?.preview(true);
-    let ignored = paths(&request.ignore_changes)?;
-    let (outputs, old_inputs) = (wire::decode(request.olds)?, wire::decode(request.old_inputs)?);
-    let inputs = wire::decode(request.news)?;
+    let ignored = operation.current_paths(&paths(&request.ignore_changes)?);
+    let outputs = wire::decode(request.olds)?;
+    let old_inputs = operation.with_current_names(wire::decode(request.old_inputs)?);
+    let inputs = operation.with_current_names(wire::decode(request.news)?);
     operation.diff(&Edit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored }).await
 }
 
@@ -62,9 +63,10 @@ pub(super) async fn update(
     request: UpdateRequest,
 ) -> Result<UpdateResponse, Failure> {
     let operation = shared.operation("update", token, &request, request.timeout).await?.preview(request.preview);
-    let ignored = paths(&request.ignore_changes)?;
-    let (outputs, old_inputs) = (wire::decode(request.olds)?, wire::decode(request.old_inputs)?);
-    let inputs = wire::decode(request.news)?;
+    let ignored = operation.current_paths(&paths(&request.ignore_changes)?);
+    let outputs = wire::decode(request.olds)?;
+    let old_inputs = operation.with_current_names(wire::decode(request.old_inputs)?);
+    let inputs = operation.with_current_names(wire::decode(request.news)?);
     let edit = Edit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored };
     let outputs = operation.update(&edit).await?;
     Ok(UpdateResponse { properties: Some(wire::encode(&outputs)), refresh_before_update: false })

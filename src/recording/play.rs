@@ -108,20 +108,38 @@ async fn play_to_pulumis_door(
     let source = Arc::new(Recorded { plugin, package, scripts, tape: Arc::clone(&tape) });
     let player = Player::new(options, source);
     for call in &process.door {
-        let played = player.play(&call.procedure, &call.request).await;
+        let mut played = player.play(&call.procedure, &call.request).await;
+        let mut unknown = tape.take_unknown();
+        if call.procedure == "Delete" && !unknown.is_empty() {
+            // Recordings of 0.1.0 lack the reads that protect a replacement. A Delete outside a deployment skips them.
+            played = player.play(&call.procedure, &without(&call.request, "resource_status_token")).await;
+            unknown = tape.take_unknown();
+        }
         let played = played.map_err(|error| format!("{} cannot be played: {error}", call.procedure))?;
         each(CallOutcome {
             procedure: call.procedure.clone(),
             about: call.about.clone(),
-            unknown: tape.take_unknown(),
+            unknown,
             outcome: Outcome::of(played.map(|answer| compared(&call.answer, &answer))),
         });
     }
     Ok(tape.unused())
 }
 
+fn without(message: &Json, field: &str) -> Json {
+    let mut message = message.clone();
+    if let Some(fields) = message.as_object_mut() {
+        fields.shift_remove(field);
+    }
+    message
+}
+
 fn compared(recorded: &Result<Json, Json>, now: &Result<Json, Json>) -> Vec<Difference> {
     let as_one = |answer: &Result<Json, Json>| match answer {
+        // Recordings of 0.1.0 have no replacement order for an unchanged resource.
+        Ok(response) if response["changes"] == "DIFF_NONE" => {
+            json!({"response": without(response, "deleteBeforeReplace")})
+        }
         Ok(response) => json!({"response": response}),
         Err(error) => json!({"error": error}),
     };

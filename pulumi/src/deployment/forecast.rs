@@ -25,6 +25,8 @@ pub(crate) struct Forecast {
     salt: u64,
     /// Outputs by length, then by hash.
     outputs: BTreeMap<usize, BTreeMap<u64, Fate>>,
+    /// The resources themselves, as hashes of a kind and an ID.
+    objects: BTreeSet<u64>,
 }
 
 /// What the plans do with one value. Several attributes can hold it, so it can both stay and change.
@@ -49,7 +51,7 @@ pub(crate) enum Prediction {
 
 impl Forecast {
     pub(crate) fn new() -> Self {
-        Self { salt: RandomState::new().hash_one(()), outputs: BTreeMap::new() }
+        Self { salt: RandomState::new().hash_one(()), outputs: BTreeMap::new(), objects: BTreeSet::new() }
     }
 
     /// Adds a resource, given its old outputs and the planned outputs of its replacement.
@@ -66,6 +68,15 @@ impl Forecast {
                 });
             }
         }
+    }
+
+    /// Records the deletion of an object of a kind such as `aws:role`.
+    pub(crate) fn add_object(&mut self, kind: &str, id: &str) {
+        self.objects.insert(self.hash(format!("{kind} {id}").as_bytes()));
+    }
+
+    pub(crate) fn has_object(&self, kind: &str, id: &str) -> bool {
+        self.objects.contains(&self.hash(format!("{kind} {id}").as_bytes()))
     }
 
     /// Predicts an input that is known to depend on one of the resources.

@@ -53,7 +53,12 @@ impl Operation {
             self.track(|progress| progress.refreshed = false);
             return self.diff_from(self.prior(edit.outputs).await?, edit).await;
         }
-        let response = self.diff_edit(edit).await?;
+        let mut response = self.diff_edit(edit).await?;
+        if progress.checked && response.changes() == DiffChanges::DiffNone {
+            // An earlier run may have deleted the object and failed to replace it. The engine then creates it whatever the
+            // diff, but only probes its dependents if this flag is set.
+            response.delete_before_replace = self.deletes_first(None, edit.inputs);
+        }
         if self.is_bridged() && response.delete_before_replace && !response.replaces.is_empty() {
             self.warn_of_other_plugins();
         }

@@ -26,6 +26,7 @@ const MAX_TRIALS: usize = 500;
 struct Choice {
     path: PropertyPath,
     computed: bool,
+    is_empty_string: bool,
     included: bool,
 }
 
@@ -65,7 +66,10 @@ impl Operation {
                 choices[index].included ^= true;
                 let trial = self.try_inputs(found, self.chosen(all, &choices), errors).await?;
                 choices[index].included ^= true;
-                if trial.cost() < best.cost() {
+                // An empty string can satisfy "exactly one of" and hide that the real input cannot be read.
+                let is_placeholder =
+                    choices[index].is_empty_string && !choices[index].included && trial.cost().1 >= changes;
+                if trial.cost() < best.cost() && !is_placeholder {
                     (best, improvement) = (trial, Some(index));
                     // A fix that causes a change is a last resort: the other side of a conflict may be the one to drop.
                     if best.cost().1 <= changes {
@@ -93,7 +97,13 @@ impl Operation {
         filter_fields(all, self.fields(), &mut PropertyPath::root(), &mut |path, field, value| {
             if !field.required {
                 let omitted = is_zero(value, &field.shape) || (path.steps().len() == 1 && is_redundant(field));
-                choices.push(Choice { path: path.clone(), computed: field.computed, included: !omitted });
+                let is_empty_string = *value.plain() == "".into();
+                choices.push(Choice {
+                    path: path.clone(),
+                    computed: field.computed,
+                    is_empty_string,
+                    included: !omitted,
+                });
             }
             true
         });
@@ -119,13 +129,17 @@ impl Operation {
         };
         let plan = if errors.len() <= max_errors { self.trial_plan(found, inputs, &[]).await.ok() } else { None };
         let changes = plan.map(|plan| {
-            let mut changes = Vec::new();
+            let (mut changes, mut recomputed) = (Vec::new(), Vec::new());
             for field in self.fields().fields().filter(|field| field.is_input() && plan.action != Action::NoOp) {
                 let [before, after] = [&found.value, &plan.planned].map(|state| outputs::field_property(field, state));
                 let count = distance(before.as_ref(), after.as_ref(), &field.shape);
                 changes.extend(std::iter::repeat_n(field.pulumi.to_string(), count));
+                if before != after {
+                    recomputed.push(field.pulumi.to_string());
+                }
             }
-            changes
+            // Recomputed values usually follow from another change. Without one, they are the change.
+            if changes.is_empty() { recomputed } else { changes }
         });
         Ok(Trial { errors, changes })
     }

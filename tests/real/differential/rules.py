@@ -1,7 +1,10 @@
 """The differences that the Pulumi engine forces on any provider.
 
-No rule may accept different server contents. Each rule is listed in docs/differential-testing.md.
+No rule may accept different server contents after a successful update.
+Each rule is listed in docs/differential-testing.md.
 """
+
+import re
 
 from differential.compare import Difference, Kind, StepResult
 from differential.execute import Record
@@ -78,12 +81,29 @@ def update_after_failure(difference: Difference, result: StepResult) -> bool:
     return failed_update and bool(result.pulumi.outcome.previewed_steps[difference.resource]["old"].get("initErrors"))
 
 
+def ambiguous_dependency(difference: Difference, result: StepResult) -> bool:
+    """The engine does not say which output a dependent uses, so the dependent is kept at first, with a warning."""
+    warning = f'"{difference.resource}" is not deleted before the resource that it depends on'
+    return difference.kind is Kind.ORDER and warning in result.pulumi.outcome.diagnostics
+
+
+def pending_deletion_runs_last(difference: Difference, result: StepResult) -> bool:
+    """The engine deletes the old object of an unfinished rename last, so a revert finds the old name still taken."""
+    if difference.kind is not Kind.STATUS or result.failure is None or result.step.changes != ("revert",):
+        return False
+    failed, diagnostics = result.failure.pulumi.outcome, result.pulumi.outcome.diagnostics
+    pending = (name for name, action in failed.planned.items() if action == "replace" and name not in failed.deleted)
+    return any(re.search(rf'create of "{name}" failed: .*already exists', diagnostics) for name in pending)
+
+
 RULES = (
     unknown_input_resolved,
     partly_unknown_output,
     dependent_edited_too,
     progress_before_failure,
     update_after_failure,
+    ambiguous_dependency,
+    pending_deletion_runs_last,
 )
 
 

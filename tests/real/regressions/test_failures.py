@@ -63,6 +63,19 @@ def test_failed_create_is_replaced(project, kubernetes):
     assert kubernetes.call("GET", path)["metadata"]["uid"] != first
 
 
+def test_untainted_resource_is_kept(project):
+    pulumi = project(CLAIM)
+    config = {"claim": resource(CLAIM, **UNBOUND_CLAIM, timeouts=[{"create": "3s"}])}
+    assert not pulumi.up(config).ok
+    assert pulumi.preview().planned == {"claim": "replace"}
+
+    pulumi.workspace.env["DENOBRIDGE_UNTAINT"] = "other, claim"
+    assert pulumi.up(config).check().applied == {"claim": "update"}
+    del pulumi.workspace.env["DENOBRIDGE_UNTAINT"]
+
+    assert pulumi.preview().check().planned == {}
+
+
 def test_create_that_exceeds_its_custom_timeout_is_recorded(project, kubernetes):
     pulumi = project(CLAIM)
     path = pulumi.workspace.expand(f"{CORE}/persistentvolumeclaims/@")

@@ -1,4 +1,4 @@
-from harness.config import resource
+from harness.config import Resource, resource
 from harness.servers.kubernetes import CORE
 
 
@@ -6,6 +6,15 @@ def test_file_survives_replacement(project):
     pulumi = project("local_file")
     for content in ("old", "new"):
         pulumi.up({"file": resource("local_file", filename="file.txt", content=content)}).check()
+
+        assert (pulumi.workspace.directory / "file.txt").read_text() == content
+
+
+def test_file_survives_replacement_that_creates_first(project):
+    pulumi = project("local_file")
+    for content in ("old", "new"):
+        file = Resource("local_file", {"filename": "file.txt", "content": content}, {"deleteBeforeReplace": False})
+        pulumi.up({"file": file}).check()
 
         assert (pulumi.workspace.directory / "file.txt").read_text() == content
 

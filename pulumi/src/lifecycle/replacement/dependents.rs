@@ -7,7 +7,7 @@
 use denobridge_core::planning::Action;
 use denobridge_sdk_gen::PropertyPath;
 
-use crate::deployment::forecast::Prediction;
+use crate::deployment::forecast::{Forecast, Prediction};
 use crate::errors::Failure;
 use crate::lifecycle::Operation;
 use crate::lifecycle::diff::{Edit, no_changes};
@@ -40,10 +40,13 @@ impl Operation {
 
     async fn publish_forecast(&self, old_outputs: &PropertyMap, inputs: PropertyMap) -> Result<(), Failure> {
         let plan = self.speculative().plan_creation(inputs).await?;
-        let (old, _) = inputs::root(old_outputs, self.fields(), inputs::Origin::State);
+        let id = self.stored_id(old_outputs);
         let (journal, key) = (&self.deployment.journal, self.deployment_key());
         let mut forecast = journal.load(&key);
-        forecast.add(self.own_id(&old).as_deref(), old_outputs, &outputs::root(&plan.planned, self.fields()));
+        forecast.add(id.as_deref(), old_outputs, &outputs::root(&plan.planned, self.fields()));
+        if let Some((id, noun)) = id.zip(self.type_name.rsplit('_').next()) {
+            forecast.add_object(&format!("{}:{noun}", self.subject.package()), &id);
+        }
         if let Err(error) = journal.store(&key, &forecast) {
             self.warn_once(&format!(
                 "cannot share the plan of this replacement, so no dependent is deleted before it: {error}\n\
@@ -76,6 +79,9 @@ impl Operation {
             match forecast.predict(input) {
                 Prediction::Unchanged => {}
                 Prediction::Changed(value) => *input = value,
+                Prediction::Uncertain if self.is_inside(&forecast, edit.outputs, name, input) => {
+                    *input = PropertyValue::Unknown
+                }
                 Prediction::Uncertain => uncertain.push(name.clone()),
             }
         }
@@ -90,6 +96,19 @@ impl Operation {
             return Err(Failure::Cancelled(message));
         }
         Ok(response)
+    }
+
+    /// Whether this object is part of a replaced one, and so cannot outlive it whichever output the program uses.
+    ///
+    /// An inline policy is: its `role` property holds the ID of a replaced role, and its own ID is `ROLE:NAME`.
+    fn is_inside(&self, forecast: &Forecast, outputs: &PropertyMap, property: &str, input: &PropertyValue) -> bool {
+        let (PropertyValue::String(parent), Some(id)) = (input.plain(), self.stored_id(outputs)) else { return false };
+        forecast.has_object(&format!("{}:{property}", self.subject.package()), parent)
+            && id.strip_prefix(parent.as_str()).is_some_and(|rest| rest.starts_with([':', '/', ',', '|']))
+    }
+
+    fn stored_id(&self, outputs: &PropertyMap) -> Option<String> {
+        self.own_id(&inputs::root(outputs, self.fields(), inputs::Origin::State).0)
     }
 
     /// Warns if a change to the uncertain properties would have replaced the resource.

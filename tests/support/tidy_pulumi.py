@@ -37,6 +37,8 @@ def rows_first(lines: list[str]) -> list[str]:
         line = STATUS.sub(r"\1", line)
         # A resource may be called like what is done to it.
         status = ROW.sub(r"\g<status>", line)
+        if status.lstrip().startswith("warning:"):
+            continue
         if not PROGRESS.search(status) and "pulumi:pulumi:Stack" not in line:
             ended.append(re.sub(r" {2,}", "  ", line))
     return sorted(set(ended)) + others
@@ -75,7 +77,11 @@ def steps_in_order(lines: list[str]) -> list[str]:
 lines = [line.rstrip() for line in sys.stdin.read().splitlines()]
 lines = [line for line in lines if not LEFT_OUT.match(line.strip())]
 if "--tree" in sys.argv:
-    lines = steps_in_order(lines)
+    # Warnings arrive asynchronously, so they can appear between any two resources.
+    warning = re.compile(r"^warning: .*\nhint: .*$\n?", re.MULTILINE)
+    text = "\n".join(lines)
+    warnings = sorted(found.rstrip() for found in warning.findall(text))
+    lines = warnings + steps_in_order(warning.sub("", text).splitlines())
 else:
     start = next((index for index, line in enumerate(lines) if line == "Diagnostics:"), len(lines))
     end = next((index for index in range(start, len(lines)) if lines[index] in ("Outputs:", "Resources:")), len(lines))

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use denobridge_core::planning::Action;
 use denobridge_sdk_gen::PropertyPath;
 
+use super::changes::satisfies;
 use super::prior::Prior;
 use super::recovery::{Current, UNTAINT};
-use super::{Operation, ignored};
+use super::{Operation, ignored, unknowns};
 use crate::deployment::LiveObject;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
@@ -80,8 +81,13 @@ impl Operation {
             ));
             return self.forced_replacement(edit).await;
         }
-        let prior = match self.current(&self.prior(edit.outputs).await?, edit, false).await? {
-            Current::Stored(prior) | Current::Refreshed(prior) => prior,
+        let stored = self.prior(edit.outputs).await?;
+        let prior = match self.current(&stored, edit, false).await? {
+            Current::Stored(prior) => prior,
+            Current::Refreshed(prior) => {
+                self.warn_of_outdated(&stored, &prior);
+                prior
+            }
             Current::Gone => {
                 self.warn_once(&format!("{name:?} no longer exists, so it must be created again"));
                 return self.forced_replacement(edit).await;
@@ -98,12 +104,39 @@ impl Operation {
         Ok(response)
     }
 
+    /// The engine displays stored values as the old ones, even where a refresh has found others.
+    fn warn_of_outdated(&self, stored: &Prior, found: &Prior) {
+        let outdated = self.fields().fields().filter(|field| {
+            let [stored, found] = [stored, found].map(|state| outputs::field_property(field, &state.value));
+            field.is_input() && !satisfies(found.as_ref(), stored.as_ref(), &field.shape)
+        });
+        let names: Vec<_> = outdated.map(|field| format!("`{}`", field.pulumi)).collect();
+        if !names.is_empty() {
+            self.warn_once(&format!(
+                "the state of {:?} is outdated in {}. The plan uses the real values, but the diff displays the stored \
+                 ones.\nhint: `pulumi refresh` updates the state",
+                self.subject.name,
+                names.join(", ")
+            ));
+        }
+    }
+
     async fn diff_from(&self, prior: Prior, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
         let ignored = ignored::resolvable(edit.ignored, &outputs::root(&prior.value, self.fields()));
         let config = self.config_over(edit.inputs.clone(), &prior.value, &ignored)?;
         let plan = self.plan(prior, config).await?;
         if plan.action == Action::NoOp && plan.config.is_wholly_known() {
             return Ok(no_changes());
+        }
+        if plan.action != Action::Replace {
+            let blocks = unknowns::uncounted_blocks(&self.schema()?.block, &plan.config);
+            for field in blocks.filter_map(|nested| self.fields().by_terraform(&nested.name)) {
+                self.warn_once(&format!(
+                    "`{}` is unknown, so the update of {:?} may turn out to be a replacement.\n\
+                     hint: the `protect` option makes a replacement fail instead",
+                    field.pulumi, self.subject.name
+                ));
+            }
         }
         let detailed = self.changes(&plan, &Edit { ignored: &ignored, ..*edit });
         if detailed.is_empty() {

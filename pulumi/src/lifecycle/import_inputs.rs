@@ -168,7 +168,7 @@ impl Operation {
     }
 }
 
-/// The number of primitive values and empty collections that a plan changes. A value that is computed again is no change.
+/// The number of primitive values, objects and empty collections that a plan changes. A value that is computed again is no change.
 fn distance(before: Option<&PropertyValue>, after: Option<&PropertyValue>, shape: &Shape) -> usize {
     let mut balance = HashMap::new();
     let mut recomputed = Vec::new();
@@ -178,6 +178,7 @@ fn distance(before: Option<&PropertyValue>, after: Option<&PropertyValue>, shape
             match value.plain() {
                 PropertyValue::Unknown => recomputed.push(path),
                 PropertyValue::Object(entries) => {
+                    *balance.entry((path.clone(), String::new())).or_insert(0) += weight;
                     pending.extend(entries.iter().map(|(key, value)| (format!("{path}{key}."), value)));
                 }
                 // Indexes are left out, because the order of a set depends on its values.

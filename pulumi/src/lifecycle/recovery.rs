@@ -157,6 +157,7 @@ impl Operation {
                 before.value = before.value.with_attribute(Arc::clone(&field.terraform), unknowns_as_null(old));
             }
         }
+        before.value = self.marked(&before.value, &stored.value, &stored.value);
         Some(before)
     }
 }

@@ -44,6 +44,12 @@ pub(super) fn blames_unknown_blocks(block: &Block, config: &Value, diagnostic: &
     nested.is_some_and(|nested| has_unknown_blocks(nested, config))
 }
 
+/// The top-level blocks whose number is unknown.
+pub(super) fn uncounted_blocks<'b>(block: &'b Block, config: &Value) -> impl Iterator<Item = &'b NestedBlock> {
+    let repeated = block.blocks.iter().filter(|nested| nested.nesting != Nesting::Single);
+    repeated.filter(|nested| config.attribute(&nested.name).is_some_and(|blocks| !blocks.is_known()))
+}
+
 fn has_unknown_blocks(nested: &NestedBlock, parent: &Value) -> bool {
     let Some(value) = parent.attribute(&nested.name) else { return false };
     let is_affected = |object: &Value| {

@@ -54,7 +54,9 @@ async fn an_unmarked_failed_update_is_recognised() {
     let wanted = json!({"name": "theirs", "password": "new", "owner": "added"});
     let planned = SdkProvider::default().deployed("t", wanted.clone()).await;
     let failed = Stored { outputs: planned.outputs, ..mine };
-    assert_eq!(sdk.run().await.register(&failed, &wanted).await.diffs, ["name", "owner", "password"]);
+    let mut run = sdk.run().await;
+    assert_eq!(run.register(&failed, &wanted).await.diffs, ["name", "owner", "password"]);
+    run.0.logged("is outdated in `name`").await;
     assert_eq!(sdk.run().await.read(&failed, "id").await.output("name"), "mine");
     sdk.run().await.delete(&failed).await.unwrap();
     assert_eq!(sdk.names(), ["theirs"]);

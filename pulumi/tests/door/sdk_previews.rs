@@ -25,6 +25,7 @@ async fn list_edits_are_minimal() {
     assert_eq!(preview(hosts("abcd"), hosts("xabcd")).await, ["Add hosts[0]"]);
     assert_eq!(preview(hosts("abcd"), hosts("acd")).await, ["Delete hosts[1]"]);
     assert_eq!(preview(hosts("abcd"), hosts("axcd")).await, ["Update hosts[1]"]);
+    assert_eq!(preview(hosts("xyz"), hosts("wxz")).await, ["Add hosts[0]", "Delete hosts[1]"]);
     assert_eq!(preview(hosts("abcd"), hosts("bcda")).await, ["Delete hosts[0]", "Add hosts[3]"]);
 }
 
@@ -57,6 +58,15 @@ async fn unknown_blocks_are_valid_and_are_changes() {
     assert_eq!(preview(old.clone(), json!({"rules": UNKNOWN})).await, ["Update rules (inputs)"]);
     assert_eq!(preview(old, json!({"rules": [UNKNOWN]})).await, ["Update rules[0]"]);
     assert_eq!(preview(json!({"spec": {}}), json!({"spec": UNKNOWN})).await, ["Update spec"]);
+}
+
+#[tokio::test]
+async fn an_unknown_number_of_blocks_warns_of_a_possible_replacement() {
+    let sdk = SdkProvider::default();
+    let stored = sdk.deployed("t", json!({"name": "a"})).await;
+    let mut run = sdk.run().await;
+    run.register(&stored, &json!({"name": "a", "rules": UNKNOWN})).await;
+    assert!(run.0.logged("may turn out to be a replacement").await.message.starts_with("`rules`"));
 }
 
 #[tokio::test]

@@ -10,6 +10,7 @@ use denobridge_registry_testing::{Package, SigningKey, platform};
 use super::machine::{Machine, world};
 
 /// Runs `terraform init` and returns its output.
+#[expect(clippy::expect_used, reason = "a missing tool must fail the test")]
 async fn init(machine: &Machine, address: &str, version: &str) -> String {
     let pinned = concat!(env!("CARGO_MANIFEST_DIR"), "/../.tools/bin/terraform");
     let terraform = std::env::var_os("DENOBRIDGE_TEST_TERRAFORM").unwrap_or_else(|| pinned.into());

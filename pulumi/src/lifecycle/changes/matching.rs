@@ -106,7 +106,11 @@ pub(super) fn list_edits(
         }
     }
     let changed_in_place = positional.iter().filter(|at| !stays(**at, **at)).count();
-    if removed.union(&added).count() < changed_in_place { (removed, added) } else { (positional.clone(), positional) }
+    if changed_in_place > 1 && removed.union(&added).count() <= changed_in_place {
+        (removed, added)
+    } else {
+        (positional.clone(), positional)
+    }
 }
 
 /// The removed and added elements of a set. Returns `None` if one of them has no index to be displayed at.

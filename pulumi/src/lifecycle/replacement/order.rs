@@ -31,9 +31,9 @@ impl Operation {
 
     /// Warns, once per provider, about dependents that denobridge can neither see nor protect.
     pub(in crate::lifecycle) fn warn_of_other_plugins(&self) {
-        let warning = "a replacement deletes the old object first, as in Terraform. Pulumi may also replace dependents \
-            that other plugins manage.\nhint: if the preview replaces such a dependent needlessly, set \
-            `deleteBeforeReplace: false` on the resource that it depends on";
+        let warning = "replacements delete first by default, as in Terraform. Pulumi may then also replace dependents \
+            that denobridge does not manage.\nhint: to keep such a dependent, set `deleteBeforeReplace: false` on its \
+            dependency, but only if the old and new objects can coexist";
         self.engine_log().warn_once("", format!("provider {}: {warning}", self.package.served.name));
     }
 }

@@ -42,7 +42,24 @@ impl Operation {
         }
     }
 
+    /// Deletes the object, and retries once if a bridged provider failed on outdated state.
+    ///
+    /// Terraform deletes an object before it updates the object's dependencies. The engine does so afterwards, when the
+    /// state may refer to a dependency by a name that it no longer has.
     pub(super) async fn destroy(&self, prior: Prior) -> Result<(), Failure> {
+        let result = self.destroy_once(prior.clone()).await;
+        if result.is_err()
+            && self.is_bridged()
+            && self.limit_reached().is_none()
+            && let Ok(Some(found)) = self.look(&prior).await
+            && self.outdated_inputs(&prior, &found).count() > 0
+        {
+            return self.destroy_once(found).await;
+        }
+        result
+    }
+
+    async fn destroy_once(&self, prior: Prior) -> Result<(), Failure> {
         let schema = self.schema()?;
         let ty = schema.implied_type();
         // There is no configuration to hold the limit: providers look for it in the state.

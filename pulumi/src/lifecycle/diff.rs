@@ -5,7 +5,6 @@ use std::sync::Arc;
 use denobridge_core::planning::Action;
 use denobridge_sdk_gen::PropertyPath;
 
-use super::changes::satisfies;
 use super::prior::Prior;
 use super::recovery::{Current, UNTAINT};
 use super::{Operation, ignored, unknowns};
@@ -106,11 +105,7 @@ impl Operation {
 
     /// The engine displays stored values as the old ones, even where a refresh has found others.
     fn warn_of_outdated(&self, stored: &Prior, found: &Prior) {
-        let outdated = self.fields().fields().filter(|field| {
-            let [stored, found] = [stored, found].map(|state| outputs::field_property(field, &state.value));
-            field.is_input() && !satisfies(found.as_ref(), stored.as_ref(), &field.shape)
-        });
-        let names: Vec<_> = outdated.map(|field| format!("`{}`", field.pulumi)).collect();
+        let names: Vec<_> = self.outdated_inputs(stored, found).map(|field| format!("`{}`", field.pulumi)).collect();
         if !names.is_empty() {
             self.warn_once(&format!(
                 "the state of {:?} is outdated in {}. The plan uses the real values, but the diff displays the stored \

@@ -21,6 +21,7 @@ use super::prior::Prior;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 use crate::state::{Attempted, Status};
+use crate::translate::outputs;
 
 /// Lists the resources whose taint is cleared, by name or URN, separated by commas.
 pub(super) const UNTAINT: &str = "DENOBRIDGE_UNTAINT";
@@ -64,12 +65,21 @@ impl Operation {
         Ok(found.map_or(Current::Gone, Current::Refreshed))
     }
 
+    /// The configurable attributes whose stored value a refresh contradicts.
+    pub(super) fn outdated_inputs(&self, stored: &Prior, found: &Prior) -> impl Iterator<Item = &Field> {
+        self.fields().fields().filter(move |field| {
+            let [stored, found] = [stored, found].map(|state| outputs::field_property(field, &state.value));
+            field.is_input() && !satisfies(found.as_ref(), stored.as_ref(), &field.shape)
+        })
+    }
+
     /// The state and mark to store after a failed update. Returns `None` if the stored state is still accurate.
     pub(super) async fn after_failed_update(&self, plan: &Plan, returned: Option<Prior>) -> Option<(Prior, Status)> {
         let prior = &plan.prior;
         let returned = returned.unwrap_or_else(|| prior.clone());
         let untouched = same_value(&returned.value, &prior.value) && returned.private == prior.private;
         let confirmed = self.without_planned_values(plan, returned);
+        // If the provider returned a new ID, this includes the old one: the server may have rolled the rename back.
         let attempted = self.attempted(&confirmed.value, &plan.planned);
         match self.locate(&confirmed, &attempted).await {
             Ok(Some(found)) if untouched && same_value(&found.value, &prior.value) => None,

@@ -53,6 +53,12 @@ async fn unset_attributes_are_not_listed_as_added_or_removed() {
 }
 
 #[tokio::test]
+async fn a_replacement_lists_a_removed_computed_attribute() {
+    let paths = preview(json!({"zoneId": "z-1"}), json!({"zone": "east"})).await;
+    assert_eq!(paths, ["AddReplace zone", "Delete zoneId (inputs)"]);
+}
+
+#[tokio::test]
 async fn unknown_blocks_are_valid_and_are_changes() {
     let old = json!({"rules": [{"protocol": "tcp"}]});
     assert_eq!(preview(old.clone(), json!({"rules": UNKNOWN})).await, ["Update rules (inputs)"]);

@@ -1,6 +1,6 @@
 """The differences that the Pulumi engine forces on any provider.
 
-No rule may accept different server contents after a successful update.
+After a successful update, the servers may differ only by an object that Terraform lost.
 Each rule is listed in docs/differential-testing.md.
 """
 
@@ -96,6 +96,18 @@ def pending_deletion_runs_last(difference: Difference, result: StepResult) -> bo
     return any(re.search(rf'create of "{name}" failed: .*already exists', diagnostics) for name in pending)
 
 
+def terraform_lost_object(difference: Difference, result: StepResult) -> bool:
+    """Terraform stored the new ID of a rename that was rolled back, then found nothing and left the object behind."""
+    if difference.kind is not Kind.CONTENTS or not difference.detail.endswith("exists only under Terraform"):
+        return False
+    name = difference.resource
+    if result.failure and result.failure.terraform.outcome.planned.get(name) == "update":
+        action_if_missing = "create" if result.step.config else None
+        if result.terraform.outcome.planned.get(name) == action_if_missing:
+            return True
+    return result.previous is not None and terraform_lost_object(difference, result.previous)
+
+
 RULES = (
     unknown_input_resolved,
     partly_unknown_output,
@@ -104,6 +116,7 @@ RULES = (
     update_after_failure,
     ambiguous_dependency,
     pending_deletion_runs_last,
+    terraform_lost_object,
 )
 
 

@@ -17,7 +17,6 @@ UNREADABLE = {
     "function": {"filename"},
     "secret": {"forceOverwriteReplicaSecret", "recoveryWindowInDays"},
     "subscription": {"confirmationTimeoutInMinutes", "endpointAutoConfirms"},
-    "targets": {"lambdaMultiValueHeadersEnabled", "proxyProtocolV2"},
 }
 # The unreadable inputs without which the code is invalid.
 ADDED_BY_USER = {"function": {"filename": "code.zip"}}

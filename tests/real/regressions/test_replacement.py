@@ -31,6 +31,15 @@ def test_grant_survives_replacement(project):
         assert granted.split() == tables
 
 
+def test_database_is_replaced_while_its_owner_is_renamed(project):
+    pulumi = project("postgresql_database", "postgresql_role")
+    for owner, encoding in (("@-a", "UTF8"), ("@-b", "LATIN1")):
+        database = resource("postgresql_database", name="@", owner="${role.name}", encoding=encoding)
+        outcome = pulumi.up({"role": resource("postgresql_role", name=owner), "database": database}).check()
+
+    assert outcome.applied == {"role": "update", "database": "replace"}
+
+
 def replace_parent_of_dependent(project, used_attribute):
     pulumi = project("postgresql_database", "random_pet")
     dependent = resource("random_pet", keepers={"parent": f"${{parent.{used_attribute}}}"})

@@ -72,6 +72,10 @@ fn differences(field: &Field, plan: &Plan, edit: &Edit<'_>) -> Vec<Difference> {
     }
     let [before, after] = [&plan.prior.value, &plan.planned]
         .map(|state| outputs::field_property(field, state).map(|value| value.without_secrets()));
+    // The plan keeps a computed value that the program no longer sets, but a new object does not inherit it.
+    if plan.action == Action::Replace && before == after && field.computed && old_input.is_some() && input.is_none() {
+        return whole(Change::Delete, Cause::Program, true);
+    }
     let mut walk = Walk::new(path.clone(), edit.ignored);
     let sides = Sides {
         before: before.as_ref(),

@@ -20,7 +20,7 @@ use super::plan::Plan;
 use super::prior::Prior;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
-use crate::state::{Attempted, Status};
+use crate::state::{self, Attempted, Status};
 use crate::translate::outputs;
 
 /// Lists the resources whose taint is cleared, by name or URN, separated by commas.
@@ -142,8 +142,9 @@ impl Operation {
         if !self.is_bridged() || edit.old_inputs.is_empty() {
             return None;
         }
+        let outputs = outputs::root(&stored.value, self.fields());
         let holds = |field: &Field, inputs: &PropertyMap| {
-            satisfies(edit.outputs.get(&*field.pulumi), inputs.get(&*field.pulumi), &field.shape)
+            satisfies(outputs.get(&*field.pulumi), inputs.get(&*field.pulumi), &field.shape)
         };
         let is_premature = |field: &Field| {
             let new = edit.inputs.get(&*field.pulumi);
@@ -161,6 +162,10 @@ impl Operation {
         if plan.action == Action::NoOp && !suspects.iter().any(|field| is_premature(field)) {
             return None;
         }
+        // A failed update cannot explain a difference that needs a replacement, and a schema upgrade explains any.
+        if plan.action == Action::Replace || !self.has_current_schema(edit) {
+            return Some(stored.clone());
+        }
         let mut before = stored.clone();
         for field in suspects {
             if let Some(old) = plan.planned.attribute(&field.terraform).filter(|old| old.is_known()) {
@@ -169,5 +174,12 @@ impl Operation {
         }
         before.value = self.marked(&before.value, &stored.value, &stored.value);
         Some(before)
+    }
+
+    /// Whether the stored inputs and outputs were written for the provider's current schema.
+    fn has_current_schema(&self, edit: &Edit<'_>) -> bool {
+        let stored = state::read(self.conventions(), edit.outputs, self.fields());
+        stored.ok().zip(self.schema().ok()).is_some_and(|(stored, schema)| stored.kept.schema_version == schema.version)
+            && self.take_unknown(&mut edit.old_inputs.clone()).is_empty()
     }
 }

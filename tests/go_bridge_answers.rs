@@ -23,7 +23,10 @@ use prost_types::{ListValue, Value as WireValue};
 use serde_json::{Map, Value, json};
 
 /// Members of answers that the Go bridge leaves out, with the reason.
-const MORE: [(&str, &str, &str); 5] = [
+const MORE: [(&str, &str, &str); 8] = [
+    ("diff-none", "deleteBeforeReplace", "replacements delete first, as in Terraform"),
+    ("diff-some", "deleteBeforeReplace", "replacements delete first, as in Terraform"),
+    ("diff-all", "deleteBeforeReplace", "replacements delete first, as in Terraform"),
     ("diff-none", "hasDetailedDiff", "differences are told in detail by default"),
     ("diff-some", "hasDetailedDiff", "differences are told in detail by default"),
     ("diff-some", "detailedDiff", "differences are told in detail by default"),

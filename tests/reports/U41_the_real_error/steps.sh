@@ -1,4 +1,4 @@
-# A provider that panics, exits, answers with a status of gRPC, with nothing, with three diagnostics, and not at all. The
+# A provider that panics, exits, answers with a status of gRPC, with nothing, with three diagnostics, and too late. The
 # message says who failed, which resource and what was said.
 . "$SUPPORT/report.sh"
 provider
@@ -16,7 +16,7 @@ under_terraform
 faults up_under_terraform
 under_pulumi
 faults up_under_pulumi
-printf -- '-- hangs\n'
-with_fault ApplyResourceChange '"hang"'
+printf -- '-- responds after the timeout\n'
+with_fault ApplyResourceChange '{"delay_ms": 5000}'
 sed -i 's/options:.*/options: { customTimeouts: { create: 2s } }/' Pulumi.yaml
 run pu_up

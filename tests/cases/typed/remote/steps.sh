@@ -31,6 +31,7 @@ site=$(cat "$SANDBOX/address")
 elsewhere() { export DENO_DIR=$SANDBOX/elsewhere-$1 XDG_CACHE_HOME=$SANDBOX/elsewhere-$1; }
 # The error alone. The lock, and so its place in the cache, has the port in it.
 said() {
+  rm -rf "$PULUMI_HOME/schemas"
   pulumi preview --non-interactive --color never 2>&1 | sed -E 's/\x1b\[[0-9;]*m//g; s/[0-9a-f]{64}/[DIGEST]/' |
     sed -n '/^    Error: /,/^ *on Pulumi.yaml/p' | sed '$d'
 }

@@ -138,7 +138,7 @@ async fn answers_are_those_of_the_go_bridge() -> Result<()> {
         urn: urn(),
         olds: Some(object(&before)),
         news: Some(object(&inputs)),
-        old_inputs: Some(object(&inputs)),
+        old_inputs: Some(object(&with(&inputs, json!({ "attrStringRequired": "before" })))),
         ..Default::default()
     };
     let answer = client.update(request).await?.into_inner();

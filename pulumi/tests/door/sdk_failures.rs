@@ -56,7 +56,7 @@ async fn an_unmarked_failed_update_is_recognised() {
     let failed = Stored { outputs: planned.outputs, ..mine };
     let mut run = sdk.run().await;
     assert_eq!(run.register(&failed, &wanted).await.diffs, ["name", "owner", "password"]);
-    run.0.logged("is outdated in `name`").await;
+    assert!(run.0.logged("is outdated in").await.message.contains("`name`"));
     assert_eq!(sdk.run().await.read(&failed, "id").await.output("name"), "mine");
     sdk.run().await.delete(&failed).await.unwrap();
     assert_eq!(sdk.names(), ["theirs"]);

@@ -64,9 +64,7 @@ impl Operation {
             let path: PropertyPath = [PropertyStep::Name(Arc::clone(&field.pulumi))].into_iter().collect();
             let change = match (present(before, &field.pulumi), present(after, &field.pulumi)) {
                 (before, after) if before == after => return,
-                (None, _) => Change::Add,
-                (_, None) => Change::Delete,
-                _ => Change::Update,
+                (before, after) => Change::between(before.is_some(), after.is_some()),
             };
             if !ignored.iter().any(|ignored| ignored.contains(&path)) {
                 detailed.add(path, change, false, true);

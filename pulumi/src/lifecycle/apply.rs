@@ -41,7 +41,7 @@ impl Operation {
                 self.after_failed_update(&plan, returned).await
             }
             None => None,
-            Some(state) if is_untouched(&state, &plan.prior) => None,
+            Some(state) if state.is_same_state(&plan.prior) => None,
             Some(state) if !self.is_bridged() => Some((state, Status::Ready)),
             Some(state) if provider_failed => Some((state, Status::Tainted)),
             Some(state) => Some((state, Status::Unconfirmed(Attempted::new()))),
@@ -123,10 +123,6 @@ pub(super) fn incomplete(applied: Applied, status: &Status, inputs: &PropertyMap
         Ok(()) => Failure::Incomplete(Box::new(Incomplete { id, properties, inputs: inputs.clone(), reasons })),
         Err(error) => error.into(),
     }
-}
-
-fn is_untouched(state: &Prior, prior: &Prior) -> bool {
-    planning::same_value(&state.value, &prior.value) && state.private == prior.private
 }
 
 /// Whether the configuration sets a write-only attribute.

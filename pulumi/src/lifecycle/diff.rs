@@ -94,9 +94,8 @@ impl Operation {
         };
         let response = self.diff_from(prior, edit).await?;
         // Only an update can remove a mark, or store the state under the resource's new type.
-        let must_store =
-            status != Status::Ready || self.former_type(edit.outputs).is_some() || self.has_old_names(edit.outputs);
-        if must_store && response.changes() == DiffChanges::DiffNone {
+        if response.changes() == DiffChanges::DiffNone && (status != Status::Ready || self.needs_rewrite(edit.outputs))
+        {
             let has_detailed_diff = status != Status::Ready;
             return Ok(DiffResponse { changes: DiffChanges::DiffSome.into(), has_detailed_diff, ..Default::default() });
         }

@@ -29,6 +29,11 @@ impl Operation {
         others.find(|other| !is_of(self.fields()) && is_of(&other.names.fields))
     }
 
+    /// Whether the outputs were stored under another type or old property names, so that an update must rewrite them.
+    pub(super) fn needs_rewrite(&self, outputs: &PropertyMap) -> bool {
+        self.former_type(outputs).is_some() || self.has_old_names(outputs)
+    }
+
     /// The state that the provider makes of what `former` has stored.
     pub(super) async fn take_over(&self, former: &FormerType, outputs: &PropertyMap) -> Result<Prior, Failure> {
         let stored = state::read(Conventions::Own, outputs, &former.names.fields)?;

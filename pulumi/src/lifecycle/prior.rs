@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use denobridge_core::CallError;
 use denobridge_core::cty::{Value, json};
-use denobridge_core::planning::rules;
+use denobridge_core::planning::{rules, same_value};
 use denobridge_core::provider::{RawState, UpgradeResourceStateRequest};
 use denobridge_sdk_gen::PropertyPath;
 
@@ -29,6 +29,11 @@ pub(crate) struct Prior {
 impl Prior {
     pub(crate) fn new(value: Value, private: Bytes) -> Self {
         Self { value, private, private_is_secret: false, identity: None }
+    }
+
+    /// Whether both have the same attributes and private data, ignoring secret marks.
+    pub(super) fn is_same_state(&self, other: &Self) -> bool {
+        same_value(&self.value, &other.value) && self.private == other.private
     }
 }
 

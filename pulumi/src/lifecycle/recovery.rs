@@ -77,7 +77,7 @@ impl Operation {
     pub(super) async fn after_failed_update(&self, plan: &Plan, returned: Option<Prior>) -> Option<(Prior, Status)> {
         let prior = &plan.prior;
         let returned = returned.unwrap_or_else(|| prior.clone());
-        let untouched = same_value(&returned.value, &prior.value) && returned.private == prior.private;
+        let untouched = returned.is_same_state(prior);
         let confirmed = self.without_planned_values(plan, returned);
         // If the provider returned a new ID, this includes the old one: the server may have rolled the rename back.
         let attempted = self.attempted(&confirmed.value, &plan.planned);

@@ -43,10 +43,9 @@ impl Operation {
         if self.is_preview() {
             return Ok(self.previewed(&plan));
         }
-        let only_state_changes = (refreshed && self.is_bridged())
-            || self.former_type(edit.outputs).is_some()
-            || self.has_old_names(edit.outputs);
-        let outputs = if plan.action == Action::NoOp && only_state_changes {
+        let only_state_changes =
+            plan.action == Action::NoOp && ((refreshed && self.is_bridged()) || self.needs_rewrite(edit.outputs));
+        let outputs = if only_state_changes {
             self.written_anew(&plan.prior, &plan.config)?
         } else {
             // A script finishes a failed create in an update without changes.

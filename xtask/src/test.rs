@@ -68,7 +68,12 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
 
 fn cargo_test(project: &Project, tools: &Paths, arguments: &[String]) -> Result<()> {
     let mut test = project.cargo();
-    test.arg("test");
+    // Backtraces would push the assertion messages out of a truncated log.
+    test.arg("test").env("RUST_BACKTRACE", "0");
+    // Cargo rejects a repeated flag.
+    if !arguments.iter().any(|word| word == "--no-fail-fast") {
+        test.arg("--no-fail-fast");
+    }
     let names_a_package = |word: &String| word.starts_with("-p") || word.starts_with("--package");
     if !arguments.iter().take_while(|word| *word != "--").any(names_a_package) {
         test.arg("--workspace");

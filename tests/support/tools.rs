@@ -36,6 +36,16 @@ pub fn link(from: &Path, to: &Path) -> Result<()> {
     fs::copy(from, &to).map(|_| ()).with_context(|| format!("could not copy to {}", to.display()))
 }
 
+#[cfg(unix)]
+fn is_executable(file: &fs::Metadata) -> bool {
+    std::os::unix::fs::MetadataExt::mode(file) & 0o100 != 0
+}
+
+#[cfg(not(unix))]
+fn is_executable(_: &fs::Metadata) -> bool {
+    false
+}
+
 /// Copies a folder with all that is in it.
 pub fn copy(from: &Path, to: &Path) -> Result<()> {
     fs::create_dir_all(to)?;
@@ -44,6 +54,8 @@ pub fn copy(from: &Path, to: &Path) -> Result<()> {
         let target = to.join(entry.file_name());
         if entry.file_type()?.is_dir() {
             copy(&entry.path(), &target)?;
+        } else if is_executable(&entry.metadata()?) {
+            denobridge_registry_testing::write_executable(&target, fs::read(entry.path())?)?;
         } else {
             fs::copy(entry.path(), &target)?;
         }

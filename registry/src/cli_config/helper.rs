@@ -112,12 +112,8 @@ mod tests {
     fn helper(home: &std::path::Path, script: &str) -> Helper {
         let folder = home.join(".terraform.d/plugins");
         fs::create_dir_all(&folder).unwrap();
-        let text = home.join("script");
-        fs::write(&text, format!("#!/bin/sh\n{script}\n")).unwrap();
-        // Written by another process, so that no fork of a test beside this one holds it open for writing.
         let program = folder.join("terraform-credentials-vault");
-        let installed = std::process::Command::new("install").arg("-m755").args([&text, &program]).status();
-        assert!(installed.unwrap().success());
+        denobridge_registry_testing::write_executable(&program, format!("#!/bin/sh\n{script}\n")).unwrap();
         let environment = Environment::new([("HOME".to_owned(), home.to_str().unwrap().to_owned())], home);
         Helper::find("vault", vec!["--from", "here"], "FILE", &environment).unwrap()
     }

@@ -15,6 +15,7 @@
 //! Keys and certificates are made when they are needed; nothing secret is in the repository.
 
 mod authority;
+mod executable;
 mod keys;
 mod package;
 mod proxy;
@@ -22,6 +23,7 @@ mod registry;
 mod server;
 
 pub use authority::Authority;
+pub use executable::write_executable;
 pub use keys::SigningKey;
 pub use package::{Package, platform};
 pub use proxy::Proxy;

@@ -148,9 +148,8 @@ async fn a_credentials_helper_is_asked_for_tokens() {
     fs::remove_dir_all(machine.path(".pulumi")).unwrap();
     let program = machine.path(".terraform.d/plugins/terraform-credentials-vault");
     let script = "#!/bin/sh\nwords=$(echo \"of $*\" | tr ' :' '-_')\necho '{\"token\": \"'$words'\"}'\n";
-    fs::write(machine.path("script"), script).unwrap();
-    let mut install = std::process::Command::new("install");
-    assert!(install.args(["-D", "-m755"]).args([machine.path("script"), program]).status().unwrap().success());
+    fs::create_dir_all(program.parent().unwrap()).unwrap();
+    denobridge_registry_testing::write_executable(&program, script).unwrap();
     let before = registry.server.asked().len();
     machine.install(&address, "1.0.0").await.unwrap();
     let sent: Vec<_> =

@@ -181,7 +181,9 @@ fn judge(machine: &Machine, placed: &[PathBuf], subject: &'static str, tool: &st
 #[cfg(unix)]
 mod tests {
     use std::collections::BTreeMap;
-    use std::os::unix::fs::{PermissionsExt, symlink};
+    use std::os::unix::fs::symlink;
+
+    use denobridge_registry_testing::write_executable;
 
     use super::*;
     use crate::cli::install::Homes;
@@ -211,8 +213,7 @@ mod tests {
 
         fn program(&self, name: &str, text: &str) {
             let path = self.folder.path().join("bin").join(name);
-            std::fs::write(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
-            std::fs::set_permissions(path, PermissionsExt::from_mode(0o755)).unwrap();
+            write_executable(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
         }
 
         fn place(&self, tool: Tool, version: &str, target: &str) {
@@ -259,8 +260,7 @@ mod tests {
         assert_eq!(line(fake.report().await), format!("note  {none}"));
         let downloaded = fake.folder.path().join("downloads/deno/v2.4.0");
         std::fs::create_dir_all(&downloaded).unwrap();
-        std::fs::copy(fake.folder.path().join("bin/deno"), downloaded.join("deno")).unwrap();
-        std::fs::write(downloaded.join("deno"), "#!/bin/sh\necho deno 2.4.0\n").unwrap();
+        write_executable(&downloaded.join("deno"), "#!/bin/sh\necho deno 2.4.0\n").unwrap();
         assert_eq!(line(fake.report().await), "ok    Deno               2.4.0, [HOME]/downloads/deno/v2.4.0/deno");
         let node = fake.folder.path().join("bin/node");
         fake.machine.variables.insert("DENOBRIDGE_DENO".to_owned(), node.into());

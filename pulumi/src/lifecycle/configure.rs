@@ -13,7 +13,7 @@ use serde_json::Value as Json;
 
 use super::check::{Checked, failure, secret_inputs};
 use super::detailed_diff::{Change, DetailedDiff};
-use super::{CAPABILITIES, Operation};
+use super::{CAPABILITIES, Operation, python_names};
 use crate::assets;
 use crate::errors::{Failure, MissingSetting};
 use crate::property_value::{PropertyMap, PropertyValue, wire};
@@ -238,7 +238,11 @@ fn native_form(value: &PropertyValue, shape: &Shape) -> Result<PropertyValue, &'
             // Numbers keep all their digits as text, which the translation reads.
             Shape::Number | Shape::Bool => Ok(value.clone()),
             Shape::Dynamic => Ok(from_json_text(text).unwrap_or_else(|_| value.clone())),
-            _ => from_json_text(text),
+            _ => {
+                let mut decoded = from_json_text(text)?;
+                python_names::translate(&mut decoded, shape);
+                Ok(decoded)
+            }
         },
         other => Ok(other.clone()),
     }

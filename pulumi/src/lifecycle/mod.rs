@@ -21,6 +21,7 @@ mod invoke;
 mod operation;
 mod plan;
 mod prior;
+mod python_names;
 mod read;
 mod recovery;
 mod renamed;

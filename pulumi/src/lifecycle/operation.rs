@@ -101,7 +101,7 @@ impl Operation {
     ) -> Result<Self, Failure> {
         match package.served.package.names.resource(&subject.token).cloned() {
             Some(component) => Ok(Self::new(verb, package, subject, Some(component), surroundings)),
-            None => Err(unknown(&package, "resource type", &subject.token)),
+            None => Err(unknown_resource(&package, &subject.token)),
         }
     }
 
@@ -116,7 +116,7 @@ impl Operation {
                 let subject = Subject { token, ..Subject::default() };
                 Ok(Self::new("call", package, subject, Some(component), surroundings))
             }
-            None => Err(unknown(&package, "function", &token)),
+            None => Err(Failure::InvalidRequest(unknown(&package, "function", &token))),
         }
     }
 
@@ -342,7 +342,15 @@ fn distinct(texts: impl IntoIterator<Item = String>) -> Vec<String> {
     distinct
 }
 
-fn unknown(package: &LoadedPackage, what: &str, token: &str) -> Failure {
+fn unknown_resource(package: &LoadedPackage, token: &str) -> Failure {
+    Failure::InvalidRequest(format!(
+        "{}\nhint: if the stack has resources of this type, restore the script or provider version that defined it, and \
+         destroy them before removing it. To stop managing one without deleting it, run `pulumi state delete URN`.",
+        unknown(package, "resource type", token)
+    ))
+}
+
+fn unknown(package: &LoadedPackage, what: &str, token: &str) -> String {
     let served = &package.served;
-    Failure::InvalidRequest(format!("the package {} (version {}) has no {what} `{token}`", served.name, served.version))
+    format!("the package {} (version {}) has no {what} `{token}`", served.name, served.version)
 }

@@ -169,7 +169,8 @@ async fn what_there_is_not_is_said_plainly() {
         ..Default::default()
     };
     let failure = client.create(request).await.expect_err("no such type");
-    assert_eq!(failure.message(), "the package demo (version 1.2.3) has no resource type `demo:index:Other`");
+    let (reason, _) = failure.message().split_once("\nhint: ").expect("a hint");
+    assert_eq!(reason, "the package demo (version 1.2.3) has no resource type `demo:index:Other`");
     door.client.cancel(()).await.expect("still there");
 }
 

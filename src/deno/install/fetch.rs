@@ -131,7 +131,12 @@ fn unpack(archive: &Path, folder: &Path, address: &str) -> Result<(), InstallErr
         file.set_permissions(mode).map_err(InstallError::io(&path))?;
     }
     // Before the rename, so that a machine that goes down has all of it or nothing.
-    file.sync_all().map_err(InstallError::io(&path))
+    file.sync_all().map_err(InstallError::io(&path))?;
+    // A fork on another thread may hold the descriptor until its `exec`, and running the file would fail with `ETXTBSY`.
+    // The lock is released when the last copy of the descriptor is closed.
+    file.lock().map_err(InstallError::io(&path))?;
+    drop(file);
+    File::open(&path).and_then(|file| file.lock_shared()).map_err(InstallError::io(&path))
 }
 
 fn put_in_place(unpacked: &Path, place: &Path) -> Result<(), InstallError> {

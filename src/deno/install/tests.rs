@@ -232,8 +232,7 @@ async fn what_the_user_is_told() {
     let base = search(&server, cache.path(), "");
     let program = |name: &str, text: &[u8]| {
         let path = files.path().join(name);
-        std::fs::write(&path, text).unwrap();
-        std::fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
+        denobridge_registry_testing::write_executable(&path, text).unwrap();
         Some(path.to_str().unwrap().to_owned())
     };
     let at = |configured| DenoSource { configured, ..DenoSource::default() };

@@ -11,6 +11,19 @@ pub(crate) fn write_aside(path: &Path, content: &[u8]) -> io::Result<()> {
     aside.persist(path).map(drop).map_err(|error| error.error)
 }
 
+/// Writes a file atomically unless it already has this content, and creates its folder. Returns whether it wrote.
+pub(crate) fn write_if_changed(path: &Path, content: &[u8]) -> io::Result<bool> {
+    if std::fs::read(path).is_ok_and(|present| present == content) {
+        return Ok(false);
+    }
+    let folder = path.parent().unwrap_or(Path::new("."));
+    std::fs::create_dir_all(folder)?;
+    // Unlike a default temporary file, this one gets the permissions of any new file.
+    let mut temporary = tempfile::Builder::new().make_in(folder, |path| std::fs::File::create_new(path))?;
+    temporary.write_all(content)?;
+    temporary.persist(path).map(|_| true).map_err(|error| error.error)
+}
+
 /// Copies a file to where others may be reading: aside, in the folder, which must be there, and renamed. Who may read the
 /// copy is who may read the file.
 pub(crate) fn copy_aside(from: &Path, to: &Path) -> io::Result<()> {

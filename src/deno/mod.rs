@@ -15,8 +15,10 @@
 //! - answer `health` with `"concurrent": true` beside `"ok": true`: it then gets calls while others are still running,
 //! - answer `health` with `"cancel": true`: it is then told by the notification `$/cancelRequest`, whose param `id` names the
 //!   call, when nobody waits for a call any more,
-//! - answer `health` with `"configure": true`: it then gets one call of `configure` before any other, and
-//! - add `requestId`, the `id` of the call, to the params of `invokeProgress`; with several calls running it must.
+//! - answer `health` with `"configure": true`: it then gets one call of `configure` before any other,
+//! - send the notification `reportId` during `create`, so that the object is stored even if the call fails, and
+//! - add `requestId`, the `id` of the call, to the params of `invokeProgress` and `reportId`; with several calls
+//!   running it must.
 
 pub mod command;
 mod configure;
@@ -25,10 +27,13 @@ pub mod error;
 pub mod find;
 mod frames;
 pub mod http;
+pub(crate) mod imports;
 pub mod install;
+pub(crate) mod library;
 pub mod limits;
 pub mod log;
 pub mod message;
+pub(crate) mod object_id;
 pub mod permission;
 pub mod pool;
 pub mod process;

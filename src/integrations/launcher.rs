@@ -16,7 +16,8 @@ use futures::future::BoxFuture;
 use serde_json::Value as Json;
 
 use crate::children::{self, Group, Watcher};
-use crate::deno::command::{self, ConfigurationFile, Location, Mode};
+use crate::deno::command::{ConfigurationFile, Location, Mode};
+use crate::deno::imports::script_arguments;
 use crate::deno::{Deno, Permissions, Search, environment};
 
 /// Starts integrations.
@@ -92,9 +93,8 @@ fn program(words: &[String], directory: &Path) -> io::Result<Command> {
 /// The command of a script, as for any other script.
 fn script(deno: &Path, script: &str, permissions: &Json, directory: &Path) -> io::Result<Command> {
     let location = Location::parse(script, directory)?;
-    let configuration = ConfigurationFile::Discovered.in_mode(Mode::Run, &location);
     let mut command = Command::new(deno);
-    command.args(command::arguments(Mode::Run, &location, &configuration, &permissions_of(permissions)));
+    command.args(script_arguments(Mode::Run, &location, &ConfigurationFile::Discovered, &permissions_of(permissions))?);
     Ok(command)
 }
 

@@ -1,6 +1,7 @@
 //! The files that scripts need: themselves, the modules on this machine that they load, and how Deno is configured for them.
 
 use std::collections::{BTreeSet, HashMap};
+use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -11,7 +12,10 @@ use serde::Deserialize;
 use thiserror::Error;
 
 use super::archive::{Content, Entry};
-use crate::deno::command::{ConfigurationFile, NO_CONFIG};
+use crate::deno::command::{ConfigurationFile, Location, NO_CONFIG};
+use crate::deno::imports::Imports;
+use crate::deno::library;
+use crate::files::without_dots;
 use crate::typed::{Release, ScriptPackage};
 
 /// Why the modules of scripts are not known.
@@ -47,6 +51,9 @@ struct Info {
 
 #[derive(Deserialize)]
 struct Module {
+    /// `external` for the entry point of a package in `node_modules`.
+    #[serde(default)]
+    kind: String,
     specifier: String,
     #[serde(default)]
     error: Option<String>,
@@ -72,16 +79,27 @@ pub(super) struct Files {
     root: PathBuf,
     files: BTreeSet<PathBuf>,
     config_file: Option<PathBuf>,
+    /// Replaces the content of `config_file`.
+    generated_config: Option<String>,
 }
 
 impl Files {
     /// Asks Deno what the scripts of a package load. `folder` is the package's.
     pub(super) async fn of(package: &ScriptPackage, folder: &Path, deno: &Path) -> Result<Self, ModulesError> {
-        let scripts: Vec<&Path> = package.scripts.iter().map(|script| Path::new(&script.location)).collect();
-        let mut files = modules(deno, folder, &scripts).await?;
-        let config_file = ConfigurationFile::search(folder);
-        if let Some(config_file) = &config_file {
-            files.extend(configuration(config_file));
+        let folder = &without_dots(folder);
+        let scripts: Vec<_> =
+            package.scripts.iter().map(|script| Location::File(without_dots(Path::new(&script.location)))).collect();
+        let imports = Imports::new(&ConfigurationFile::Discovered, Some(folder), &scripts);
+        let flags = imports.flags().map_err(|error| ModulesError::Info(error.to_string()))?;
+        let scripts: Vec<_> = scripts.iter().filter_map(Location::file).collect();
+        let mut files = modules(deno, &flags, folder, &scripts).await?;
+        let project = imports.project();
+        let configuration = [project.config.clone(), project.import_map_file(), project.lock_file()];
+        files.extend(configuration.into_iter().flatten().filter(|path| path.is_file()));
+        let mut config_file = project.config.clone();
+        let generated_config = imports.standalone_config(folder);
+        if generated_config.is_some() {
+            files.insert(config_file.insert(folder.join("deno.json")).clone());
         }
         let mut root = folder.to_owned();
         for path in &files {
@@ -91,7 +109,7 @@ impl Files {
                 }
             }
         }
-        Ok(Self { root, files, config_file })
+        Ok(Self { root, files, config_file, generated_config })
     }
 
     /// The package as it is in a release: locations are relative to the release's folder.
@@ -110,14 +128,18 @@ impl Files {
         let folder = Release::folder_name(package);
         let entry = |path: &PathBuf| Entry {
             name: format!("{folder}/{}", self.name(path)),
-            content: Content::File(path.clone()),
+            content: match &self.generated_config {
+                Some(config) if self.config_file.as_ref() == Some(path) => Content::Bytes(config.clone().into_bytes()),
+                _ => Content::File(path.clone()),
+            },
             is_program: false,
         };
         self.files.iter().map(entry).collect()
     }
 
     fn name(&self, path: &Path) -> String {
-        let relative = path.strip_prefix(&self.root).unwrap_or(path);
+        let path = without_dots(path);
+        let relative = path.strip_prefix(&self.root).unwrap_or(&path);
         let parts: Vec<_> = relative.iter().map(|part| part.to_string_lossy()).collect();
         parts.join("/")
     }
@@ -128,12 +150,17 @@ impl Files {
 /// Deno is asked once, about a module that loads them all: a start of its own for each script would take longer than all it has
 /// to say, and it would look at what scripts share again and again. What names stand for is what the configuration of the
 /// package's folder says, which is the one that a release is run with.
-async fn modules(deno: &Path, folder: &Path, scripts: &[&Path]) -> Result<BTreeSet<PathBuf>, ModulesError> {
+async fn modules(
+    deno: &Path,
+    flags: &[OsString],
+    folder: &Path,
+    scripts: &[&Path],
+) -> Result<BTreeSet<PathBuf>, ModulesError> {
     let failed = |error: &dyn std::fmt::Display| ModulesError::Info(error.to_string());
     let mut all = tempfile::Builder::new().suffix(".ts").tempfile().map_err(|error| failed(&error))?;
     all.write_all(loading(scripts).as_bytes()).map_err(|error| failed(&error))?;
     let mut command = tokio::process::Command::new(deno);
-    command.args(["info", "--json", "--quiet"]).arg(all.path()).stdin(Stdio::null()).kill_on_drop(true);
+    command.args(["info", "--json", "--quiet"]).args(flags).arg(all.path()).stdin(Stdio::null()).kill_on_drop(true);
     // Deno looks for its configuration from where it is started.
     command.current_dir(folder);
     let output = command.output().await.map_err(|error| failed(&error))?;
@@ -146,8 +173,12 @@ async fn modules(deno: &Path, folder: &Path, scripts: &[&Path]) -> Result<BTreeS
         let script = script.map_or_else(|| "a script".to_owned(), |script| script.display().to_string());
         return Err(ModulesError::Missing { script, module: specifier.clone(), reason: reason.clone() });
     }
-    let files = info.modules.iter().filter_map(|module| file(&module.specifier));
-    Ok(files.filter(|file| !is_same(file, all.path())).collect())
+    let files =
+        info.modules.iter().filter(|module| module.kind != "external").filter_map(|module| file(&module.specifier));
+    // The release's binary contains the library.
+    let library = library::cached_folder();
+    let is_library = |file: &Path| library.as_ref().is_ok_and(|library| file.starts_with(library));
+    Ok(files.filter(|file| !is_same(file, all.path()) && !is_library(file)).collect())
 }
 
 /// A module that loads scripts and nothing else.
@@ -188,26 +219,9 @@ impl Info {
     }
 }
 
-/// A configuration file, the import map that it names, and the lock beside it.
-fn configuration(file: &Path) -> Vec<PathBuf> {
-    #[derive(Deserialize)]
-    #[serde(rename_all = "camelCase")]
-    struct Configuration {
-        import_map: Option<String>,
-    }
-    let folder = file.parent().unwrap_or(Path::new("."));
-    // With comments it is none to us: then it cannot name an import map either.
-    let named = std::fs::read(file).ok().and_then(|text| serde_json::from_slice::<Configuration>(&text).ok());
-    let map = named.and_then(|configuration| configuration.import_map).map(|map| folder.join(map));
-    let lock = folder.join("deno.lock");
-    [Some(file.to_owned()), map, Some(lock)].into_iter().flatten().filter(|path| path.is_file()).collect()
-}
-
 #[cfg(test)]
 #[cfg(unix)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt as _;
-
     use super::*;
     use crate::deno::testing;
 
@@ -218,8 +232,7 @@ mod tests {
         let starts = place.path().join("starts");
         let counted =
             format!("#!/bin/sh\necho \"$*\" >> '{}'\nexec '{}' \"$@\"\n", starts.display(), testing::deno().display());
-        std::fs::write(&deno, counted).unwrap();
-        std::fs::set_permissions(&deno, std::fs::Permissions::from_mode(0o755)).unwrap();
+        denobridge_registry_testing::write_executable(&deno, counted).unwrap();
         for (name, text) in files {
             let path = place.path().join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -232,7 +245,7 @@ mod tests {
     async fn modules_of(place: &Path, deno: &Path, scripts: [&str; 2]) -> Result<BTreeSet<PathBuf>, ModulesError> {
         let scripts = scripts.map(|script| place.join(script));
         let scripts: Vec<&Path> = scripts.iter().map(PathBuf::as_path).collect();
-        modules(deno, &place.join("infra"), &scripts).await
+        modules(deno, &[], &place.join("infra"), &scripts).await
     }
 
     #[tokio::test]

@@ -14,6 +14,7 @@ use reqwest::Url;
 use sha2::{Digest as _, Sha256};
 
 use crate::deno::command::ConfigurationFile;
+use crate::deno::library;
 use crate::files::{hexadecimal, without_dots};
 
 /// More files than this are no package but somebody's disk: what they say is not remembered.
@@ -78,6 +79,7 @@ impl Graph<'_> {
         let (mut code, mut locks) = (Sha256::new(), Sha256::new());
         code.update(env!("CARGO_PKG_VERSION"));
         code.update(include_str!("collector.ts"));
+        code.update(&*library::DIGEST);
         code.update(identity(program)?);
         code.update(format!("{:?}{:?}", self.configuration, self.files));
         for (path, digest) in files {

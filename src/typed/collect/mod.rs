@@ -20,16 +20,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_core::Call;
+use denobridge_core::call::LogLevel;
 use reqwest::Url;
 use serde::{Deserialize, Serialize};
 
-use super::Description;
+use super::{Description, config_type};
 use crate::children::Watcher;
-use crate::deno::command::ConfigurationFile;
+use crate::deno::command::{ConfigurationFile, Location};
 use crate::deno::error::{Exit, Output};
+use crate::deno::imports::Imports;
 use crate::deno::install::cache_folder;
 use crate::deno::program::Search;
 use crate::deno::{Deno, FindError};
+use crate::files::without_dots;
 use cache::Cache;
 use fingerprint::{Fingerprint, Graph};
 use process::{Round, Script};
@@ -178,8 +181,11 @@ impl Collector {
         config_file: Option<&str>,
         files: &[String],
     ) -> Result<Vec<Collected>, CollectError> {
-        let folder = std::path::absolute(folder).map_err(unusable(&folder.display()))?;
+        let folder = without_dots(&std::path::absolute(folder).map_err(unusable(&folder.display()))?);
         let configuration = ConfigurationFile::parse(config_file, &folder).map_err(unusable(&folder.display()))?;
+        if let Some(warning) = config_type::outdated(&folder) {
+            call.log(LogLevel::Warn, "collect", &warning);
+        }
         let mut rounds: BTreeMap<PathBuf, Vec<Script>> = BTreeMap::new();
         for file in files {
             let path = folder.join(file);
@@ -191,7 +197,11 @@ impl Collector {
                 ConfigurationFile::Discovered => configured_folder(&folder, &path),
                 ConfigurationFile::File(_) | ConfigurationFile::Off => folder.clone(),
             };
-            rounds.entry(place).or_default().push(Script { file: file.clone(), address: address.into() });
+            rounds.entry(place).or_default().push(Script {
+                file: file.clone(),
+                address: address.into(),
+                location: Location::File(path),
+            });
         }
         let graph = Graph { configuration: &configuration, folder: Some(&folder), files };
         let rounds = rounds.into_iter().map(|(folder, scripts)| Round { folder, scripts, import_from: Vec::new() });
@@ -223,7 +233,11 @@ impl Collector {
             if let (Some(host), Some(port)) = (parsed.host_str(), parsed.port_or_known_default()) {
                 import_from.push(format!("{host}:{port}"));
             }
-            scripts.push(Script { file: address.clone(), address: parsed.into() });
+            scripts.push(Script {
+                file: address.clone(),
+                address: parsed.into(),
+                location: Location::Remote(address.clone()),
+            });
         }
         import_from.sort();
         import_from.dedup();
@@ -249,6 +263,7 @@ impl Collector {
             return Ok(known);
         }
         let program = self.options.deno.locate().await.map_err(|error| CollectError::Deno(Box::new(error)))?;
+        let rounds: Vec<_> = rounds.into_iter().flat_map(|round| by_npm_source(round, graph.configuration)).collect();
         let mut outcomes = BTreeMap::new();
         for round in &rounds {
             for (script, outcome) in round.scripts.iter().zip(self.run(call, &program, graph, round).await?) {
@@ -271,6 +286,14 @@ impl Collector {
         }
         Ok(collected)
     }
+}
+
+/// Separates the scripts that need Deno's npm cache, so that each script loads the same packages as when it runs alone.
+fn by_npm_source(round: Round, configuration: &ConfigurationFile) -> [Round; 2] {
+    let Round { folder, scripts, import_from } = round;
+    let needs_cache = |script: &Script| Imports::of_script(configuration, &script.location).needs_npm_cache();
+    let (cached, others) = scripts.into_iter().partition(needs_cache);
+    [cached, others].map(|scripts| Round { folder: folder.clone(), scripts, import_from: import_from.clone() })
 }
 
 /// The folder between the package's and the script's in which Deno finds the nearest configuration; the package's where

@@ -18,8 +18,9 @@ use tokio::task::JoinHandle;
 use super::fingerprint::Graph;
 use super::{CollectError, Collector, LIMIT_VARIABLE, Outcome};
 use crate::children::{self, Spawned};
-use crate::deno::command::ConfigurationFile;
+use crate::deno::command::{ConfigurationFile, Location};
 use crate::deno::error::{Exit, Output};
+use crate::deno::imports::Imports;
 use crate::deno::permission::Denied;
 use crate::deno::stderr::{Lines, Tail};
 
@@ -47,6 +48,7 @@ const IMPORT_FROM: [&str; 7] = [
 pub(super) struct Script {
     pub(super) file: String,
     pub(super) address: String,
+    pub(super) location: Location,
 }
 
 /// Scripts that one Deno can ask.
@@ -149,9 +151,13 @@ impl Running {
         let options = &collector.options;
         let not_started =
             |error: std::io::Error| CollectError::NotStarted { program: program.to_owned(), reason: error.to_string() };
+        let locations: Vec<_> = scripts.iter().map(|script| script.location.clone()).collect();
+        let imports = Imports::new(graph.configuration, Some(&round.folder), &locations);
         let mut command = Command::new(program);
         command
             .args(arguments(graph.configuration, &round.import_from))
+            .args(imports.flags().map_err(not_started)?)
+            .arg("-")
             .current_dir(&round.folder)
             .envs([("NO_COLOR", "1"), ("DENO_NO_UPDATE_CHECK", "1")])
             .stdin(Stdio::piped())
@@ -251,7 +257,6 @@ fn arguments(configuration: &ConfigurationFile, import_from: &[String]) -> Vec<O
         let hosts: Vec<&str> = IMPORT_FROM.into_iter().chain(import_from.iter().map(String::as_str)).collect();
         arguments.push(format!("--allow-import={}", hosts.join(",")).into());
     }
-    arguments.push("-".into());
     arguments
 }
 

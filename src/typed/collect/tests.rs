@@ -25,9 +25,7 @@ impl Bench {
         let starts = place.path().join("starts");
         let script =
             format!("#!/bin/sh\necho \"$*\" >> '{}'\nexec '{}' \"$@\"\n", starts.display(), testing::deno().display());
-        fs::write(&deno, script).unwrap();
-        #[cfg(unix)]
-        fs::set_permissions(&deno, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
+        denobridge_registry_testing::write_executable(&deno, script).unwrap();
         let bench = Self { place, deno, limit: Duration::from_secs(60) };
         bench.write("deno.json", &json!({ "imports": { "sdk": sdk() } }).to_string());
         files.iter().for_each(|(name, text)| bench.write(name, text));

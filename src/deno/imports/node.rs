@@ -1,0 +1,45 @@
+//! Packages installed in the `node_modules` of a Node.js project.
+
+use reqwest::Url;
+use semver::{Version, VersionReq};
+use serde::Deserialize;
+
+/// The `package.json` of an installed package.
+#[derive(Deserialize)]
+struct Installed {
+    name: String,
+    version: String,
+}
+
+/// Whether `module` finds an installed package for `NAME[@VERSION][/SUBPATH]`.
+pub(super) fn satisfies(module: &Url, specifier: &str) -> bool {
+    let (name, range) = split(specifier);
+    // Without an operator, npm means `=` and the semver crate means `^`.
+    let operator = if range.starts_with(|first: char| first.is_ascii_digit()) { "=" } else { "" };
+    let range = VersionReq::parse(&format!("{operator}{range}"));
+    installed(module, name).is_some_and(|package| match (range, Version::parse(&package.version)) {
+        (Ok(range), Ok(version)) => range.matches(&version),
+        // No range, or a tag such as `latest`.
+        _ => true,
+    })
+}
+
+/// The package name in a bare specifier, and the `npm:` specifier of the version that `module` finds installed.
+pub(super) fn pinned<'s>(module: &Url, specifier: &'s str) -> Option<(&'s str, String)> {
+    let (name, _) = split(specifier);
+    installed(module, name).map(|package| (name, format!("npm:{}@{}", package.name, package.version)))
+}
+
+fn installed(module: &Url, name: &str) -> Option<Installed> {
+    module.to_file_path().ok()?.ancestors().skip(1).find_map(|folder| {
+        let manifest = std::fs::read(folder.join("node_modules").join(name).join("package.json")).ok()?;
+        serde_json::from_slice(&manifest).ok()
+    })
+}
+
+/// The package name and the version range, which may be empty.
+fn split(specifier: &str) -> (&str, &str) {
+    let subpath = specifier.match_indices('/').nth(usize::from(specifier.starts_with('@')));
+    let package = subpath.map_or(specifier, |(start, _)| &specifier[..start]);
+    package.rsplit_once('@').filter(|(name, _)| !name.is_empty()).unwrap_or((package, ""))
+}

@@ -138,7 +138,15 @@ pub trait ErasedResource: Send + Sync {
         StateUpgrades::default()
     }
 
-    /// Brings a state of an older schema version to the current one. States of the current version never come here.
+    /// Whether stored objects may violate the current schema, for example because its authors edit it without a new version.
+    ///
+    /// If so, [`ErasedResource::upgrade`] also receives a state of the current version that has the wrong types, and the
+    /// plan of an update does not repeat the host's validation: `ignore_changes` copies stored values into its configuration.
+    fn tolerates_invalid_state(&self) -> bool {
+        false
+    }
+
+    /// Converts a state of an older schema version to the current one.
     async fn upgrade(&self, context: &Context, request: Upgrade) -> Outcome {
         Outcome::failed(Diagnostic::error(
             "The stored state is too old",

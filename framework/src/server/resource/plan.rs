@@ -41,7 +41,8 @@ async fn planned(
         context.with_identity(known.clone()).with_capability(entry.capability.clone())
     };
     let mut diagnostics = Diagnostics::new();
-    if !input.proposed.is_null() {
+    let may_hold_invalid_state = !input.prior.is_null() && entry.resource.tolerates_invalid_state();
+    if !input.proposed.is_null() && !may_hold_invalid_state {
         diagnostics = validate_config(server, call, entry, type_name, &input.config, &context).await;
         if diagnostics.has_errors() {
             return Err(diagnostics);

@@ -33,8 +33,10 @@ async fn upgraded(
     let current = entry.schema.version;
     let mut secrets = Secrets::default();
     secrets.add_stored(&entry.schema.block, &stored);
+    let needs_repair =
+        || entry.resource.tolerates_invalid_state() && same_version(entry, stored.clone(), type_name).state.is_none();
     let outcome = match request.version.cmp(&current) {
-        std::cmp::Ordering::Equal => same_version(entry, stored, type_name),
+        std::cmp::Ordering::Equal if !needs_repair() => same_version(entry, stored, type_name),
         std::cmp::Ordering::Greater => Outcome::failed(Diagnostic::error(
             "The stored state is too new",
             format!(
@@ -43,10 +45,10 @@ async fn upgraded(
                 request.version
             ),
         )),
-        std::cmp::Ordering::Less => {
+        std::cmp::Ordering::Less | std::cmp::Ordering::Equal => {
             let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
             let handler = |call| async {
-                match entry.upgrades.path(request.version, current) {
+                match entry.upgrades.path(request.version, current).filter(|steps| !steps.is_empty()) {
                     Some(steps) => through(entry, steps, stored, type_name),
                     None => {
                         let upgrade = Upgrade { version: request.version, state: stored };

@@ -63,7 +63,11 @@ impl Operation {
         let schema = self.schema()?;
         self.not_newer("the stored state", stored.kept.schema_version, schema.version)?;
         let current = stored.kept.schema_version == schema.version;
-        if current && let Some(problem) = stored.problems.first() {
+        // Native providers decide for themselves: scripts tolerate a type that changed without a new version.
+        if current
+            && self.is_bridged()
+            && let Some(problem) = stored.problems.first()
+        {
             return Err(StateError::Output(problem.clone()).into());
         }
         let request = UpgradeResourceStateRequest {

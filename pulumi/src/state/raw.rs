@@ -1,7 +1,7 @@
 //! States as the JSON that Terraform has in its state file: Terraform's names, every attribute there.
 
 use denobridge_core::cty::{Value, json};
-use denobridge_sdk_gen::ObjectNames;
+use denobridge_sdk_gen::{ObjectNames, Shape};
 use serde_json::{Map, Value as Json};
 
 use super::names::nearest_terraform_name;
@@ -42,6 +42,31 @@ pub(super) fn of_outputs(
         }
     }
     Ok(raw)
+}
+
+/// Adds the fields of nested objects that the current schema no longer has, which a state migration may need.
+pub(super) fn add_removed_fields(raw: &mut Map<String, Json>, outputs: &PropertyMap, names: &ObjectNames) {
+    for (name, property) in outputs.iter().filter(|(name, _)| !name.starts_with("__")) {
+        match names.by_pulumi(name) {
+            Some(field) => add_removed_inside(raw.get_mut(&*field.terraform), property, &field.shape),
+            None => _ = raw.entry(nearest_terraform_name(name)).or_insert_with(|| natural(property)),
+        }
+    }
+}
+
+fn add_removed_inside(raw: Option<&mut Json>, property: &PropertyValue, shape: &Shape) {
+    match (raw, property.plain(), shape) {
+        (Some(Json::Object(raw)), PropertyValue::Object(fields), Shape::Object(names)) => {
+            add_removed_fields(raw, fields, names)
+        }
+        (Some(Json::Object(raw)), PropertyValue::Object(entries), Shape::Map(element)) => {
+            entries.iter().for_each(|(key, entry)| add_removed_inside(raw.get_mut(key), entry, element));
+        }
+        (Some(Json::Array(raw)), PropertyValue::Array(items), Shape::List(element)) => {
+            raw.iter_mut().zip(items).for_each(|(raw, item)| add_removed_inside(Some(raw), item, element));
+        }
+        _ => {}
+    }
 }
 
 /// The JSON that looks most like a property.

@@ -84,8 +84,9 @@ pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<Stor
         }
         kept.private = private.unwrap_or_default();
     }
-    let raw = raw::text(raw::of_outputs(&value, properties, names, &problems)?);
-    Ok(Stored { raw, value, kept, problems })
+    let mut raw = raw::of_outputs(&value, properties, names, &problems)?;
+    raw::add_removed_fields(&mut raw, properties, names);
+    Ok(Stored { raw: raw::text(raw), value, kept, problems })
 }
 
 fn private_of(record: &Map<String, Json>) -> Result<Option<Bytes>, StateError> {

@@ -25,7 +25,13 @@
 import "./src/console.ts";
 
 export * from "./src/action.ts";
-export type { CallContext, PlanContext, ReadContext } from "./src/context.ts";
+export type { ProviderConfig } from "./src/config.ts";
+export type {
+  CallContext,
+  CreateContext,
+  PlanContext,
+  ReadContext,
+} from "./src/context.ts";
 export * from "./src/datasource.ts";
 export type {
   DescriptionOptions,
@@ -42,10 +48,12 @@ export * from "./src/function.ts";
 export { RpcError } from "./src/json_rpc.ts";
 export type {
   DescribingSchema,
+  Equality,
   JsonSchema,
   JsonSchemaKeywords,
   JsonType,
 } from "./src/json_schema.ts";
+export type { ObjectId } from "./src/object_id.ts";
 export { Provider, type ProviderOptions } from "./src/provider.ts";
 export * from "./src/resource.ts";
 export type { Infer, Schema } from "./src/schema.ts";

@@ -14,6 +14,7 @@ import {
   takeProperty,
 } from "./json_schema.ts";
 import type { Members, Methods, ProviderOptions } from "./provider.ts";
+import { type FunctionCall, SchemaFunctions } from "./schema_functions.ts";
 import { defined } from "./wire.ts";
 
 /** What a component is called, and what there is to say about it. */
@@ -43,16 +44,16 @@ export interface ComponentSchemas {
   list?: DescribingSchema;
 }
 
-/** The method `schema` of a component; it is not there without schemas. */
+/** The `schema` method, and the methods that call functions in the schema. */
 export function describing(
   kind: Kind,
   schemas: ComponentSchemas | undefined,
   options: DescriptionOptions & { stateVersion?: number } = {},
 ): Methods {
   if (schemas === undefined) return {};
-  return answering(() => {
-    const props = written(schemas.props, "input");
-    const state = written(schemas.state, "output");
+  const describe = (functions: SchemaFunctions): Members => {
+    const props = written(schemas.props, "input", functions);
+    const state = written(schemas.state, "output", functions);
     // Only resources have write-only props.
     const given = kind === "resource"
       ? part(props, "writeOnly")
@@ -72,7 +73,16 @@ export function describing(
       list: written(schemas.list, "input"),
       stateVersion: options.stateVersion,
     };
-  });
+  };
+  let functions: SchemaFunctions | undefined;
+  return {
+    ...answering(() => describe(new SchemaFunctions())),
+    async evaluate({ calls }) {
+      // Another process may have returned the schema. The names are the same.
+      if (!functions) describe(functions = new SchemaFunctions());
+      return { results: await functions.evaluate(calls as FunctionCall[]) };
+    },
+  };
 }
 
 /** What a function takes in one place. */
@@ -156,9 +166,10 @@ function answering(describe: () => Members): Methods {
 function written(
   schema: DescribingSchema | undefined,
   direction: Direction,
+  functions?: SchemaFunctions,
 ): JsonObject | undefined {
   if (schema === undefined) return undefined;
-  const found = jsonSchema(schema, direction);
+  const found = jsonSchema(schema, direction, functions);
   if (found !== undefined) return found;
   const { code, message } = RpcError.methodNotFound("schema");
   throw new RpcError(

@@ -289,8 +289,10 @@ function isErrorObject(
 // Since ES2025, but not yet among TypeScript's declarations everywhere.
 const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
 
-/** A `bigint` as the number that it is. */
+/** Writes a `bigint` as a number, a `Set` as an array and a `Map` as an object. */
 export function jsonValue(_: string, value: unknown): unknown {
+  if (value instanceof Set) return [...value];
+  if (value instanceof Map) return Object.fromEntries(value);
   return typeof value === "bigint" ? rawJSON(value.toString()) : value;
 }
 

@@ -7,6 +7,7 @@
 
 import { isRecord } from "./diagnostics.ts";
 import type { Schema } from "./schema.ts";
+import { SchemaFunctions } from "./schema_functions.ts";
 
 /** The types of JSON Schema. */
 export type JsonType =
@@ -20,6 +21,16 @@ export type JsonType =
 
 /** JSON Schema, draft 2020-12: its keywords, and what denobridge adds. */
 export type JsonSchema = boolean | JsonSchemaKeywords;
+
+/** A rule under which two different values count as equal. */
+export type Equality =
+  | "case-insensitive"
+  | "empty-is-absent"
+  | "json"
+  | "timestamp"
+  | "unordered"
+  // deno-lint-ignore no-explicit-any
+  | ((left: any, right: any) => boolean);
 
 /** The keywords of a JSON Schema. */
 export interface JsonSchemaKeywords {
@@ -81,6 +92,12 @@ export interface JsonSchemaKeywords {
   "x-sensitive"?: boolean;
   /** A change of it replaces the object. */
   "x-replaces"?: boolean;
+  /** The server chooses a value if the configuration omits the prop. */
+  "x-computed"?: boolean;
+  /** An update does not change this output or server-chosen value. */
+  "x-stable"?: boolean;
+  /** Differences that are neither drift nor a change. */
+  "x-equality"?: Equality | readonly Equality[];
   /** Under Pulumi a name is made of the resource's when none is given. */
   "x-autonamed"?: boolean;
   /** What to use instead. */
@@ -116,31 +133,40 @@ const LENIENT = {
 export function jsonSchema(
   schema: DescribingSchema,
   direction: Direction,
+  functions: SchemaFunctions = new SchemaFunctions(),
 ): JsonObject | undefined {
   if (typeof schema === "boolean") return schema ? {} : { not: {} };
-  const convert = converter(schema, direction);
+  const convert = converter(schema, direction, functions);
   if (convert === undefined) return undefined;
-  const converted = convert();
-  const written = isRecord(converted)
-    // Without what is not JSON, and nothing of it shared with the library.
-    ? JSON.parse(JSON.stringify(converted)) as JsonObject
-    : {};
+  const written = functions.extract(schema, convert);
   delete written.$schema;
+  // Zod omits the examples of a schema that contains a transform.
+  const { meta } = schema as { meta?: unknown };
+  const examples = typeof meta === "function" && meta.call(schema)?.examples;
+  if (examples) written.examples ??= examples;
   return written;
 }
 
 function converter(
   schema: Exclude<DescribingSchema, boolean>,
   direction: Direction,
+  functions: SchemaFunctions,
 ): (() => unknown) | undefined {
   const { "~standard": standard } = schema as {
     "~standard"?: { jsonSchema?: Partial<Record<Direction, Convert>> };
   };
   const convert = standard?.jsonSchema?.[direction];
   if (convert) {
+    // Zod would drop functions from the metadata of a schema.
+    const override = ({ jsonSchema }: { jsonSchema: JsonObject }) => {
+      if ("x-equality" in jsonSchema) {
+        jsonSchema["x-equality"] = functions.name(jsonSchema["x-equality"]);
+      }
+    };
     return () =>
       tryEach(
-        () => convert({ target: TARGET, libraryOptions: LENIENT }),
+        () =>
+          convert({ target: TARGET, libraryOptions: { ...LENIENT, override } }),
         () => convert({ target: TARGET }),
       );
   }

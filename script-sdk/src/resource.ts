@@ -4,7 +4,12 @@
  * @module
  */
 
-import type { CallContext, PlanContext, ReadContext } from "./context.ts";
+import type {
+  CallContext,
+  CreateContext,
+  PlanContext,
+  ReadContext,
+} from "./context.ts";
 import { describing, type DescriptionOptions } from "./describe.ts";
 import { type Diagnostics, hasError, isRecord } from "./diagnostics.ts";
 import { RpcError } from "./json_rpc.ts";
@@ -35,16 +40,20 @@ export interface PlanChanges<TProps, TState> extends Partial<Diagnostics> {
   /** Delete the object and create another. */
   requiresReplacement?: boolean;
   /**
-   * The props to plan with. Terraform and Pulumi accept only the present ones,
-   * which say that nothing is to change, and the ones asked for.
+   * Defaults for props that the configuration omits, or the current props to
+   * plan no change. A configured value cannot be changed in any other way.
    */
   modifiedProps?: TProps;
   /**
-   * The state after the change, so that what depends on it can be planned
-   * too. It must be what `create` or `update` answers then.
+   * Outputs that are already certain; the others are unknown in the plan.
+   * `create` or `update` must return the same values.
    */
   plannedState?: TState;
 }
+
+/** Any subset of a value's fields, at any depth. */
+export type Subset<T> = T extends object ? { [Key in keyof T]?: Subset<T[Key]> }
+  : T;
 
 /** What `list` is asked for. */
 export interface ListQuery {
@@ -59,7 +68,7 @@ export interface ListQuery {
 /** An object that `list` has found. */
 export type ListedObject<TProps, TState, TID> =
   & {
-    id: TID;
+    id: TID | number | bigint;
     /** What people call it; its id unless it is given. */
     displayName?: string;
     props?: TProps;
@@ -83,9 +92,10 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
   /** Makes the object. Its id is how it is found from then on. */
   create(
     props: TProps,
-    context: CallContext,
+    context: CreateContext,
   ): Awaitable<
-    Diagnostics | ({ id: TID } & WithState<TState> & Partial<Diagnostics>)
+    | Diagnostics
+    | ({ id: TID | number | bigint } & WithState<TState> & Partial<Diagnostics>)
   >;
   /**
    * Looks at the object as it really is. `props` are as last known, and `null`
@@ -126,7 +136,22 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
     currentProps: TProps | null,
     currentState: TState | null,
     context: PlanContext,
-  ): Awaitable<PlanChanges<TProps, TState> | undefined | void>;
+  ): Awaitable<
+    | PlanChanges<TProps | Subset<TProps>, TState | Subset<TState>>
+    | undefined
+    | void
+  >;
+  /**
+   * Converts an object that a typed package stored under a lower
+   * `stateVersion`. `attributes` holds its `id`, props and outputs in one
+   * object. Returns the attributes for the current version.
+   */
+  migrateState?(
+    // deno-lint-ignore no-explicit-any
+    attributes: Record<string, any>,
+    fromVersion: number,
+    context: CallContext,
+  ): Awaitable<Record<string, unknown>>;
   /**
    * Finds objects that exist. `props` say which, in a form of the script's
    * own. Returns all of them, or a page.
@@ -145,7 +170,7 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
 
 /** How a resource is served, and what it says of itself. */
 export interface ResourceOptions extends DescriptionOptions {
-  /** The version of what `create`, `read` and `update` return as state. */
+  /** The version of the stored props and state; see `migrateState`. */
   stateVersion?: number;
   /**
    * What the resource takes and returns: JSON Schemas, or schemas of a library
@@ -261,6 +286,16 @@ function resourceMethods(script: AnyResource): Methods {
         { ...context, unknownPaths: unknownPaths(params.unknownPaths) },
       );
       return planned(returned);
+    },
+    async migrateState({ attributes, fromVersion }, context) {
+      if (!script.migrateState) throw RpcError.methodNotFound("migrateState");
+      return {
+        attributes: await script.migrateState(
+          attributes as Members,
+          fromVersion as number,
+          context,
+        ),
+      };
     },
     async list(params, context) {
       if (!script.list) throw RpcError.methodNotFound("list");

@@ -62,6 +62,11 @@ export interface Check {
   unknown?: readonly (readonly Step[])[];
 }
 
+/** The check of a component's props. */
+export function propsCheck(schema: Schema, value: unknown): Check {
+  return { schema, value, root: "props", reserved: "writeOnly" };
+}
+
 /** The issues' title; the host knows it, and takes some away while planning. */
 const SUMMARY = "Zod Validation Issue";
 
@@ -77,12 +82,14 @@ export async function parseAll(checks: readonly Check[]): Promise<unknown[]> {
   return parsed.map((result) => result.value);
 }
 
-interface Parsed {
+/** A parsed value. With issues, it is the original one. */
+export interface Parsed {
   value: unknown;
   issues: Diagnostic[];
 }
 
-async function parse(check: Check): Promise<Parsed> {
+/** Parses a value and returns its issues. A transform may still throw. */
+export async function parse(check: Check): Promise<Parsed> {
   const { schema, value, root, reserved, unknown = [] } = check;
   let result = await run(schema, value);
   if (reserved && isRecord(value) && Object.hasOwn(value, reserved)) {
@@ -117,7 +124,11 @@ async function withReserved(
 
 async function run(schema: Schema, value: unknown): Promise<Result> {
   if ("safeParse" in schema) {
-    const result = schema.safeParse(value);
+    // Zod's `safeParse` throws at an asynchronous refinement or transform.
+    const { safeParseAsync = schema.safeParse } = schema as {
+      safeParseAsync?: SafeParseSchema["safeParse"];
+    };
+    const result = await safeParseAsync.call(schema, value);
     return result.success
       ? { value: result.data }
       : { issues: result.error.issues };

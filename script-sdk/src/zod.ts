@@ -10,25 +10,31 @@ import {
   ActionProvider,
   type ActionProviderMethods,
 } from "./action.ts";
+import { type AnyResource, checkedResource } from "./checked_resource.ts";
 import {
   type DatasourceOptions,
   DatasourceProvider,
   type DatasourceProviderMethods,
 } from "./datasource.ts";
-import { DiagnosticsError, isRecord } from "./diagnostics.ts";
+import { isRecord } from "./diagnostics.ts";
 import {
   type EphemeralResourceOptions,
   EphemeralResourceProvider,
   type EphemeralResourceProviderMethods,
 } from "./ephemeral_resource.ts";
-import type { Members } from "./provider.ts";
 import {
   type ResourceOptions,
   ResourceProvider,
   type ResourceProviderMethods,
   type ResourceSchemas,
 } from "./resource.ts";
-import { type Check, type Infer, parseAll, type Schema } from "./schema.ts";
+import {
+  type Check,
+  type Infer,
+  parseAll,
+  propsCheck,
+  type Schema,
+} from "./schema.ts";
 import { takeDiagnostics, takeValue } from "./wire.ts";
 
 /** How a resource with schemas is served, and what else it says of itself. */
@@ -90,8 +96,7 @@ export class ZodDatasourceProvider<
       async read(given, context) {
         const [props] = await parseAll([propsCheck(propsSchema, given)]);
         const returned = await methods.read(props as Infer<TProps>, context);
-        const result = resultCheck(resultSchema);
-        return await checkValue(returned, "result", result) as Infer<TResult>;
+        return await checkResult(returned, resultSchema) as Infer<TResult>;
       },
     }, { ...options, schema: { props: propsSchema, result: resultSchema } });
   }
@@ -151,8 +156,6 @@ export class ZodActionProvider<TProps extends Schema>
 
 // The schemas have seen the values; the types above have seen the methods.
 // deno-lint-ignore no-explicit-any
-type AnyResource = ResourceProviderMethods<any, any, any>;
-// deno-lint-ignore no-explicit-any
 type AnyEphemeral = EphemeralResourceProviderMethods<any, any, any>;
 
 function isSchema(value: unknown): value is Schema {
@@ -161,145 +164,21 @@ function isSchema(value: unknown): value is Schema {
     typeof value === "function" && "~standard" in value;
 }
 
-function propsCheck(schema: Schema, value: unknown): Check {
-  return { schema, value, root: "props", reserved: "writeOnly" };
+async function parseResult(schema: Schema, value: unknown): Promise<unknown> {
+  const check: Check = { schema, value, root: "result", reserved: "sensitive" };
+  return (await parseAll([check]))[0];
 }
 
-function stateCheck(schema: Schema | undefined, value: unknown): Check {
-  return {
-    schema: schema ?? anything,
-    value,
-    root: "state",
-    reserved: "sensitive",
-  };
-}
-
-function resultCheck(schema: Schema): MakeCheck {
-  return (value) => ({ schema, value, root: "result", reserved: "sensitive" });
-}
-
-/** The state of a resource that has no schema for it. */
-const anything: Schema = {
-  safeParse: (data: unknown) => ({ success: true as const, data }),
-};
-
-function checkedResource(
-  propsSchema: Schema,
-  stateSchema: Schema | undefined,
-  methods: AnyResource,
-): AnyResource {
-  const props = (value: unknown) => propsCheck(propsSchema, value);
-  const state = (value: unknown) => stateCheck(stateSchema, value);
-  /** What is `null`, a value that there is none of yet, stays so. */
-  const given = (check: Check) =>
-    check.value === null || check.value === undefined
-      ? { ...check, schema: anything }
-      : check;
-  const checked: AnyResource = {
-    async create(proposed, context) {
-      const [next] = await parseAll([props(proposed)]);
-      const returned = await methods.create(next, context);
-      return await checkCreated(returned, state) as Members & { id: unknown };
-    },
-    async read(id, known, context) {
-      const [current] = await parseAll([given(props(known))]);
-      const returned = await methods.read(id, current, context);
-      return await checkMembers(returned, { props, state });
-    },
-    async update(id, next, current, known, context) {
-      const [nextProps, currentProps, currentState] = await parseAll([
-        props(next),
-        props(current),
-        given(state(known)),
-      ]);
-      const returned = await methods.update(
-        id,
-        nextProps,
-        currentProps,
-        currentState,
-        context,
-      );
-      return await checkValue(returned, "state", state);
-    },
-    async delete(id, current, known, context) {
-      const values = await parseAll([props(current), given(state(known))]);
-      return await methods.delete(id, values[0], values[1], context);
-    },
-  };
-  const { modifyPlan, list } = methods;
-  if (list) checked.list = (...given) => list.apply(methods, given);
-  if (modifyPlan) {
-    checked.modifyPlan = async (
-      id,
-      planType,
-      next,
-      current,
-      known,
-      context,
-    ) => {
-      const unknown = context.unknownPaths;
-      const [nextProps, currentProps, currentState] = await parseAll([
-        given({ ...props(next), unknown }),
-        given(props(current)),
-        given(state(known)),
-      ]);
-      return await modifyPlan.call(
-        methods,
-        id,
-        planType,
-        nextProps,
-        currentProps,
-        currentState,
-        context,
-      );
-    };
-  }
-  return checked;
-}
-
-type MakeCheck = (value: unknown) => Check;
-
-/** Parses members of what a method returned, where it has them. */
-async function checkMembers<T>(
-  returned: T,
-  checks: Record<string, MakeCheck>,
-): Promise<T> {
-  const { rest } = takeDiagnostics(returned);
-  if (!isRecord(rest) || rest.exists === false) return returned;
-  // A state that must be there is missed by its schema, so `undefined` is
-  // parsed too. The schema of a resource without state takes it.
-  const names = Object.keys(checks);
-  const values = await parseAll(names.map((name) => checks[name](rest[name])));
-  const parsed = names.map((name, index) => [name, values[index]]);
-  return { ...returned, ...Object.fromEntries(parsed) };
-}
-
-/** What was made is reported whatever is wrong with its state: it is there. */
-async function checkCreated(
+/** Parses a result that is returned as it is, or beside diagnostics. */
+async function checkResult(
   returned: unknown,
-  state: MakeCheck,
-): Promise<Members> {
-  try {
-    return await checkMembers(returned, { state }) as Members;
-  } catch (error) {
-    if (!(error instanceof DiagnosticsError)) throw error;
-    const own = takeDiagnostics(returned).diagnostics;
-    const diagnostics = [...own, ...error.diagnostics];
-    return { ...(returned as Members), diagnostics };
-  }
-}
-
-/** Parses a value that is returned as it is, or beside diagnostics. */
-async function checkValue(
-  returned: unknown,
-  name: "state" | "result",
-  check: MakeCheck,
+  schema: Schema,
 ): Promise<unknown> {
-  const { value, diagnostics } = takeValue(returned, name);
+  const { value, diagnostics } = takeValue(returned, "result");
   // Diagnostics alone: there is no value.
   if (diagnostics.length > 0 && value === undefined) return returned;
-  const [parsed] = await parseAll([check(value)]);
-  return diagnostics.length > 0 ? { [name]: parsed, diagnostics } : parsed;
+  const result = await parseResult(schema, value);
+  return diagnostics.length > 0 ? { result, diagnostics } : result;
 }
 
 function checkedEphemeral(
@@ -319,12 +198,16 @@ function checkedEphemeral(
       privateData: await privateData(returned.privateData),
     };
   };
-  const result = resultCheck(resultSchema);
   const checked: AnyEphemeral = {
     async open(given, context) {
       const [props] = await parseAll([propsCheck(propsSchema, given)]);
       const returned = await lease(await methods.open(props, context));
-      return await checkMembers(returned, { result });
+      const { rest } = takeDiagnostics(returned);
+      if (!isRecord(rest)) return returned;
+      return {
+        ...returned,
+        result: await parseResult(resultSchema, rest.result),
+      };
     },
   };
   const { renew, close } = methods;

@@ -1,0 +1,78 @@
+// Default and equality functions: named in the schema, called by `evaluate`.
+import { deepEqual, equal, notEqual } from "node:assert/strict";
+import { toStandardJsonSchema } from "@valibot/to-json-schema";
+import { z } from "@zod/zod";
+import * as v from "valibot";
+import { type Schema, ZodDatasourceProvider } from "../mod.ts";
+import { call } from "../testing.ts";
+
+/** The JSON Schema of `value`, and a way to call functions in another instance. */
+async function described(props: Schema) {
+  const start = () =>
+    new ZodDatasourceProvider(props, z.object({}), { read: () => ({}) });
+  const description = JSON.parse(
+    JSON.stringify(await call(start(), "schema", {})),
+  );
+  const evaluate = async (name: string, ...values: unknown[]) => {
+    const calls = [{ function: name, arguments: values }];
+    return ((await call(start(), "evaluate", { calls })).results as unknown[])[
+      0
+    ];
+  };
+  return { value: description.props.properties.value, evaluate };
+}
+
+Deno.test("the result of a default function is never part of the schema", async () => {
+  const random = () => crypto.randomUUID();
+  for (
+    const props of [
+      z.object({ value: z.string().default(random).meta({ title: "Token" }) }),
+      z.object({ value: z.string().default(random).refine(() => true) }),
+      z.object({
+        value: z.lazy(() => z.string().transform(String).prefault(random)),
+      }),
+      z.object({ value: z.string().default(random).transform(String) }),
+      toStandardJsonSchema(v.object({ value: v.optional(v.string(), random) })),
+    ]
+  ) {
+    const { value, evaluate } = await described(props);
+    equal(value.default, undefined);
+    const name = value["x-default-function"];
+    notEqual(await evaluate(name), await evaluate(name));
+  }
+});
+
+Deno.test("a function is recognised even if it repeats itself or throws", async () => {
+  const denied = (): number => {
+    throw new Deno.errors.NotCapable("Requires env access");
+  };
+  for (const generate of [() => new Date().getFullYear(), denied]) {
+    const { value } = await described(
+      z.object({ value: z.number().default(generate) }),
+    );
+    deepEqual(value, { type: "number", "x-default-function": "0" });
+  }
+});
+
+Deno.test("constants and empty collections stay constant defaults", async () => {
+  for (const constant of ["a", 0, false, ["a"], { a: 1 }, () => []]) {
+    const { value } = await described(
+      z.object({ value: z.any().default(constant) }),
+    );
+    deepEqual(value, {
+      default: typeof constant === "function" ? [] : constant,
+    });
+  }
+});
+
+Deno.test("an equality function that throws reports a difference", async () => {
+  const sameUrl = (left: string, right: string) =>
+    new URL(left).href === new URL(right).href;
+  const url = z.string().meta({ "x-equality": ["case-insensitive", sameUrl] });
+  const { value, evaluate } = await described(
+    z.object({ value: url.optional() }),
+  );
+  const name = value["x-equality"][1].function;
+  equal(await evaluate(name, "http://a.test", "http://a.test:80/"), true);
+  equal(await evaluate(name, "http://a.test", "malformed"), false);
+});

@@ -32,6 +32,8 @@ pub(super) enum Operation {
     Invoke,
     CallFunction,
     List,
+    Evaluate,
+    MigrateState,
 }
 
 impl Operation {
@@ -49,6 +51,8 @@ impl Operation {
             Self::Invoke => "invoke",
             Self::CallFunction => "call",
             Self::List => "list",
+            Self::Evaluate => "evaluate",
+            Self::MigrateState => "migrateState",
         }
     }
 
@@ -67,6 +71,8 @@ impl Operation {
             Self::Invoke => "Failed to invoke action",
             Self::CallFunction => "Failed to call function",
             Self::List => "Failed to list resources",
+            Self::Evaluate => "Failed to evaluate a schema function",
+            Self::MigrateState => "Failed to migrate the state",
         }
     }
 
@@ -81,7 +87,9 @@ impl Operation {
             | Self::Close
             | Self::Invoke
             | Self::CallFunction
-            | Self::List => None,
+            | Self::List
+            | Self::Evaluate
+            | Self::MigrateState => None,
         }
     }
 
@@ -162,7 +170,10 @@ impl Reports<'_> {
         if summary == ZOD_ISSUE && self.is_unknown(&prop_path) {
             return None;
         }
-        let detail = self.masked(detail);
+        // A validation message such as "Too small" does not name its field.
+        let field: Path = prop_path.iter().map(field_step).collect();
+        let names_field = summary == ZOD_ISSUE && !field.is_root();
+        let detail = self.masked(if names_field { format!("`{field}`: {detail}") } else { detail });
         let (attribute, detail) = if self.whole_paths { (path, detail) } else { placed(path, detail) };
         Some(Diagnostic { severity, summary: self.masked(summary), detail, attribute })
     }
@@ -175,6 +186,12 @@ impl Reports<'_> {
     fn path(&self, prop_path: &[Json]) -> Path {
         let Some((first, rest)) = prop_path.split_first() else { return Path::root() };
         let name = attribute_name(first.as_str().unwrap_or_default());
+        if let ("props", [library_name, inner @ ..]) = (name, rest)
+            && library_name == "writeOnly"
+            && self.object.attribute("write_only_props").is_some()
+        {
+            return self.path_from("write_only_props", inner);
+        }
         if self.object.attribute(name).is_some() {
             return self.path_from(name, rest);
         }
@@ -221,6 +238,14 @@ fn attribute_name(name: &str) -> &str {
         "sensitiveState" | "currentSensitiveState" => "sensitive_state",
         "currentState" => "state",
         other => other,
+    }
+}
+
+/// A step of a path as a script would write it.
+fn field_step(segment: &Json) -> PathStep {
+    match step(None, segment) {
+        PathStep::Key(name) => PathStep::Attribute(name),
+        index => index,
     }
 }
 

@@ -20,6 +20,7 @@
 //!   answer of `create` or `update` must then be that state.
 
 mod action;
+mod additions;
 mod answer;
 mod call;
 mod configuration;
@@ -32,8 +33,10 @@ mod messages;
 mod resource;
 mod runtime;
 mod schema;
+mod schema_calls;
 mod settings;
 pub(crate) mod traffic;
+mod unknown_settings;
 pub(crate) mod values;
 mod write_only;
 
@@ -51,17 +54,21 @@ pub use runtime::Runtime;
 
 // What typed components stand on.
 pub(crate) use action::ScriptAction;
+pub(crate) use additions::Additions;
 pub(crate) use call::attribute;
 pub(crate) use data_source::ScriptDataSource;
 pub(crate) use ephemeral::ScriptEphemeral;
 pub(crate) use function::CallScript;
 pub(crate) use list::ScriptList;
 pub(crate) use messages::{placed, shown_at};
-pub(crate) use resource::{ScriptResource, VERSION, is_imported, mark_imported};
+pub(crate) use resource::{
+    PlanResponse, ScriptResource, VERSION, is_imported, mark_imported, plan_with_script, planned_defaults,
+};
 pub(crate) use runtime::{Owner, Scripts};
 pub(crate) use schema::{permissions as permissions_schema, provider as provider_schema};
+pub(crate) use schema_calls::{evaluate, migrate_state};
 pub(crate) use settings::Settings;
-pub(crate) use write_only::carry_over;
+pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, carry_over};
 
 /// The provider's name, which all its type names start with.
 pub const PROVIDER_NAME: &str = "denobridge";

@@ -139,7 +139,7 @@ fn normal(name: &str) -> Arc<str> {
 
 /// What JSON is in the place of `prior`. Parts that say the same as before keep their value and type, and what differs
 /// takes the kind of collection that was there where it fits.
-pub(super) fn reconcile(prior: &Value, json: &Json) -> Result<Value, ValueError> {
+pub(crate) fn reconcile(prior: &Value, json: &Json) -> Result<Value, ValueError> {
     merge(prior, json, DEEPEST)
 }
 
@@ -219,7 +219,7 @@ fn typed(json: &Json, ty: &Type, depth: usize) -> Result<Option<Value>, ValueErr
 }
 
 /// Whether JSON from a script says what the value says, as far as JSON can.
-pub(super) fn says_the_same(value: &Value, json: &Json) -> bool {
+pub(crate) fn says_the_same(value: &Value, json: &Json) -> bool {
     match (value.kind(), json) {
         (ValueKind::Null(_), Json::Null) => true,
         (ValueKind::Bool(left), Json::Bool(right)) => left == right,
@@ -259,30 +259,6 @@ fn same_set(elements: &[Value], items: &[Json]) -> bool {
         position.is_some()
     });
     known && !missing.contains(&true)
-}
-
-/// Where `json` differs from what was `sent`, as users write it, for messages. `None` when it does not.
-pub(super) fn first_difference(sent: &Value, json: &Json, path: &str) -> Option<String> {
-    if says_the_same(sent, json) || !sent.is_known() {
-        return None;
-    }
-    match (sent.kind(), json) {
-        (ValueKind::Map(_, left) | ValueKind::Object(left), Json::Object(right)) => {
-            let added_or_changed = right.iter().find_map(|(name, item)| match left.get(&normal(name)) {
-                Some(sent) => first_difference(sent, item, &format!("{path}.{name}")),
-                None => Some(format!("{path}.{name}")),
-            });
-            added_or_changed.or_else(|| {
-                let gone = left.keys().find(|name| !right.contains_key(&***name))?;
-                Some(format!("{path}.{gone}"))
-            })
-        }
-        (ValueKind::List(_, left) | ValueKind::Tuple(left), Json::Array(right)) if left.len() == right.len() => {
-            let mut pairs = left.iter().zip(right).enumerate();
-            pairs.find_map(|(index, (left, right))| first_difference(left, right, &format!("{path}[{index}]")))
-        }
-        _ => Some(path.to_owned()),
-    }
 }
 
 #[cfg(test)]

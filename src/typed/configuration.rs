@@ -102,13 +102,14 @@ impl Configuration {
         let Some(mut settings) = settings.filter(|_| !diagnostics.has_errors()) else {
             return Configured { data: None, diagnostics };
         };
+        let warnings = super::schema_warnings(&self.package).into_iter();
+        diagnostics.extend(warnings.map(|warning| Diagnostic::warning("Ignored schema keyword", warning)));
         let grants = config.attribute(PERMISSIONS);
         let is_known = grants.is_none_or(Value::is_wholly_known);
         // A script that is asked with less than it will have fails for no reason.
         settings.is_unknown |= !is_known;
         let grant = grant(grants);
         let adviser = Adviser::new(&self.package, &self.provider, grant.clone());
-        diagnostics.extend(adviser.refused().filter(|_| is_known));
         let deny = list(grants, "deny");
         let permissions = self.package.scripts.iter().map(|script| {
             let allow = effective(&script.asks, &grant).granted;
@@ -116,7 +117,11 @@ impl Configuration {
         });
         let permissions = permissions.collect();
         let mut scripts = runtime.scripts(settings, context.call.log_sink());
-        scripts.owner = Some(Arc::new(adviser));
+        // `try` and `check` supply their own hints, which name command-line flags.
+        if scripts.owner.is_none() {
+            diagnostics.extend(adviser.refused().filter(|_| is_known));
+            scripts.owner = Some(Arc::new(adviser));
+        }
         let data = PackageData { scripts: Arc::new(scripts), permissions };
         Configured { data: Some(Arc::new(data)), diagnostics }
     }

@@ -12,20 +12,23 @@ use super::super::call::{ScriptCall, attribute, props_json};
 use super::super::messages::Operation;
 use super::super::values;
 use super::super::write_only::{self, Change};
-use super::{STATES, VERSION, same_to_script, script_digest};
+use super::{STATES, VERSION, same_to_script, script_digest, unfinished};
 use crate::deno::ScriptError;
+use crate::deno::object_id::ReportedId;
 
 pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
     let Create { config, planned, private } = request;
-    let call = ScriptCall::new(context, Operation::Create, &planned, &[&config])?;
+    let reported = ReportedId::default();
+    let call = ScriptCall::new(context, Operation::Create, &planned, &[&config])?.tracking_id(&reported);
     let mut params = json!({ "props": props_json(&planned) });
     add_write_only(&mut params, "writeOnlyProps", &config);
     let (id, answer, mut diagnostics) = match call.send(&params).await {
         Ok(json) => {
-            let (answer, mut diagnostics) = call.answer(json, &[])?;
-            (created_id(&call, &answer, &mut diagnostics), answer, diagnostics)
+            let (answer, mut diagnostics) =
+                call.answer(json, &[]).unwrap_or_else(|invalid| (Answer::default(), invalid.into()));
+            (created_id(&call, &answer, reported.get(), &mut diagnostics), answer, diagnostics)
         }
-        Err(error) => made_all_the_same(&call, &error),
+        Err(error) => failed_create(&call, &error, reported.get()),
     };
     let Some(id) = id else { return Ok(Outcome { state: None, diagnostics }) };
     let planned = planned.with_attribute("id", Value::string(id));
@@ -33,42 +36,54 @@ pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Out
     if let Err(error) = write_only::remember(private, attribute(&config, "write_only_props")) {
         diagnostics.push(Operation::Create.failed(error.to_string()));
     }
+    if diagnostics.has_errors()
+        && let Err(error) = unfinished::mark(private)
+    {
+        diagnostics.push(Operation::Create.failed(error.to_string()));
+    }
     let version = attribute(&object, "write_only_props_version");
     let object = if version.is_known() { object } else { object.with_attribute(VERSION, Value::number(1)) };
     Ok(Outcome { state: Some(script_digest::settled(object)), diagnostics })
 }
 
-/// The object that an unreadable answer names exists, and must be recorded.
-fn made_all_the_same(call: &ScriptCall<'_>, error: &ScriptError) -> (Option<String>, Answer, Diagnostics) {
+/// The result of a failed call. The object exists if the script reported its ID or a damaged response contains it.
+fn failed_create(
+    call: &ScriptCall<'_>,
+    error: &ScriptError,
+    reported: Option<String>,
+) -> (Option<String>, Answer, Diagnostics) {
     let mut failed = call.call_failed(error);
     let id = error.kind.object().filter(|id| !id.is_empty()).map(str::to_owned);
     if let Some(id) = &id {
         failed.detail.push_str(&format!("\n\nThe answer names the object {id:?}, so it was made and is recorded."));
+    } else if let Some(id) = &reported {
+        failed
+            .detail
+            .push_str(&format!("\n\nThe script reported the ID {id:?}, so the object is stored in the state."));
     }
-    (id, Answer::default(), failed.into())
+    (id.or(reported), Answer::default(), failed.into())
 }
 
 /// The id of the new object. Whatever else is wrong with the answer, an object with an id exists and must be recorded.
-fn created_id(call: &ScriptCall<'_>, answer: &Answer, diagnostics: &mut Diagnostics) -> Option<String> {
-    match answer.text("id") {
-        Ok(Some(id)) if !id.is_empty() => Some(id.to_owned()),
-        Ok(_) => {
-            if !diagnostics.has_errors() {
+fn created_id(
+    call: &ScriptCall<'_>,
+    answer: &Answer,
+    reported: Option<String>,
+    diagnostics: &mut Diagnostics,
+) -> Option<String> {
+    match answer.id() {
+        Ok(Some(id)) => return Some(id),
+        Ok(None) => {
+            if reported.is_none() && !diagnostics.has_errors() {
                 diagnostics.push(call.failed(
                     "answered \"create\" without an `id`, so the object cannot be managed. If the script has made it, \
-                     remove it by hand.\n\nCorrect the script: `id` must be a string that is not empty.",
+                     remove it by hand.\n\nhint: return a non-empty string or a number as `id`",
                 ));
             }
-            None
         }
-        Err(wrong) => {
-            diagnostics.push(call.wrong(&wrong));
-            match answer.get("id") {
-                Some(Json::Number(number)) => Some(number.to_string()),
-                _ => None,
-            }
-        }
+        Err(wrong) => diagnostics.push(call.wrong(&wrong)),
     }
+    reported
 }
 
 pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
@@ -78,7 +93,7 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
     let states_stay = STATES.iter().all(|name| same_value(attribute(&planned, name), attribute(&prior, name)));
     let version_stays = same_value(attribute(&planned, VERSION), attribute(&prior, VERSION));
     let script_stays = same_to_script(&call.scripts, &prior, &planned) && !script_digest::has_changed(&prior, &planned);
-    if states_stay && version_stays && script_stays {
+    if states_stay && version_stays && script_stays && !unfinished::is_marked(private) {
         return Ok(Outcome::of(script_digest::settled(planned)));
     }
     let mut params = json!({
@@ -93,6 +108,7 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
     if diagnostics.has_errors() {
         return Ok(Outcome { state: None, diagnostics });
     }
+    unfinished::clear(private);
     refuse_other_id(&call, &answer, &prior, &mut diagnostics);
     let object = with_states(&call, &answer, planned, Some(&prior), &mut diagnostics);
     let object = script_digest::settled(with_version(object, &prior, &config, private)?);
@@ -101,7 +117,7 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
 
 fn refuse_other_id(call: &ScriptCall<'_>, answer: &Answer, prior: &Value, diagnostics: &mut Diagnostics) {
     let id = attribute(prior, "id").as_str().unwrap_or_default();
-    match answer.text("id") {
+    match answer.id() {
         Ok(None) => {}
         Ok(Some(answered)) if answered == id => {}
         Ok(Some(answered)) => diagnostics.push(call.failed(format_args!(
@@ -154,6 +170,7 @@ fn with_states(
             diagnostics.push(call.wrong(&wrong));
             Value::null(Type::Dynamic)
         });
+        let (expected, value) = resolve_unknown_fields(expected, value);
         if expected.is_known() && !same_value(&value, &expected) && !diagnostics.has_errors() {
             let method = call.operation.method();
             diagnostics.push(call.failed(format_args!(
@@ -164,6 +181,16 @@ fn with_states(
         object = object.with_attribute(name, value);
     }
     object
+}
+
+/// Completes a partly planned state from the returned one. A field that was planned as unknown must exist, if only as null.
+fn resolve_unknown_fields(planned: Value, returned: Value) -> (Value, Value) {
+    let fields = planned.as_entries().into_iter().flatten();
+    let unknown: Vec<_> = fields.filter(|(_, field)| !field.is_known()).map(|(name, _)| name.clone()).collect();
+    unknown.into_iter().fold((planned, returned), |(planned, returned), name| {
+        let field = attribute(&returned, &name).clone();
+        (planned.with_attribute(name.clone(), field.clone()), returned.with_attribute(name, field))
+    })
 }
 
 pub(super) async fn delete(context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {

@@ -1,10 +1,12 @@
 //! `denobridge_resource`: an object whose life a script manages.
 
 mod apply;
+mod defaults;
 pub(super) mod identity;
 mod plan;
 mod read;
 mod script_digest;
+mod unfinished;
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Path, Value};
@@ -18,6 +20,9 @@ use super::call::attribute;
 use super::messages::Operation;
 use super::runtime::Scripts;
 use super::{import_id, schema};
+
+pub(crate) use defaults::planned_defaults;
+pub(crate) use plan::{PlanResponse, plan_with_script};
 
 /// Set by an import until the first read, which then tells the script that it knows no props.
 const IMPORTED: &str = "imported";
@@ -46,26 +51,26 @@ impl ErasedResource for ScriptResource {
     }
 
     async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
-        plan::modify(context, plan).await.unwrap_or_else(Into::into)
+        plan::modify(context, plan).await
     }
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
-        apply::create(context, request).await.unwrap_or_else(Outcome::failed)
+        defaults::create(context, request).await.unwrap_or_else(Outcome::failed)
     }
 
     async fn read(&self, context: &Context, request: Read<'_>) -> Outcome {
         let object = NamedObject::of(&request.state);
-        object.in_errors_of(read::read(context, request).await.unwrap_or_else(Outcome::failed))
+        object.in_errors_of(defaults::read(context, request).await.unwrap_or_else(Outcome::failed))
     }
 
     async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
         let object = NamedObject::of(&request.prior);
-        object.in_errors_of(apply::update(context, request).await.unwrap_or_else(Outcome::failed))
+        object.in_errors_of(defaults::update(context, request).await.unwrap_or_else(Outcome::failed))
     }
 
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
         let object = NamedObject::of(&request.prior);
-        object.in_errors(apply::delete(context, request).await.unwrap_or_else(Into::into))
+        object.in_errors(defaults::delete(context, request).await.unwrap_or_else(Into::into))
     }
 
     async fn import(&self, _: &Context, request: Import<'_>) -> Outcome {

@@ -1,7 +1,7 @@
 //! Planning: the write-only props, and what the script has to say about a change.
 
-use denobridge_core::cty::{Path, Value};
-use denobridge_core::planning::{same_value, unknowns_as_null};
+use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::planning::same_value;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, PlanEdit, PlanKind};
 use serde_json::{Value as Json, json};
@@ -10,19 +10,51 @@ use super::super::answer::Answer;
 use super::super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, props_json, scripts};
 use super::super::messages::Operation;
 use super::super::runtime::file_version;
-use super::super::values;
 use super::super::write_only::{self, Change};
+use super::super::{Additions, values};
 use super::apply::next_version;
-use super::{STATES, VERSION, same_to_script, script_digest};
+use super::{STATES, VERSION, defaults, same_to_script, script_digest, unfinished};
+use crate::deno::ScriptErrorKind;
 
-pub(super) async fn modify(context: &Context, plan: &mut PlanEdit) -> Result<Diagnostics, Diagnostic> {
+/// The parts of a `modifyPlan` response that generic and typed resources apply differently.
+#[derive(Default)]
+pub(crate) struct PlanResponse {
+    pub diagnostics: Diagnostics,
+    pub planned_state: Option<Value>,
+    /// `modifiedProps` repeats the current props.
+    pub keeps_props: bool,
+}
+
+pub(super) async fn modify(context: &Context, plan: &mut PlanEdit) -> Diagnostics {
+    let response = plan_with_script(context, plan).await;
+    if let Some(state) = response.planned_state {
+        // Terraform fixes the fields of an object in the plan. Only the current state tells which others there will be.
+        let current = attribute(plan.prior(), "state").as_entries().into_iter().flatten();
+        let state = current.fold(state, |state, (name, _)| match state.attribute(name) {
+            Some(_) => state,
+            None => state.with_attribute(name.clone(), Value::unknown(Type::Dynamic)),
+        });
+        plan.set("state", state);
+    }
+    response.diagnostics
+}
+
+/// Plans everything but the state.
+pub(crate) async fn plan_with_script(context: &Context, plan: &mut PlanEdit) -> PlanResponse {
+    let response = try_plan(context, plan).await;
+    response.unwrap_or_else(|error| PlanResponse { diagnostics: error.into(), ..PlanResponse::default() })
+}
+
+async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse, Diagnostic> {
+    defaults::start_plan(&mut plan.private);
+    let unfinished = unfinished::plan(plan);
     let digest = script_digest::plan(plan);
-    let change = plan_write_only(plan)?;
+    let change = plan_write_only(context, plan)?;
     // Last: noticing another change makes what is computed unknown.
     digest.into_iter().for_each(|digest| script_digest::set(plan, digest));
     keep_props_of_another_type(plan);
     if !plan.has_changes() {
-        return Ok(Diagnostics::new());
+        return Ok(PlanResponse::default());
     }
     let object = match plan.kind() {
         PlanKind::Delete => plan.prior(),
@@ -33,16 +65,16 @@ pub(super) async fn modify(context: &Context, plan: &mut PlanEdit) -> Result<Dia
     let known = SCRIPT_ATTRIBUTES.iter().all(|name| attribute(&object, name).is_wholly_known());
     if !known || scripts.deno_is_unknown() {
         // The script can be asked at apply, when core plans again.
-        return Ok(Diagnostics::new());
+        return Ok(PlanResponse::default());
     }
     let prior = plan.prior().clone();
     let same_script = !script_digest::has_changed(&prior, &object);
-    let same = plan.kind() == PlanKind::Update && change == Change::None && same_script;
+    let same = plan.kind() == PlanKind::Update && change == Change::None && same_script && !unfinished;
     if same && same_to_script(&scripts, &prior, &object) {
         for name in STATES {
             plan.set(name, attribute(&prior, name).clone());
         }
-        return Ok(Diagnostics::new());
+        return Ok(PlanResponse::default());
     }
     let config = plan.config().clone();
     let call = ScriptCall::new(context, Operation::ModifyPlan, &object, &[&prior, &config])?.with_prior(&prior);
@@ -64,7 +96,7 @@ fn keep_props_of_another_type(plan: &mut PlanEdit) {
 }
 
 /// A change of the write-only props alone is a change too. It shows as another version.
-fn plan_write_only(plan: &mut PlanEdit) -> Result<Change, Diagnostic> {
+fn plan_write_only(context: &Context, plan: &mut PlanEdit) -> Result<Change, Diagnostic> {
     match plan.kind() {
         PlanKind::Delete => return Ok(Change::None),
         PlanKind::Create => {
@@ -73,8 +105,8 @@ fn plan_write_only(plan: &mut PlanEdit) -> Result<Change, Diagnostic> {
         }
         PlanKind::Update => {}
     }
-    let change = write_only::compare(&plan.private, attribute(plan.config(), "write_only_props"))
-        .map_err(|error| Operation::ModifyPlan.failed(error.to_string()))?;
+    let change =
+        write_only::planned_change(context, plan).map_err(|error| Operation::ModifyPlan.failed(error.to_string()))?;
     if change != Change::None && !plan.has_changes() {
         plan.expect_changes();
     }
@@ -87,10 +119,10 @@ fn plan_write_only(plan: &mut PlanEdit) -> Result<Change, Diagnostic> {
     Ok(change)
 }
 
-async fn ask(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> Result<Diagnostics, Diagnostic> {
+async fn ask(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> Result<PlanResponse, Diagnostic> {
     let (scripts, spec) = (&call.scripts, &call.spec);
     if scripts.lacks_modify_plan(spec) {
-        return Ok(Diagnostics::new());
+        return Ok(PlanResponse::default());
     }
     let version = file_version(spec);
     let (params, unknown) = params(plan);
@@ -98,15 +130,20 @@ async fn ask(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> Result<Diagnostics, 
         Ok(json) => json,
         Err(error) if error.is_method_not_found() => {
             scripts.remember_no_modify_plan(spec, version);
-            return Ok(Diagnostics::new());
+            return Ok(PlanResponse::default());
+        }
+        Err(error) if scripts.settings_are_unknown() && matches!(error.kind, ScriptErrorKind::NotConfigured { .. }) => {
+            return Ok(PlanResponse::default());
         }
         Err(error) => return Err(call.call_failed(&error)),
     };
-    let (answer, mut diagnostics) = call.answer(json, &unknown)?;
-    if !diagnostics.has_errors() {
-        use_answer(call, &answer, plan, &mut diagnostics).map_err(|wrong| call.wrong(&wrong))?;
+    let (answer, diagnostics) = call.answer(json, &unknown)?;
+    let mut response = PlanResponse { diagnostics, ..PlanResponse::default() };
+    if !response.diagnostics.has_errors() && plan.kind() != PlanKind::Delete {
+        let error = use_answer(call, &answer, plan, &mut response).err();
+        response.diagnostics.extend(error);
     }
-    Ok(diagnostics)
+    Ok(response)
 }
 
 /// The parameters, and where the script is told null because nothing is known yet.
@@ -122,7 +159,7 @@ fn params(plan: &PlanEdit) -> (Json, Vec<Vec<Json>>) {
             PlanKind::Delete => "delete",
         },
         "nextProps": next,
-        "currentProps": if prior.is_null() { Json::Null } else { props_json(prior) },
+        "currentProps": if prior.is_null() { Json::Null } else { props_json(&defaults::completed(prior, &plan.private)) },
         "currentState": current("state"),
         "currentSensitiveState": current("sensitive_state"),
     });
@@ -145,33 +182,29 @@ fn use_answer(
     call: &ScriptCall<'_>,
     answer: &Answer,
     plan: &mut PlanEdit,
-    diagnostics: &mut Diagnostics,
-) -> Result<(), super::super::answer::WrongAnswer> {
-    if plan.kind() == PlanKind::Delete || answer.flag("noChanges")? == Some(true) {
+    response: &mut PlanResponse,
+) -> Result<(), Diagnostic> {
+    let is_set = |name| answer.flag(name).map(|flag| flag == Some(true)).map_err(|wrong| call.wrong(&wrong));
+    if is_set("noChanges")? {
         return Ok(());
     }
-    if answer.flag("requiresReplacement")? == Some(true) {
+    // The plan of the new object follows, and supplies its defaults and state.
+    if is_set("requiresReplacement")? && plan.kind() == PlanKind::Update {
         require_replacement(plan);
         return Ok(());
     }
-    if let Some(modified) = answer.get("modifiedProps")
-        && let Err(diagnostic) = modify_props(call, plan, modified)
-    {
-        diagnostics.push(diagnostic);
-        return Ok(());
+    if let Some(modified) = answer.get("modifiedProps") {
+        response.keeps_props = modify_props(call, plan, modified)?;
     }
     if answer.get("plannedState").is_some() && plan.has_changes() {
-        let state = answer.value("plannedState", attribute(plan.prior(), "state"))?;
-        plan.set("state", state);
+        let state = answer.value("plannedState", attribute(plan.prior(), "state"));
+        response.planned_state = Some(state.map_err(|wrong| call.wrong(&wrong))?);
     }
     Ok(())
 }
 
 /// Names the props, and whatever else has changed: a path has an effect only where something differs.
 fn require_replacement(plan: &mut PlanEdit) {
-    if plan.kind() != PlanKind::Update {
-        return;
-    }
     let differs = |name: &&str| !same_value(attribute(plan.prior(), name), attribute(plan.planned(), name));
     let mut changed: Vec<&str> =
         ["props"].into_iter().chain(SCRIPT_ATTRIBUTES).chain([VERSION]).filter(differs).collect();
@@ -183,28 +216,37 @@ fn require_replacement(plan: &mut PlanEdit) {
     }
 }
 
-/// Props can be planned as configured or as they are, and nothing else.
-fn modify_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &Json) -> Result<(), Diagnostic> {
+/// Applies `modifiedProps`, which may repeat the current props or add defaults. Returns whether it repeats them.
+fn modify_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &Json) -> Result<bool, Diagnostic> {
     let props = attribute(plan.planned(), "props");
-    // As the script was given them.
-    let given = if props.is_null() || !props.is_known() { Value::object::<&str>([]) } else { unknowns_as_null(props) };
-    let Some(place) = values::first_difference(&given, modified, "props") else { return Ok(()) };
-    let prior = attribute(plan.prior(), "props").clone();
-    if plan.kind() == PlanKind::Update && values::says_the_same(&prior, modified) {
-        plan.set("props", prior);
-        let version_stays = same_value(attribute(plan.prior(), VERSION), attribute(plan.planned(), VERSION));
-        let script_stays = SCRIPT_ATTRIBUTES
-            .iter()
-            .all(|name| same_value(attribute(plan.prior(), name), attribute(plan.planned(), name)));
-        if version_stays && script_stays && !script_digest::has_changed(plan.prior(), plan.planned()) {
-            plan.keep_prior();
-        }
-        return Ok(());
+    let given = if props.is_null() { Value::object::<&str>([]) } else { props.clone() };
+    let (added, changed) = Additions::between(&given, modified);
+    let current = defaults::completed(plan.prior(), &plan.private);
+    let is_current = |props: &Json| values::says_the_same(attribute(&current, "props"), props);
+    let can_keep = props.is_wholly_known() && !props.is_null() && !attribute(plan.prior(), "props").is_null();
+    if can_keep
+        && (is_current(modified) || (changed.is_none() && is_current(&values::to_json(&added.added_to(&given)))))
+    {
+        keep_props(plan);
+        return Ok(true);
     }
+    let Some(path) = changed else { return defaults::plan(&mut plan.private, &added).map(|()| false) };
     let message = call.failed(format_args!(
-        "changes `{place}` in `modifiedProps`. A plan can only hold the props as they are configured, or as they were \
-         before; others are refused by Terraform and Pulumi alike.\n\nTo fill in defaults, do so where the script uses the \
-         props, and show the result in `state`."
+        "changes `{}` in `modifiedProps`. Terraform and Pulumi do not let a provider change a configured value.\n\nhint: \
+         only add props that the configuration omits, or return the current props to plan no change",
+        [vec!["props".to_owned()], path].concat().join(".")
     ));
     Err(message.at(Path::root().attribute("props")))
+}
+
+/// Plans the current props, and no change at all unless something else requires one.
+fn keep_props(plan: &mut PlanEdit) {
+    plan.set("props", attribute(plan.prior(), "props").clone());
+    let mut others = SCRIPT_ATTRIBUTES.into_iter().chain([VERSION, write_only::DETECT_WRITE_ONLY_CHANGES]);
+    if others.all(|name| same_value(attribute(plan.prior(), name), attribute(plan.planned(), name)))
+        && !script_digest::has_changed(plan.prior(), plan.planned())
+        && !unfinished::is_marked(&plan.private)
+    {
+        plan.keep_prior();
+    }
 }

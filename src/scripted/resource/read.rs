@@ -9,14 +9,21 @@ use serde_json::{Value as Json, json};
 use super::super::answer::Answer;
 use super::super::call::{ScriptCall, attribute, props_json};
 use super::super::messages::Operation;
-use super::super::values;
-use super::IMPORTED;
+use super::super::{unknown_settings, values};
+use super::{IMPORTED, unfinished};
 
 pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostic> {
     let Read { state, private } = request;
     let props = attribute(&state, "props");
     let imported = props.is_null() && private.contains(IMPORTED);
     let call = ScriptCall::new(context, Operation::Read, &state, &[])?;
+    if private.contains(IMPORTED) {
+        if call.needs_unknown_settings().await {
+            return Err(unknown_settings::import_failed());
+        }
+    } else if call.scripts.settings_are_unknown() {
+        return Ok(Outcome { state: Some(state), diagnostics: unknown_settings::refresh_skipped().into() });
+    }
     let (answer, diagnostics) = call
         .ask(&json!({
             "id": values::to_json(attribute(&state, "id")),
@@ -38,6 +45,7 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
     }
     let found = found(&call, &answer, &state, imported)?;
     private.remove(IMPORTED);
+    unfinished::clear(private);
     Ok(Outcome { state: Some(found), diagnostics })
 }
 

@@ -143,15 +143,47 @@ async fn modified_props_may_be_those_of_the_configuration_or_of_the_state() {
     assert_eq!(stage.good_plan(&changed, Some(&state)).await.action, Action::Update);
     plans(&stage, &json!({ "modifiedProps": { "n": 1 } }));
     assert_eq!(stage.good_plan(&changed, Some(&state)).await.action, Action::NoOp);
-    plans(&stage, &json!({ "modifiedProps": { "n": 2, "size": "small" } }));
+    plans(&stage, &json!({ "modifiedProps": { "n": 3 } }));
     let (plan, diagnostics) = stage.plan(&changed, Some(&state)).await;
     assert!(plan.is_none());
     insta::assert_snapshot!(stage.text(&diagnostics), @r#"
     error at [props]: Failed to modify the plan
-    Script FOLDER/played.ts changes `props.size` in `modifiedProps`. A plan can only hold the props as they are configured, or as they were before; others are refused by Terraform and Pulumi alike.
+    Script FOLDER/played.ts changes `props.n` in `modifiedProps`. Terraform and Pulumi do not let a provider change a configured value.
 
-    To fill in defaults, do so where the script uses the props, and show the result in `state`.
+    hint: only add props that the configuration omits, or return the current props to plan no change
     "#);
+}
+
+#[tokio::test]
+async fn defaults_from_modified_props_reach_the_script_and_are_not_drift() {
+    let (stage, state) = existing().await;
+    let changed = stage.props(&json!({ "n": 2 }));
+    plans(&stage, &json!({ "modifiedProps": { "size": "small" } }));
+    let plan = stage.good_plan(&changed, Some(&state)).await;
+    let updated = stage.resource().apply(&plan, &changed).await.expect_some();
+    let refreshed = stage.resource().refresh(&updated).await.expect_some();
+    assert_eq!(stage.good_plan(&changed, Some(&refreshed)).await.action, Action::NoOp);
+    stage.destroy(&refreshed).await;
+    let calls = stage.calls();
+    for method in ["update", "read", "delete"] {
+        let has_default = |call: &String| call.starts_with(method) && call.contains(r#"{"n":2,"size":"small"}"#);
+        assert!(calls.iter().any(has_default), "{method}: {calls:#?}");
+    }
+}
+
+#[tokio::test]
+async fn fields_that_a_planned_state_omits_are_unknown() {
+    let (stage, state) = existing().await;
+    let changed = stage.props(&json!({ "n": 2 }));
+    stage.answers(&json!({
+        "modifyPlan": { "result": { "plannedState": { "slug": "s" } } },
+        "update": { "result": { "state": { "slug": "s", "made": "again" } } },
+    }));
+    let plan = stage.good_plan(&changed, Some(&state)).await;
+    let planned = Value::object([("slug", Value::string("s")), ("made", Value::unknown(Type::Dynamic))]);
+    assert_eq!(plan.after.attribute("state"), Some(&planned));
+    let step = stage.resource().apply(&plan, &changed).await;
+    assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
 }
 
 #[tokio::test]

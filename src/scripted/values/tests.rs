@@ -138,14 +138,3 @@ fn text_is_compared_and_kept_in_normal_form() {
     assert_eq!(reconcile(&composed, &json!({"cafe\u{301}": "e\u{301}"})).unwrap(), composed);
     assert_eq!(from_json(&json!({"cafe\u{301}": "e\u{301}"})).unwrap(), composed);
 }
-
-#[test]
-fn differences_are_named_as_users_write_them() {
-    let sent =
-        Value::object([("a", Value::tuple([Value::object([("b", Value::number(1))])])), ("c", Value::bool(true))]);
-    let difference = |json: Json| first_difference(&sent, &json, "props");
-    assert_eq!(difference(json!({"a": [{"b": 1}], "c": true})), None);
-    assert_eq!(difference(json!({"a": [{"b": 2}], "c": true})).as_deref(), Some("props.a[0].b"));
-    assert_eq!(difference(json!({"a": [{"b": 1}], "c": true, "d": 1})).as_deref(), Some("props.d"));
-    assert_eq!(difference(json!({"a": [{"b": 1}]})).as_deref(), Some("props.c"));
-}

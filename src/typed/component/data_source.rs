@@ -28,7 +28,10 @@ impl ErasedDataSource for TypedDataSource {
 
     async fn read(&self, context: &Context, config: Value) -> DataRead {
         let component = &self.component;
-        let (asked, config) = match component.asked(context, &ScriptDataSource.schema(), &self.schema, &config) {
+        let config = component.with_generated(context, &self.schema, &config).await;
+        let asked =
+            config.and_then(|config| component.asked(context, &ScriptDataSource.schema(), &self.schema, &config));
+        let (asked, config) = match asked {
             Ok(asked) => asked,
             Err(wrong) => return DataRead::failed(wrong),
         };

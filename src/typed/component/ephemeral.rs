@@ -3,6 +3,7 @@
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
 use denobridge_core::cty::Value;
+use denobridge_core::planning::computed_unknown;
 use denobridge_core::schema::Schema;
 use denobridge_framework::erased::{ErasedEphemeralResource, Opened, Renewed};
 use denobridge_framework::{Context, PrivateData};
@@ -28,7 +29,10 @@ impl ErasedEphemeralResource for TypedEphemeral {
 
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened {
         let component = &self.component;
-        let (asked, config) = match component.asked(context, &ScriptEphemeral.schema(), &self.schema, &config) {
+        let config = component.with_generated(context, &self.schema, &config).await;
+        let asked =
+            config.and_then(|config| component.asked(context, &ScriptEphemeral.schema(), &self.schema, &config));
+        let (asked, config) = match asked {
             Ok(asked) => asked,
             Err(wrong) => return Opened { diagnostics: wrong, ..Opened::default() },
         };
@@ -36,6 +40,10 @@ impl ErasedEphemeralResource for TypedEphemeral {
         let opened = ScriptEphemeral.open(&context, asked, private).await;
         let mut diagnostics = component.layout.diagnostics(opened.diagnostics);
         let Some(result) = opened.result else { return Opened { diagnostics, result: None, ..opened } };
+        if !result.is_wholly_known() {
+            // With unknown provider settings, it is not opened until the apply.
+            return Opened { diagnostics, result: Some(computed_unknown(&self.schema.block, &config)), ..opened };
+        }
         let (result, problem) = component.with_result(config, &result, "open");
         let Some(problem) = problem else { return Opened { diagnostics, result: Some(result), ..opened } };
         // It is open, and nobody will close what was never handed out.

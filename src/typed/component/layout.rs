@@ -4,14 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
-use denobridge_core::schema::{Annotations, Attribute};
+use denobridge_core::schema::{Annotations, Attribute, AttributeType};
 use denobridge_framework::schema::{SchemaKind, is_reserved};
 use denobridge_sdk_gen::{ComponentKind, native};
 use serde_json::Value as Json;
 
 use super::ComponentName;
+use crate::scripted::DETECT_WRITE_ONLY_CHANGES;
 use crate::typed::TypedError;
 use crate::typed::error::SchemaFault;
+use crate::typed::rules::{Node, Rules, with_nested_defaults, with_valid_nulls};
 use crate::typed::schema::{
     Misfit, Missing, Place, Property, Role, attribute, convert_part, markdown, member, read_object, script_object,
 };
@@ -39,6 +41,9 @@ pub(in crate::typed) struct Layout {
     pub write_only: Vec<Property>,
     pub state: Vec<Property>,
     pub sensitive: Vec<Property>,
+    /// The lifecycle keywords of the props and outputs.
+    pub rules: Rules,
+    write_only_rules: Rules,
     kind: ComponentKind,
 }
 
@@ -57,11 +62,17 @@ impl Layout {
             write_only: part("writeOnlyProps", outline.write_only)?,
             state: part("state", outline.state)?,
             sensitive: part("sensitiveState", outline.sensitive_state)?,
+            rules: Rules::new(None, &[], Vec::new()),
+            write_only_rules: Rules::new(None, &[], Vec::new()),
             kind: outline.name.kind,
         };
         layout.check(outline)?;
         layout.rename(outline);
         layout.check_names(outline)?;
+        let outputs = layout.state.iter().chain(&layout.sensitive).filter(|output| !is_in(&layout.props, output));
+        let fields = layout.props.iter().chain(outputs).cloned().collect();
+        layout.rules = Rules::new(outline.props.1, &[outline.state, outline.sensitive_state], fields);
+        layout.write_only_rules = Rules::new(outline.write_only, &[], layout.write_only.clone());
         Ok(layout)
     }
 
@@ -146,13 +157,30 @@ impl Layout {
 
     /// The attributes, in the order of the schemas.
     pub fn attributes(&self) -> Vec<Attribute> {
-        let given = self.props.iter().map(|property| attribute(property, self.role(property)));
+        let given = self.props.iter().map(|property| {
+            let mut attribute = attribute(property, self.role(property));
+            self.mark_computed(&self.rules.root(), &mut attribute);
+            attribute
+        });
         let secret = self.write_only.iter().map(|property| attribute(property, Role::GivenOnce));
         let found = [(&self.state, false), (&self.sensitive, true)].into_iter().flat_map(|(properties, sensitive)| {
             let own = properties.iter().filter(|property| !is_in(&self.props, property));
             own.map(move |property| attribute(property, Role::Found { sensitive }))
         });
         given.chain(secret).chain(found).chain(self.own_attributes()).collect()
+    }
+
+    /// Marks the optional attributes, at any depth, that can have a value although they are not configured.
+    fn mark_computed(&self, parent: &Node<'_>, attribute: &mut Attribute) {
+        let Some(name) = attribute.annotations.as_ref().and_then(|annotations| annotations.script_name.as_ref()) else {
+            return;
+        };
+        let node = parent.nested(name);
+        let is_computed = if self.has_id() { node.is_computed() } else { node.default_function().is_some() };
+        attribute.computed |= attribute.optional && is_computed;
+        if let AttributeType::Nested(nested) = &mut attribute.ty {
+            nested.attributes.iter_mut().for_each(|inner| self.mark_computed(&node, inner));
+        }
     }
 
     fn role(&self, property: &Property) -> Role {
@@ -177,7 +205,26 @@ impl Layout {
             annotations: Some(Arc::new(whole)),
             ..Attribute::new(SECRETS_VERSION, Type::Number)
         });
-        id.into_iter().chain(version)
+        let switch = self.has_detection_switch().then(|| Attribute {
+            optional: true,
+            description: markdown(Some(
+                "Whether a changed write-only value causes an update. Defaults to the provider's setting.",
+            )),
+            ..Attribute::new(DETECT_WRITE_ONLY_CHANGES, Type::Bool)
+        });
+        id.into_iter().chain(version).chain(switch)
+    }
+
+    /// Whether the resource has an attribute to switch off write-only change detection. A prop of that name takes precedence.
+    pub fn has_detection_switch(&self) -> bool {
+        let mut all = [&self.props, &self.write_only, &self.state, &self.sensitive].into_iter().flatten();
+        self.tracks_secrets() && !all.any(|property| &*property.terraform == DETECT_WRITE_ONLY_CHANGES)
+    }
+
+    /// The configured value of that attribute.
+    pub fn detects_write_only_changes(&self, config: &Value) -> Value {
+        let switch = config.attribute(DETECT_WRITE_ONLY_CHANGES).filter(|_| self.has_detection_switch());
+        switch.cloned().unwrap_or_else(|| Value::null(Type::Bool))
     }
 
     /// Whether changes of write-only props have to be noticed.
@@ -187,8 +234,10 @@ impl Layout {
 
     /// The props that the script sets where the program does not.
     fn shared(&self) -> impl Iterator<Item = &Property> {
-        let is_free = |property: &&Property| !property.must_be_given() && property.facts.default.is_none();
-        self.props.iter().filter(is_free).filter(|property| self.role(property) != Role::Given)
+        let root = self.rules.root();
+        self.props
+            .iter()
+            .filter(move |property| !property.must_be_given() && root.nested(&property.script).is_server_chosen())
     }
 
     /// The props that a configuration leaves to the script.
@@ -205,14 +254,16 @@ impl Layout {
 
     /// The props that the script gets for an object.
     pub fn props_of(&self, object: &Value, left_out: &LeftOut) -> Value {
-        script_object(&self.props, object, &|property| !left_out.contains(&*property.terraform))
+        let props = script_object(&self.props, object, &|property| !left_out.contains(&*property.terraform));
+        let root = self.rules.root();
+        with_valid_nulls(&root, &with_nested_defaults(&root, &props))
     }
 
     /// The write-only props of a configuration; null where none is given.
     pub fn write_only_of(&self, config: &Value) -> Value {
         let given = script_object(&self.write_only, config, &|_| true);
         let is_empty = given.as_entries().is_some_and(|members| members.values().all(Value::is_null));
-        if is_empty { Value::null(Type::Dynamic) } else { given }
+        if is_empty { Value::null(Type::Dynamic) } else { with_valid_nulls(&self.write_only_rules.root(), &given) }
     }
 
     /// The state of an object as the script has answered it.

@@ -52,11 +52,11 @@ pub(super) fn misfits(misfits: &[Misfit], file: &str, method: &str, kept: &str) 
         several => several.iter().map(|misfit| format!("\n  - {misfit}")).collect(),
     };
     let detail = format!(
-        "Script {file} answered \"{method}\" with something else than its schema says: {}{kept}\n\nCorrect what the script \
-         answers, or what it says of itself in \"schema\".",
+        "The response of script {file} to \"{method}\" does not match its schema: {}{kept}\n\nhint: correct the returned \
+         value or the schema",
         told.concat()
     );
-    Some(Diagnostic::error("The answer does not fit the schema", detail))
+    Some(Diagnostic::error("The response does not match the schema", detail))
 }
 
 /// Warns of what a script has answered and no attribute holds.

@@ -9,6 +9,7 @@
 mod action;
 mod data_source;
 mod ephemeral;
+mod fields;
 mod function;
 mod layout;
 mod list;

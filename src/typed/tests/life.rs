@@ -145,12 +145,12 @@ async fn an_answer_that_does_not_fit_is_an_error_and_the_object_is_recorded() {
     );
     let (state, diagnostics) = stage.apply(&stage.config(&json!({ "bucket_name": "a" })), None).await;
     insta::assert_snapshot!(stage.text(&diagnostics), @r#"
-    error at []: The answer does not fit the schema
-    Script bucket.ts answered "create" with something else than its schema says: `state.region` must be a string, not a number.
+    error at []: The response does not match the schema
+    The response of script bucket.ts to "create" does not match its schema: `state.region` must be a string, not a number.
 
     The object is recorded without it.
 
-    Correct what the script answers, or what it says of itself in "schema".
+    hint: correct the returned value or the schema
     ---
     warning at []: A part of the answer is not kept
     Script bucket.ts answered "create" with `state.extra`, which its schema does not name. No attribute holds it, so it is not kept.

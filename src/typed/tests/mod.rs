@@ -1,11 +1,14 @@
 //! Typed packages driven as Terraform core drives them, with real scripts in Deno. The host holds every answer to core's rules.
 
 mod configuration;
+mod defaults;
+mod keywords;
 mod kinds;
 mod life;
 mod moved;
 mod names;
 mod planning;
+mod stored;
 
 use std::path::PathBuf;
 use std::sync::Arc;

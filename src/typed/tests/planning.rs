@@ -38,7 +38,7 @@ async fn what_a_script_plans_is_in_the_plan_and_must_come_true() {
     assert!(!step.report.failed(), "{:#?}", step.report.diagnostics);
     stage.answers(&json!({ "modifyPlan": planned, "create": made("b.example") }));
     let (state, said) = stage.apply(&config, None).await;
-    assert!(stage.text(&said).contains("with another `state` than the `plannedState`"), "{said:#?}");
+    assert!(stage.text(&said).contains("returned a different `fullName`"), "{said:#?}");
     assert!(state.is_some());
     stage.answers(&json!({ "modifyPlan": { "result": { "plannedState": { "fullName": 5 } } } }));
     let (_, said) = stage.plan(&config, None).await;

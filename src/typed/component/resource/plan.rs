@@ -1,171 +1,160 @@
-//! Planning: the generic resource plans its own object, and what comes of that is put into the plan of the attributes.
+//! Planning: the schema's rules first, then write-only props and the script's `modifyPlan` through the generic resource.
 
-use denobridge_core::cty::{Path, Value};
-use denobridge_core::planning::{mark_sensitive, same_value};
-use denobridge_core::{Diagnostic, Diagnostics};
-use denobridge_framework::{Context, ErasedResource, PlanEdit, PlanKind, PrivateData};
-use serde_json::Value as Json;
+use denobridge_core::Diagnostics;
+use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::planning::same_value;
+use denobridge_framework::{Context, ErasedResource, PlanEdit, PlanKind};
 
-use super::super::layout::{LeftOut, SECRETS_VERSION};
+use super::super::layout::SECRETS_VERSION;
 use super::super::messages;
-use super::{GENERIC, TypedResource, left_out_of, part};
-use crate::scripted::{self, ScriptResource, values};
-use crate::typed::schema::{Missing, Property, Shape, convert_part, member};
+use super::{GENERIC, TypedResource, part, private};
+use crate::scripted::{self, DETECT_WRITE_ONLY_CHANGES, PlanResponse, ScriptResource, values};
+use crate::typed::rules::{Comparer, Node, Planner, visible, with_outputs, with_surviving};
+use crate::typed::schema::{Missing, convert_part, from_script};
 
-/// The key of the private data of a plan under which the state is that the script has planned.
-const PLANNED_STATE: &str = "planned_state";
-
-/// The state that the script has planned, as it has planned it, if it has. Of use once.
-pub(super) fn take_planned_state(private: &mut PrivateData) -> Option<Value> {
-    let planned: Option<Json> = private.get(PLANNED_STATE).ok().flatten();
-    private.remove(PLANNED_STATE);
-    values::from_json(&planned?).ok()
+/// The fields that the schema's rules plan.
+struct Draft {
+    /// The plan if the script is not called.
+    unchanged: Value,
+    /// The plan if it is.
+    applied: Value,
+    /// `applied` with the values that dynamic attributes cannot show.
+    full: Value,
+    replacements: Vec<Path>,
 }
 
-pub(super) async fn modify(resource: &TypedResource, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
-    let changes = plan.has_changes();
-    let left_out = resource.component.layout.left_out(plan.config());
-    let mut generic = generic_plan(resource, context, plan, changes, &left_out);
-    let said = ScriptResource.modify_plan(&resource.component.script.context(context), &mut generic).await;
-    let mut diagnostics = resource.component.layout.diagnostics(said);
-    if diagnostics.has_errors() || plan.kind() == PlanKind::Delete {
-        return diagnostics;
-    }
-    take_over(resource, generic, plan, changes, &left_out, &mut diagnostics);
-    diagnostics
-}
+impl TypedResource {
+    pub(super) async fn plan(&self, context: &Context, plan: &mut PlanEdit) -> Result<Diagnostics, Diagnostics> {
+        let layout = &self.component.layout;
+        let (config, prior) = (plan.config().clone(), plan.prior().clone());
+        if plan.kind() == PlanKind::Delete {
+            let prior = self.generic_stored(context, &prior, &plan.private, &private::left_out(&plan.private));
+            let null = Value::null(GENERIC.implied_type());
+            return Ok(self.ask(context, plan, [null.clone(), prior, null]).await?.1.diagnostics);
+        }
+        let base = if prior.is_null() { plan.planned().clone() } else { prior.clone() };
+        let object = |fields: &Value| layout.planned_object(&base, &config, fields);
+        let mut draft = self.draft(context, plan, &config).await?;
+        let mut props_change = !self.same_fields(&object(&draft.unchanged), &prior);
 
-/// The plan as the generic resource would have it.
-fn generic_plan(
-    resource: &TypedResource,
-    context: &Context,
-    plan: &PlanEdit,
-    changes: bool,
-    left_out: &LeftOut,
-) -> PlanEdit {
-    let layout = &resource.component.layout;
-    let null = || Value::null(GENERIC.implied_type());
-    let config = match plan.kind() {
-        PlanKind::Delete => null(),
-        PlanKind::Create | PlanKind::Update => resource.generic_config(context, plan.config(), left_out),
-    };
-    let prior = match plan.kind() {
-        PlanKind::Create => null(),
-        PlanKind::Update | PlanKind::Delete => resource.generic(context, plan.prior(), &left_out_of(&plan.private)),
-    };
-    let marked = mark_sensitive(&resource.schema.block, plan.planned());
-    let proposed = match plan.kind() {
-        PlanKind::Delete => null(),
-        PlanKind::Create => config.clone().with_attribute("props", layout.props_of(&marked, left_out)),
-        // That the program gives what the script had set before is no change of anything.
-        PlanKind::Update if !changes => prior.clone(),
-        PlanKind::Update => prior.clone().with_attribute("props", layout.props_of(&marked, left_out)),
-    };
-    PlanEdit::of(&GENERIC.block, ScriptResource.plan_modifiers(), config, prior, proposed, plan.private.clone())
-}
+        let change = self.generic_change(context, [&config, &prior, &object(&draft.full)], &plan.private);
+        let props = part(if props_change { &change.planned } else { &change.prior }, "props").clone();
+        let proposed =
+            if prior.is_null() { &change.config } else { &change.prior }.clone().with_attribute("props", props.clone());
+        let (generic, response) = self.ask(context, plan, [change.config, change.prior, proposed]).await?;
+        plan.private = generic.private.clone();
+        if response.keeps_props {
+            // The script considers the configured props equal to the current ones.
+            let kept = layout.props.iter().filter(|property| !part(&config, &property.terraform).is_null());
+            let kept = kept.fold(config.clone(), |config, property| match part(&prior, &property.terraform) {
+                stored if stored.is_null() => config,
+                stored => config.with_attribute(property.terraform.clone(), stored.clone()),
+            });
+            draft = self.draft(context, plan, &kept).await?;
+            props_change = !self.same_fields(&object(&draft.unchanged), &prior);
+        }
 
-fn take_over(
-    resource: &TypedResource,
-    generic: PlanEdit,
-    plan: &mut PlanEdit,
-    changes: bool,
-    left_out: &LeftOut,
-    diagnostics: &mut Diagnostics,
-) {
-    plan.private = generic.private.clone();
-    plan.private.remove(PLANNED_STATE);
-    if plan.kind() == PlanKind::Update {
-        if !generic.has_changes() {
-            if changes {
-                plan.keep_prior();
+        let mut planned = match props_change || generic.has_changes() {
+            true => {
+                let filled = scripted::planned_defaults(&plan.private).added_to(&props);
+                object(&self.predicted(context, &config, &draft.applied, &filled, response.planned_state).await?)
             }
-            return;
+            false => object(&draft.unchanged),
+        };
+        if layout.tracks_secrets() {
+            planned = planned.with_attribute(SECRETS_VERSION, part(generic.planned(), scripted::VERSION).clone());
         }
-        if !changes {
-            plan.expect_changes();
+        if layout.has_detection_switch() {
+            planned = planned.with_attribute(DETECT_WRITE_ONLY_CHANGES, layout.detects_write_only_changes(&config));
         }
-        restore_props(resource, &generic, plan, changes);
-        require_replacement(resource, &generic, plan, left_out);
-    }
-    if resource.component.layout.tracks_secrets() {
-        plan.set(SECRETS_VERSION, part(generic.planned(), scripted::VERSION).clone());
-    }
-    set_planned_state(resource, &generic, plan, left_out, diagnostics);
-}
-
-/// The script may plan the props as they are, although there is another change.
-fn restore_props(resource: &TypedResource, generic: &PlanEdit, plan: &mut PlanEdit, changes: bool) {
-    if !changes || !same_value(part(generic.planned(), "props"), part(generic.prior(), "props")) {
-        return;
-    }
-    for property in &resource.component.layout.props {
-        let prior = part(plan.prior(), &property.terraform).clone();
-        plan.set(&property.terraform, prior);
-    }
-}
-
-/// The generic resource names its attributes as a whole; here they are those that differ.
-fn require_replacement(resource: &TypedResource, generic: &PlanEdit, plan: &mut PlanEdit, left_out: &LeftOut) {
-    let layout = &resource.component.layout;
-    let root = |name: &str| Path::root().attribute(name);
-    for path in generic.requires_replace() {
-        let mapped = layout.attribute_path(path);
-        if !mapped.is_root() {
-            plan.require_replace(mapped);
-        } else if path.first_attribute() == Some("props") {
-            let differ = |property: &&Property| {
-                let name = &property.terraform;
-                !left_out.contains(&**name) && !same_value(part(plan.prior(), name), part(plan.planned(), name))
-            };
-            let differing: Vec<_> =
-                layout.props.iter().filter(differ).map(|property| root(&property.terraform)).collect();
-            differing.into_iter().for_each(|path| plan.require_replace(path));
+        if plan.kind() == PlanKind::Update {
+            // Discard the framework's plan, which knows neither equality rules nor stable values.
+            plan.keep_prior();
+            let requested = self.requested_replacements(&generic, &prior, &object(&draft.unchanged));
+            draft.replacements.into_iter().chain(requested).for_each(|path| plan.require_replace(path));
         }
+        planned.as_entries().into_iter().flatten().for_each(|(name, value)| plan.set(name, value.clone()));
+        Ok(response.diagnostics)
     }
-    for property in layout.props.iter().filter(|property| replaces_inside(plan, property)).collect::<Vec<_>>() {
-        plan.require_replace(root(&property.terraform));
-    }
-}
 
-/// Whether a part of the elements of a list or map differs whose change replaces the object. Terraform takes a path that
-/// leads to the whole only.
-fn replaces_inside(plan: &PlanEdit, property: &Property) -> bool {
-    let (Shape::List(element) | Shape::Map(element)) = &property.shape else { return false };
-    let Some(properties) = element.properties() else { return false };
-    let replacing: Vec<_> = properties.iter().filter(|property| property.facts.replaces).collect();
-    let parts = |object: &Value| -> Vec<Value> {
-        let elements = part(object, &property.terraform).children().collect::<Vec<_>>();
-        replacing
-            .iter()
-            .flat_map(|inner| elements.iter().map(|element| part(element, &inner.terraform).clone()))
-            .collect()
-    };
-    let (before, after) = (parts(plan.prior()), parts(plan.planned()));
-    before.len() != after.len() || before.iter().zip(&after).any(|(before, after)| !same_value(before, after))
-}
-
-/// What the script says that the state will be.
-fn set_planned_state(
-    resource: &TypedResource,
-    generic: &PlanEdit,
-    plan: &mut PlanEdit,
-    left_out: &LeftOut,
-    diagnostics: &mut Diagnostics,
-) {
-    let planned = part(generic.planned(), "state");
-    if !planned.is_known() || planned.is_null() {
-        return;
+    /// Whether two objects differ at most in ways that a script cannot see, such as the type of a null.
+    pub(super) fn same_fields(&self, planned: &Value, prior: &Value) -> bool {
+        let [planned, prior] = [planned, prior].map(|object| self.component.layout.fields(object));
+        planned.is_wholly_known() && values::to_json(&planned) == values::to_json(&prior)
     }
-    let layout = &resource.component.layout;
-    let mut misfits = Vec::new();
-    for property in layout.state.iter().filter(|property| !layout.is_given(property, left_out)) {
-        let value = convert_part("plannedState", &mut misfits, |misfits| {
-            member(property, planned.attribute(&property.script), Missing::Misfits, misfits)
+
+    async fn draft(&self, context: &Context, plan: &PlanEdit, config: &Value) -> Result<Draft, Diagnostics> {
+        let layout = &self.component.layout;
+        let (stored, fields) = (layout.fields(plan.prior()), layout.fields(config));
+        let prior = private::full_fields(layout, plan.prior(), &plan.private);
+        let draft = |comparer: Comparer<'_>, root: &Node<'_>| {
+            let planner = Planner { comparer, applies: true };
+            let applied = planner.plan(root, &stored, &prior, &fields);
+            Draft {
+                unchanged: Planner { applies: false, ..planner }.plan(root, &stored, &prior, &fields),
+                full: with_surviving(comparer, root, &prior, &applied),
+                applied,
+                replacements: planner.replacements(root, &prior, &fields),
+            }
+        };
+        self.component.evaluate(context, (&self.schema, &[config, plan.prior()]), draft).await
+    }
+
+    /// Plans the generic resource, which calls `modifyPlan` if anything changes.
+    async fn ask(
+        &self,
+        context: &Context,
+        plan: &PlanEdit,
+        [config, prior, proposed]: [Value; 3],
+    ) -> Result<(PlanEdit, PlanResponse), Diagnostics> {
+        let modifiers = ScriptResource.plan_modifiers();
+        let mut generic = PlanEdit::of(&GENERIC.block, modifiers, config, prior, proposed, plan.private.clone());
+        let mut response = scripted::plan_with_script(&self.component.script.context(context), &mut generic).await;
+        response.diagnostics = self.component.layout.diagnostics(response.diagnostics);
+        if response.diagnostics.has_errors() { Err(response.diagnostics) } else { Ok((generic, response)) }
+    }
+
+    /// The planned fields with the values that `modifyPlan` supplied.
+    async fn predicted(
+        &self,
+        context: &Context,
+        config: &Value,
+        planned: &Value,
+        props: &Value,
+        state: Option<Value>,
+    ) -> Result<Value, Diagnostics> {
+        let layout = &self.component.layout;
+        let (state, mut misfits) = (state.unwrap_or_else(|| Value::null(Type::Dynamic)), Vec::new());
+        convert_part("plannedState", &mut misfits, |misfits| {
+            from_script(layout.rules.shape(), &state, Missing::IsNull, misfits)
         });
-        plan.set(&property.terraform, value);
+        if let Some(error) = messages::misfits(&misfits, &self.component.script.file, "modifyPlan", "") {
+            return Err(error.into());
+        }
+        let fields = layout.fields(config);
+        let predict = |comparer: Comparer<'_>, root: &Node<'_>| {
+            let filled = with_outputs(comparer, root, [planned, &fields, props], &mut |_, planned, filled| {
+                filled.filter(|filled| !filled.is_null() && !planned.is_known()).unwrap_or(planned).clone()
+            });
+            let known = with_outputs(comparer, root, [&filled, &fields, &state], &mut |_, planned, known| {
+                known.unwrap_or(planned).clone()
+            });
+            visible(root, planned, &known)
+        };
+        self.component.evaluate(context, (&self.schema, &[config]), predict).await
     }
-    diagnostics.extend(messages::misfits(&misfits, &resource.component.script.file, "modifyPlan", ""));
-    if let Err(error) = plan.private.set(PLANNED_STATE, &values::to_json(planned)) {
-        diagnostics.push(Diagnostic::error("What was planned cannot be remembered", error.to_string()));
+
+    /// The attributes to name when the script requires a replacement: those that change.
+    fn requested_replacements(&self, generic: &PlanEdit, prior: &Value, planned: &Value) -> Vec<Path> {
+        let layout = &self.component.layout;
+        let paths = generic.requires_replace().iter().flat_map(|path| match path.first_attribute() {
+            Some("props") => {
+                let names = layout.props.iter().map(|property| &property.terraform);
+                let changed = names.filter(|name| !same_value(part(prior, name), part(planned, name)));
+                changed.map(|name| Path::root().attribute(name.clone())).collect()
+            }
+            _ => vec![layout.attribute_path(path)],
+        });
+        paths.filter(|path| !path.is_root()).collect()
     }
 }

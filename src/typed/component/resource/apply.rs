@@ -1,0 +1,158 @@
+//! Creating and updating an object.
+
+use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::planning::{same_value, unknowns_as_null};
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::erased::{Create, Read, Update};
+use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
+
+use super::super::layout::{LeftOut, SECRETS_VERSION};
+use super::super::messages;
+use super::change::GenericChange;
+use super::read::as_warning;
+use super::{TypedResource, part, private};
+use crate::scripted::{self, ScriptResource};
+use crate::typed::rules::{Comparer, Functions, Node, Planner, visible, with_generated, with_outputs};
+
+/// Planned fields, completed with a response.
+struct Merged {
+    fields: Value,
+    /// Values that the plan showed as known, but that the script returned differently.
+    mispredicted: Vec<Path>,
+    /// Whether a server-chosen prop is missing that only `read` returns.
+    needs_read: bool,
+}
+
+impl TypedResource {
+    /// Applies a plan. `prior` is null for a create.
+    pub(super) async fn apply(&self, context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostics> {
+        let Update { config, prior, planned, private } = request;
+        let layout = &self.component.layout;
+        // Pulumi retries a failed create as an update without changes.
+        let is_retry = same_value(&planned, &prior);
+        let version_stays = same_value(part(&planned, SECRETS_VERSION), part(&prior, SECRETS_VERSION));
+        if !is_retry && version_stays && self.same_fields(&planned, &prior) {
+            return Ok(Outcome::of(planned));
+        }
+        let (configured, stored) = (layout.fields(&config), private::full_fields(layout, &prior, private));
+        let shown = layout.fields(&planned);
+        let generate = |comparer: Comparer<'_>, root: &Node<'_>| {
+            let retried =
+                is_retry.then(|| Planner { comparer, applies: true }.plan(root, &shown, &stored, &configured));
+            with_generated(comparer, root, &stored, retried.as_ref().unwrap_or(&shown))
+        };
+        let fields = self.component.evaluate(context, (&self.schema, &[&config, &prior]), generate).await?;
+
+        let change = self.generic_change(context, [&config, &prior, &layout.with_fields(&planned, &fields)], private);
+        let left_out = change.left_out.clone();
+        let Outcome { state, mut diagnostics } = self.send(context, change, private).await;
+        let Some(result) = state else { return Ok(Outcome { state: None, diagnostics }) };
+
+        // From here on the object exists, so nothing may keep it out of the state.
+        let method = if prior.is_null() { "create" } else { "update" };
+        self.check_response(&result, &left_out, method, &mut diagnostics);
+        let object = self.with_own_attributes(planned, &result);
+        let mut merged = self.merged(context, &config, &fields, &self.outputs(&result), true).await;
+        if !diagnostics.has_errors() {
+            diagnostics.extend(merged.mispredicted.iter().map(|path| self.mispredicted(path, method)));
+        }
+        if merged.needs_read && !diagnostics.has_errors() {
+            let read = Read { state: result, private: &mut private.clone() };
+            let found = ScriptResource.read(&self.component.script.context(context), read).await;
+            diagnostics.extend(layout.diagnostics(found.diagnostics).into_iter().map(as_warning));
+            if let Some(found) = found.state {
+                merged = self.merged(context, &config, &merged.fields, part(&found, "props"), false).await;
+            }
+        }
+        let full = self.finished(&merged.fields, &stored);
+        let shown = visible(&layout.rules.root(), &shown, &full);
+        diagnostics.extend(private::store_left_out(private, &left_out).err());
+        diagnostics.extend(private::store_hidden(private, &shown, &full).err());
+        Ok(Outcome { state: Some(layout.with_fields(&object, &shown)), diagnostics })
+    }
+
+    async fn send(&self, context: &Context, change: GenericChange, private: &mut PrivateData) -> Outcome {
+        let GenericChange { config, prior, planned, .. } = change;
+        let unknown = Value::unknown(Type::Dynamic);
+        let planned = planned.with_attribute("state", unknown.clone()).with_attribute("sensitive_state", unknown);
+        let context = self.component.script.context(context);
+        let outcome = match prior.is_null() {
+            true => ScriptResource.create(&context, Create { config, planned, private }).await,
+            false => ScriptResource.update(&context, Update { config, prior, planned, private }).await,
+        };
+        Outcome { diagnostics: self.component.layout.diagnostics(outcome.diagnostics), ..outcome }
+    }
+
+    /// An invalid state fails a create. After an update it is a warning, so that an object can always be corrected.
+    fn check_response(&self, result: &Value, left_out: &LeftOut, method: &str, diagnostics: &mut Diagnostics) {
+        if !diagnostics.has_errors() {
+            let note = if method == "create" { "\n\nThe object is recorded without it." } else { "" };
+            let error =
+                messages::misfits(&self.state_misfits(result, left_out), &self.component.script.file, method, note);
+            diagnostics.extend(if method == "create" { error } else { error.map(as_warning) });
+        }
+        diagnostics.extend(self.unnamed(result, method));
+    }
+
+    /// Fills the unknown parts of `planned` from `returned`. With `verify`, also compares the known parts.
+    async fn merged(
+        &self,
+        context: &Context,
+        config: &Value,
+        planned: &Value,
+        returned: &Value,
+        verify: bool,
+    ) -> Merged {
+        let layout = &self.component.layout;
+        let configured = layout.fields(config);
+        let merge = |comparer: Comparer<'_>, root: &Node<'_>| {
+            let (mut mispredicted, mut needs_read) = (Vec::new(), false);
+            let fields =
+                with_outputs(comparer, root, [planned, &configured, returned], &mut |node, planned, returned| {
+                    let is_open = !planned.is_wholly_known() || (node.shape.is_none() && planned.is_null());
+                    match returned.filter(|returned| !returned.is_null()) {
+                        Some(returned) if is_open => return returned.clone(),
+                        Some(returned) if verify && !comparer.equal(node, planned, returned) => {
+                            mispredicted.push(node.path.clone());
+                            return returned.clone();
+                        }
+                        _ => needs_read |= is_open && !node.is_output,
+                    }
+                    planned.clone()
+                });
+            Merged { fields, mispredicted, needs_read }
+        };
+        let secrets = [config, &layout.with_fields(config, planned), &layout.with_fields(config, returned)];
+        let merged = self.component.evaluate(context, (&self.schema, &secrets), &merge).await;
+        merged.unwrap_or_else(|_| merge(Comparer { functions: &Functions::default() }, &layout.rules.root()))
+    }
+
+    /// Resolves the values that no response contained. A required output keeps its stored value, and the rest is null.
+    fn finished(&self, fields: &Value, stored: &Value) -> Value {
+        let root = self.component.layout.rules.root();
+        let stored = stored.as_entries().into_iter().flatten();
+        let kept = stored.filter(|(name, _)| !part(fields, name).is_known() && root.nested(name).is_required_output());
+        unknowns_as_null(
+            &kept.fold(fields.clone(), |fields, (name, value)| fields.with_attribute(name.clone(), value.clone())),
+        )
+    }
+
+    /// `object` with the ID and write-only version of a generic object.
+    pub(super) fn with_own_attributes(&self, object: Value, generic: &Value) -> Value {
+        let object = object.with_attribute("id", part(generic, "id").clone());
+        match self.component.layout.tracks_secrets() {
+            true => object.with_attribute(SECRETS_VERSION, part(generic, scripted::VERSION).clone()),
+            false => object,
+        }
+    }
+
+    fn mispredicted(&self, path: &Path, method: &str) -> Diagnostic {
+        let detail = format!(
+            "Script {} returned a different `{path}` from \"{method}\" than the plan showed. The new value is stored, but \
+             dependent resources were planned with the old one.\n\nhint: use `x-stable` and `plannedState` only for values \
+             that are certain",
+            self.component.script.file
+        );
+        Diagnostic::error("The result differs from the plan", detail)
+    }
+}

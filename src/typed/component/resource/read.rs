@@ -1,0 +1,132 @@
+//! Refreshing an object. A response that violates the schema causes warnings, never an error.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::{empty_block, same_value};
+use denobridge_core::{Diagnostic, Diagnostics, Severity};
+use denobridge_framework::erased::Read;
+use denobridge_framework::{Context, ErasedResource, Outcome};
+
+use super::super::layout::LeftOut;
+use super::super::{PackageData, messages};
+use super::{TypedResource, part, private};
+use crate::scripted::{self, ScriptResource};
+use crate::typed::rules::{Comparer, Functions, Node, refreshed, visible, with_fallback};
+use crate::typed::schema::{Misfit, Missing, convert_part, member};
+
+impl TypedResource {
+    pub(super) async fn refresh(&self, context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostics> {
+        let Read { state, private } = request;
+        let (layout, none) = (&self.component.layout, Value::null(Type::Dynamic));
+        let (is_imported, left_out) = (scripted::is_imported(private), private::left_out(private));
+        let mut object = self.generic_stored(context, &state, private, &left_out);
+        if is_imported {
+            // Only the ID is known.
+            for name in ["props", "state", "sensitive_state"] {
+                object = object.with_attribute(name, none.clone());
+            }
+        }
+        let outcome =
+            ScriptResource.read(&self.component.script.context(context), Read { state: object, private }).await;
+        let mut diagnostics = layout.diagnostics(outcome.diagnostics);
+        let Some(found) = outcome.state else { return Ok(Outcome { state: None, diagnostics }) };
+        let was_skipped =
+            context.provider_data::<PackageData>().is_some_and(|data| data.scripts.settings_are_unknown());
+        if was_skipped && !is_imported {
+            return Ok(Outcome { state: Some(state), diagnostics });
+        }
+        let left_out = if is_imported { layout.left_out_of(part(&found, "props")) } else { left_out };
+        let misfits = [self.prop_misfits(&found), self.state_misfits(&found, &left_out)].concat();
+        diagnostics.extend(messages::misfits(&misfits, &self.component.script.file, "read", "").map(as_warning));
+        diagnostics.extend(self.unnamed(&found, "read"));
+
+        let known = if is_imported { &none } else { &state };
+        let prior = private::full_fields(layout, known, private);
+        let merge = |comparer: Comparer<'_>, root: &Node<'_>| {
+            refreshed(comparer, root, &prior, &self.remote_fields(comparer, &found, &left_out))
+        };
+        let full = self.component.evaluate(context, (&self.schema, &[&state, &self.converted(&found)]), merge).await?;
+        let shown = visible(&layout.rules.root(), &layout.fields(known), &full);
+        private::store_left_out(private, &left_out)?;
+        private::store_hidden(private, &shown, &full)?;
+        let object = self.with_own_attributes(layout.with_fields(&state, &shown), &found);
+        Ok(Outcome { state: Some(with_marks_of(&state, object)), diagnostics })
+    }
+
+    /// The props and outputs of a generic object. The state decides the props that the server chose.
+    fn remote_fields(&self, comparer: Comparer<'_>, generic: &Value, left_out: &LeftOut) -> Value {
+        let (layout, outputs) = (&self.component.layout, self.outputs(generic));
+        let props = layout
+            .props
+            .iter()
+            .filter(|property| layout.is_given(property, left_out) || part(&outputs, &property.script).is_null());
+        let props = props.filter_map(|property| {
+            Some((Arc::clone(&property.script), part(generic, "props").attribute(&property.script)?.clone()))
+        });
+        with_fallback(comparer, &layout.rules.root(), &Value::object(props), &outputs)
+    }
+
+    /// The declared fields of a generic object's state and sensitive state.
+    pub(super) fn outputs(&self, generic: &Value) -> Value {
+        let fields = self.component.layout.answered().into_iter().flat_map(|(name, properties)| {
+            let state = part(generic, name);
+            properties.iter().map(|property| (Arc::clone(&property.script), part(state, &property.script).clone()))
+        });
+        Value::object(fields)
+    }
+
+    /// The attributes of a generic object that has no stored counterpart.
+    pub(super) fn converted(&self, generic: &Value) -> Value {
+        let (layout, comparer) = (&self.component.layout, Comparer { functions: &Functions::default() });
+        let remote = self.remote_fields(comparer, generic, &LeftOut::new());
+        let fields = refreshed(comparer, &layout.rules.root(), &Value::null(Type::Dynamic), &remote);
+        self.with_own_attributes(layout.with_fields(&empty_block(&self.schema.block), &fields), generic)
+    }
+
+    /// The attributes of a listed object, and its values that do not match the schema.
+    pub fn object_of(&self, generic: &Value) -> (Value, Vec<Misfit>) {
+        let left_out = self.component.layout.left_out_of(part(generic, "props"));
+        (self.converted(generic), [self.prop_misfits(generic), self.state_misfits(generic, &left_out)].concat())
+    }
+
+    pub(super) fn prop_misfits(&self, generic: &Value) -> Vec<Misfit> {
+        let mut misfits = Vec::new();
+        for property in &self.component.layout.props {
+            let value = part(generic, "props").attribute(&property.script);
+            convert_part("props", &mut misfits, |misfits| member(property, value, Missing::IsNull, misfits));
+        }
+        misfits
+    }
+
+    pub(super) fn state_misfits(&self, generic: &Value, left_out: &LeftOut) -> Vec<Misfit> {
+        let states = [part(generic, "state"), part(generic, "sensitive_state")];
+        self.component.layout.with_answers(Value::null(Type::Dynamic), states, left_out, Missing::Misfits).1
+    }
+
+    /// Warns about fields of the state that no attribute holds.
+    pub(super) fn unnamed(&self, generic: &Value, method: &str) -> Option<Diagnostic> {
+        let names = self.component.layout.answered().into_iter().flat_map(|(name, properties)| {
+            let fields = part(generic, name).as_entries().into_iter().flatten();
+            fields
+                .filter(|(field, value)| {
+                    !value.is_null() && !properties.iter().any(|property| property.script == **field)
+                })
+                .map(move |(field, _)| format!("`{name}.{field}`"))
+        });
+        messages::unnamed(&names.collect::<Vec<_>>(), &self.component.script.file, method)
+    }
+}
+
+pub(super) fn as_warning(diagnostic: Diagnostic) -> Diagnostic {
+    Diagnostic { severity: Severity::Warning, ..diagnostic }
+}
+
+/// Unchanged attributes keep their marks. The others lose those that were only added for redaction.
+fn with_marks_of(before: &Value, object: Value) -> Value {
+    before.as_entries().into_iter().flatten().fold(object, |object, (name, former)| {
+        let value = part(&object, name);
+        let value = if same_value(value, former) { former.clone() } else { value.clone().without_marks_deep() };
+        object.with_attribute(Arc::clone(name), value)
+    })
+}

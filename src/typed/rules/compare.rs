@@ -1,0 +1,126 @@
+//! Comparing values under the rules of a schema.
+
+use denobridge_core::cty::{Value, ValueKind};
+use denobridge_core::planning::same_value;
+
+use super::defaults::with_static_defaults;
+use super::equality::Equality;
+use super::pairing::{matching, pair_similar};
+use super::tree::{ABSENT, Key, elements, keys};
+use super::{Functions, Node};
+use crate::typed::schema::Property;
+
+/// The question that a comparison answers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Test {
+    /// Are both values the same?
+    Equal,
+    /// Does the first value satisfy the second, a configuration that may leave fields to the server?
+    Satisfies,
+    /// Can the first value be updated in place to satisfy the second?
+    Updatable,
+}
+
+/// Compares values.
+#[derive(Clone, Copy)]
+pub(in crate::typed) struct Comparer<'f> {
+    pub functions: &'f Functions,
+}
+
+impl Comparer<'_> {
+    /// Whether two values differ only in ways that the schema ignores.
+    pub fn equal(self, node: &Node<'_>, left: &Value, right: &Value) -> bool {
+        self.with_defaults(Test::Equal, node, left, right)
+    }
+
+    /// Whether an existing value needs no change to match the configuration.
+    pub(super) fn satisfies(self, node: &Node<'_>, actual: &Value, config: &Value) -> bool {
+        self.with_defaults(Test::Satisfies, node, actual, config)
+    }
+
+    /// Whether the configuration changes, or may change, a value that is marked `x-replaces`.
+    pub(super) fn replaces(self, node: &Node<'_>, actual: &Value, config: &Value) -> bool {
+        node.may_replace() && !self.with_defaults(Test::Updatable, node, actual, config)
+    }
+
+    fn with_defaults(self, test: Test, node: &Node<'_>, left: &Value, right: &Value) -> bool {
+        self.passes(test, node, &with_static_defaults(node, left), &with_static_defaults(node, right))
+    }
+
+    fn passes(self, test: Test, node: &Node<'_>, left: &Value, right: &Value) -> bool {
+        // A required attribute without a value was never recorded: it is new, or `read` cannot return it.
+        let is_unrecorded = left.is_null() && node.attribute.is_some_and(Property::must_be_given);
+        if (right.is_null() && (left.is_null() || (test != Test::Equal && node.is_chosen_later())))
+            || (test == Test::Updatable && is_unrecorded)
+        {
+            return true;
+        }
+        if !left.is_known() || !right.is_known() {
+            return test == Test::Updatable && !node.may_replace();
+        }
+        let are_known = left.is_wholly_known() && right.is_wholly_known();
+        let are_present = are_known && !left.is_null() && !right.is_null();
+        (are_known && (same_value(left, right) || node.equality.iter().any(|rule| rule.equates(left, right))))
+            || self.children_pass(test, node, left, right)
+            || (are_present && node.equality_functions().any(|name| self.functions.equates(name, left, right)))
+    }
+
+    fn children_pass(self, test: Test, node: &Node<'_>, left: &Value, right: &Value) -> bool {
+        let must_match = test != Test::Updatable || node.replaces;
+        let are_objects = left.as_entries().is_some() && right.as_entries().is_some();
+        let are_arrays =
+            left.as_elements().zip(right.as_elements()).is_some_and(|(left, right)| left.len() == right.len());
+        if must_match && !are_objects && !are_arrays {
+            return false;
+        }
+        let passes = |left_key: &Key, key: &Key| {
+            let (one, other) = (left_key.of(left), key.of(right));
+            let mut child = node.child_with(key, &[one, other]);
+            // The fields of a parent that did not exist are absent, not unrecorded.
+            child.attribute = child.attribute.filter(|_| !left.is_null());
+            // In free-form data, a null field differs from a missing one.
+            let is_free_form = must_match && !child.is_prop && !child.is_output;
+            let only_one_has_it = left_key.find(left).is_some() != key.find(right).is_some();
+            !(is_free_form && only_one_has_it && child.equality.is_empty()) && self.passes(test, &child, one, other)
+        };
+        if is_unordered(node, &[left, right]) && left.as_entries().or(right.as_entries()).is_none() {
+            let count = elements(left).len().max(elements(right).len());
+            return !matching(count, count, &|one, other| passes(&Key::Index(one), &Key::Index(other))).contains(&None);
+        }
+        keys(&[left, right]).iter().all(|key| passes(key, key))
+    }
+
+    /// For each element of `wanted`, the index of the element of `actual` that it continues.
+    pub(super) fn pairs(self, node: &Node<'_>, actual: &Value, wanted: &Value) -> Vec<Option<usize>> {
+        let (actual, wanted) = (elements(actual), elements(wanted));
+        let element = |at: usize, partner: usize| node.child_with(&Key::Index(at), &[&actual[partner], &wanted[at]]);
+        let fits = |at: usize, partner: usize| self.satisfies(&element(at, partner), &actual[partner], &wanted[at]);
+        let mut pairs = matching(wanted.len(), actual.len(), &fits);
+        pair_similar(&mut pairs, actual.len(), &|at, partner| {
+            let (node, actual, wanted) = (element(at, partner), &actual[partner], &wanted[at]);
+            let is_shared =
+                |key: &&Key| self.satisfies(&node.child(key, &[actual, wanted]), key.of(actual), key.of(wanted));
+            keys(&[wanted]).iter().filter(is_shared).count()
+        });
+        pairs
+    }
+
+    /// Finds the child of `actual` that corresponds to a child of `wanted`: by name, or by content in an array.
+    pub(super) fn counterparts<'v>(
+        self,
+        node: &Node<'_>,
+        actual: &'v Value,
+        wanted: &Value,
+    ) -> impl Fn(&Key) -> &'v Value + use<'v> {
+        let pairs = self.pairs(node, actual, wanted);
+        move |key| match key {
+            Key::Index(at) => pairs.get(*at).copied().flatten().map_or(&ABSENT, |at| Key::Index(at).of(actual)),
+            Key::Field(_) => key.of(actual),
+        }
+    }
+}
+
+pub(super) fn is_unordered(node: &Node<'_>, values: &[&Value]) -> bool {
+    node.equality.contains(&Equality::Unordered)
+        || values.iter().any(|value| matches!(value.kind(), ValueKind::Set(..)))
+}

@@ -1,0 +1,91 @@
+//! Completing props with their defaults.
+
+use denobridge_core::cty::Value;
+
+use super::tree::{ABSENT, Key, keys, map_children, with_missing};
+use super::{Comparer, Node};
+
+/// Writes each missing field the way its schema accepts: as null, or not at all. Terraform users treat the two alike.
+pub(in crate::typed) fn with_valid_nulls(node: &Node<'_>, value: &Value) -> Value {
+    let is_kept = |key: &Key| {
+        let child = node.child(key, &[value]);
+        !key.of(value).is_null() || !child.is_prop || child.allows_null()
+    };
+    let kept = keys(&[value]).into_iter().filter(is_kept).collect();
+    let value = map_children(value, kept, |key, child| with_valid_nulls(&node.child(key, &[value]), child));
+    node.keys(&[]).into_iter().fold(value, |value, key| {
+        let child = node.child(&key, &[]);
+        if child.is_required && child.allows_null() { with_missing(value, &key, &ABSENT) } else { value }
+    })
+}
+
+/// Fills in constant defaults.
+pub(in crate::typed) fn with_static_defaults(node: &Node<'_>, value: &Value) -> Value {
+    let node = &node.for_value(value);
+    if value.is_null() {
+        return node.default_value().map_or_else(|| value.clone(), |default| with_static_defaults(node, &default));
+    }
+    map_children(value, node.keys(&[value]), |key, child| {
+        let node = node.child(key, &[value]);
+        if is_explicit_null(&node, key, value) { child.clone() } else { with_static_defaults(&node, child) }
+    })
+}
+
+/// Fills in the constant defaults inside dynamic attributes. The others are part of the plan already.
+pub(in crate::typed) fn with_nested_defaults(node: &Node<'_>, value: &Value) -> Value {
+    if !value.is_null() && !node.has_nested_attributes() {
+        return with_static_defaults(node, value);
+    }
+    map_children(value, keys(&[value]), |key, child| with_nested_defaults(&node.child(key, &[value]), child))
+}
+
+/// Only a dynamic attribute can distinguish a null field from an omitted one.
+fn is_explicit_null(child: &Node<'_>, key: &Key, parent: &Value) -> bool {
+    child.attribute.is_none() && key.find(parent).is_some_and(Value::is_null) && child.allows_null()
+}
+
+/// Adds the values inside dynamic attributes that survive updates but that the plan cannot show.
+pub(in crate::typed) fn with_surviving(
+    comparer: Comparer<'_>,
+    node: &Node<'_>,
+    prior: &Value,
+    planned: &Value,
+) -> Value {
+    completed(comparer, node, [prior, planned], &|_| None)
+}
+
+/// Like [`with_surviving`], and calls the default functions of the fields that are still missing.
+pub(in crate::typed) fn with_generated(
+    comparer: Comparer<'_>,
+    node: &Node<'_>,
+    prior: &Value,
+    planned: &Value,
+) -> Value {
+    completed(comparer, node, [prior, planned], &|node| {
+        let value = comparer.functions.generate(node.default_function()?, &node.path)?;
+        Some(with_static_defaults(node, value))
+    })
+}
+
+fn completed(
+    comparer: Comparer<'_>,
+    node: &Node<'_>,
+    [prior, planned]: [&Value; 2],
+    generate: &dyn Fn(&Node<'_>) -> Option<Value>,
+) -> Value {
+    let is_hidden = planned.is_null() && node.shape.is_none() && node.is_chosen_later();
+    if is_hidden && node.survives_updates() && !prior.is_null() {
+        return prior.clone();
+    }
+    if planned.is_null() || !planned.is_known() {
+        return generate(node).unwrap_or_else(|| planned.clone());
+    }
+    let counterpart = comparer.counterparts(node, prior, planned);
+    map_children(planned, node.keys(&[planned]), |key, child| {
+        let node = node.child(key, &[planned]);
+        match is_explicit_null(&node, key, planned) {
+            true => child.clone(),
+            false => completed(comparer, &node, [counterpart(key), child], generate),
+        }
+    })
+}

@@ -1,0 +1,145 @@
+//! Planning an object from its configuration and prior state.
+//!
+//! Terraform accepts three values for an attribute: the configured one, the prior one if neither is null, and any value if
+//! the attribute is computed and not configured.
+
+use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::planning::same_value;
+
+use super::defaults::with_static_defaults;
+use super::refresh::visible;
+use super::tree::{ABSENT, Key, keys, map_children};
+use super::{Comparer, Node};
+use crate::typed::schema::Shape;
+
+/// Plans the props and outputs of an object.
+#[derive(Clone, Copy)]
+pub(in crate::typed) struct Planner<'f> {
+    pub comparer: Comparer<'f>,
+    /// Whether the script will be called, so that values chosen by the server may change.
+    pub applies: bool,
+}
+
+impl Planner<'_> {
+    /// `prior` includes the values that dynamic attributes cannot show. `stored` is the value that the host has at the
+    /// same position, which belongs to another element if an array was reordered.
+    pub fn plan(self, node: &Node<'_>, stored: &Value, prior: &Value, config: &Value) -> Value {
+        if config.is_null() {
+            return self.omitted(node, stored, prior);
+        }
+        let can_keep = || {
+            !stored.is_null() && self.comparer.satisfies(node, prior, config) && visible(node, stored, prior) == *stored
+        };
+        let kept = || stored.clone().with_marks(config.marks_deep());
+        if !node.has_nested_attributes() {
+            return if !same_value(stored, config) && can_keep() { kept() } else { config.clone() };
+        }
+        let counterpart = self.comparer.counterparts(node, prior, config);
+        let planned = map_children(config, node.keys(&[config]), |key, config| {
+            self.plan(&node.child_with(key, &[counterpart(key), config]), key.of(stored), counterpart(key), config)
+        });
+        if node.has_own_equality() && planned.is_wholly_known() && can_keep() { kept() } else { planned }
+    }
+
+    fn omitted(self, node: &Node<'_>, stored: &Value, prior: &Value) -> Value {
+        if node.attribute.is_none() {
+            return ABSENT.clone();
+        }
+        if let Some(default) = node.default_value() {
+            return self.plan(node, stored, prior, &default);
+        }
+        match (node.is_chosen_later(), self.applies) {
+            (true, true) => surviving(node, &visible(node, stored, prior)),
+            (true, false) => stored.clone(),
+            (false, _) if node.treats_as_absent(stored) => stored.clone(),
+            (false, _) => ABSENT.clone(),
+        }
+    }
+
+    /// The attributes whose change replaces the object. A path ends at a collection, whose elements may come and go.
+    pub fn replacements(self, node: &Node<'_>, prior: &Value, config: &Value) -> Vec<Path> {
+        if !self.comparer.replaces(node, prior, config) {
+            return Vec::new();
+        }
+        let mut paths = Vec::new();
+        if matches!(node.shape, Some(Shape::Object(_))) && !prior.is_null() && config.as_entries().is_some() {
+            for key in node.keys(&[]) {
+                let child = node.child(&key, &[prior, config]);
+                let Some(attribute) = child.attribute else { continue };
+                let parent = Path::root().attribute(attribute.terraform.clone());
+                let inner = self.replacements(&child, key.of(prior), key.of(config));
+                paths.extend(inner.iter().map(|path| path.steps().iter().cloned().fold(parent.clone(), Path::then)));
+            }
+        }
+        if paths.is_empty() { vec![Path::root()] } else { paths }
+    }
+}
+
+fn unknown() -> Value {
+    Value::unknown(Type::Dynamic)
+}
+
+/// An object of the node's type whose attributes are all unknown.
+fn unknown_attributes(node: &Node<'_>) -> Option<Value> {
+    let Shape::Object(properties) = node.shape? else { return None };
+    Some(Value::object(properties.iter().map(|property| (property.script.clone(), unknown()))))
+}
+
+/// The parts of a server-chosen value that an update cannot change. The rest is unknown.
+fn surviving(node: &Node<'_>, prior: &Value) -> Value {
+    if prior.is_null() {
+        return unknown();
+    }
+    if node.survives_updates() {
+        return prior.clone();
+    }
+    let object = unknown_attributes(node).map(|object| {
+        map_children(&object, node.keys(&[]), |key, _| surviving(&node.child(key, &[prior]), key.of(prior)))
+    });
+    object.filter(|object| object.children().any(Value::is_known)).unwrap_or_else(unknown)
+}
+
+/// Removes the fields of `value` that the server has yet to choose in `planned`. Scripts do not receive them as props.
+pub(in crate::typed) fn without_pending(node: &Node<'_>, value: &Value, planned: &Value, config: &Value) -> Value {
+    map_children(value, keys(&[value]), |key, child| {
+        let (node, planned, config) = (node.child(key, &[value]), key.of(planned), key.of(config));
+        match config.is_null() && node.is_server_chosen() && !planned.is_wholly_known() {
+            true => ABSENT.clone(),
+            false => without_pending(&node, child, planned, config),
+        }
+    })
+}
+
+/// Decides a server-chosen value from its planned value and the script's, if the script returned one.
+type Choose<'c> = dyn FnMut(&Node<'_>, &Value, Option<&Value>) -> Value + 'c;
+
+/// Merges the values that a script returned into the server-chosen positions of a planned object.
+pub(in crate::typed) fn with_outputs(
+    comparer: Comparer<'_>,
+    node: &Node<'_>,
+    [planned, config, returned]: [&Value; 3],
+    choose: &mut Choose<'_>,
+) -> Value {
+    let config = with_static_defaults(node, config);
+    let configured = without_pending(node, planned, planned, &config);
+    let result_of = comparer.counterparts(node, returned, &configured);
+    map_children(planned, node.keys(&[planned]), |key, child| {
+        let (node, config) = (node.child(key, &[planned]), key.of(&config));
+        match matches!(key, Key::Field(_)) && config.is_null() && node.is_server_chosen() {
+            true => output(&node, child, key.find(returned), choose),
+            false if config.is_null() => child.clone(),
+            false => with_outputs(comparer, &node, [child, config, result_of(key)], choose),
+        }
+    })
+}
+
+/// Decides an object attribute by attribute, because it can be partly known.
+fn output(node: &Node<'_>, planned: &Value, returned: Option<&Value>, choose: &mut Choose<'_>) -> Value {
+    let fields = returned.filter(|returned| returned.as_entries().is_some() && !planned.is_null());
+    let Some((returned, unknown)) = fields.zip(unknown_attributes(node)) else {
+        return choose(node, planned, returned);
+    };
+    map_children(if planned.is_known() { planned } else { &unknown }, node.keys(&[]), |key, child| {
+        output(&node.child(key, &[returned]), child, key.find(returned), choose)
+    })
+}

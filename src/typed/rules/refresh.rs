@@ -1,0 +1,106 @@
+//! Merging the result of `read` into a stored object, so that only real differences become drift.
+
+use denobridge_core::cty::Value;
+
+use super::compare::is_unordered;
+use super::defaults::with_static_defaults;
+use super::tree::{ABSENT, Key, elements, keys, map_children, with_missing};
+use super::{Comparer, Node};
+use crate::scripted::values;
+use crate::typed::schema::{Missing, Shape, from_script};
+
+/// Fills the gaps of `value` from `fallback`. Scripts may return a field in the props, in the state or in both.
+pub(in crate::typed) fn with_fallback(
+    comparer: Comparer<'_>,
+    node: &Node<'_>,
+    value: &Value,
+    fallback: &Value,
+) -> Value {
+    if value.is_null() || fallback.is_null() {
+        return if fallback.is_null() { value.clone() } else { fallback.clone() };
+    }
+    let counterpart = comparer.counterparts(node, fallback, value);
+    map_children(value, node.keys(&[value]), |key, child| {
+        with_fallback(comparer, &node.child(key, &[value]), child, counterpart(key))
+    })
+}
+
+/// The remote value, with the prior spelling wherever the two are equal. `prior` is null after an import.
+pub(in crate::typed) fn refreshed(comparer: Comparer<'_>, node: &Node<'_>, prior: &Value, remote: &Value) -> Value {
+    let is_usable = |shape: &Shape| !from_script(shape, remote, Missing::IsNull, &mut Vec::new()).is_null();
+    if remote.is_null() || !node.shape.is_none_or(is_usable) {
+        return unreported(comparer, node, prior, remote);
+    }
+    let remote = &in_prior_order(comparer, node, prior, remote);
+    let counterpart = comparer.counterparts(node, prior, remote);
+    let merged = map_children(remote, node.for_value(remote).keys(&[remote]), |key, child| {
+        let node = node.for_value(remote).child_with(key, &[counterpart(key), child]);
+        match prior.is_null() && child.is_null() {
+            true => imported(&node),
+            false if prior.is_null() && node.treats_as_absent(child) => child.clone(),
+            false => refreshed(comparer, &node, counterpart(key), child),
+        }
+    });
+    // An attribute shows its default, so there null and the default are not interchangeable.
+    let lacks_default = prior.is_null() && node.attribute.is_some() && node.default_value().is_some();
+    let may_keep = (node.has_own_equality() || !node.has_nested_attributes()) && !lacks_default;
+    if may_keep && comparer.equal(node, prior, &merged) { prior.clone() } else { merged }
+}
+
+/// The value for a field that `read` omitted or returned with the wrong type.
+fn unreported(comparer: Comparer<'_>, node: &Node<'_>, prior: &Value, remote: &Value) -> Value {
+    // Many APIs never return a value that can only be set once. Forgetting it would replace the object.
+    let cannot_change = node.replaces || node.survives_updates() || comparer.replaces(node, prior, &ABSENT);
+    let is_equal = remote.is_null() && (comparer.equal(node, prior, remote) || node.treats_as_absent(prior));
+    match (
+        !prior.is_null() && (cannot_change || is_equal || node.is_required_output()),
+        remote.is_null() && node.attribute.is_some(),
+    ) {
+        (true, _) => prior.clone(),
+        (false, true) => with_static_defaults(node, &ABSENT),
+        (false, false) => ABSENT.clone(),
+    }
+}
+
+/// The value for an absent field when no configuration is known. A plan can keep an empty value, but not a null one.
+fn imported(node: &Node<'_>) -> Value {
+    let may_be_empty = node.treats_as_absent(&ABSENT) && node.default_value().is_none();
+    match node.attribute.map(|attribute| &attribute.shape) {
+        Some(Shape::Text) if may_be_empty => Value::string(""),
+        Some(Shape::List(_)) if may_be_empty => Value::tuple([]),
+        Some(Shape::Map(_) | Shape::Object(_)) if may_be_empty => Value::object::<&str>([]),
+        Some(_) => with_static_defaults(node, &ABSENT),
+        None => ABSENT.clone(),
+    }
+}
+
+/// Sorts an unordered array like its prior value. New elements come last.
+fn in_prior_order(comparer: Comparer<'_>, node: &Node<'_>, prior: &Value, remote: &Value) -> Value {
+    if remote.as_elements().is_none() || !is_unordered(node, &[prior]) {
+        return remote.clone();
+    }
+    let known: Vec<usize> = comparer.pairs(node, remote, prior).into_iter().flatten().collect();
+    let added = (0..elements(remote).len()).filter(|index| !known.contains(index));
+    Value::tuple(known.iter().copied().chain(added).map(|index| Key::Index(index).of(remote).clone()))
+}
+
+/// The part of `full` that the host stores. A dynamic attribute must equal its configuration, so it cannot show values
+/// that the server or a default function added to `shown`.
+pub(in crate::typed) fn visible(node: &Node<'_>, shown: &Value, full: &Value) -> Value {
+    let is_output = node.is_output && !node.is_prop;
+    if shown.is_null() || !shown.is_known() || is_output {
+        return full.clone();
+    }
+    let value = map_children(full, keys(&[shown, full]), |key, child| {
+        let node = node.child(key, &[full]);
+        let is_hidden = node.shape.is_none() && key.of(shown).is_null() && node.is_chosen_later();
+        if is_hidden { ABSENT.clone() } else { visible(&node, key.of(shown), child) }
+    });
+    let nulls = keys(&[shown]).into_iter().filter(|key| key.of(shown).is_null());
+    let value = nulls.fold(value, |value, key| with_missing(value, &key, key.of(shown)));
+    // Equal children mean that only the kind of collection differs.
+    let is_rebuilt =
+        keys(&[&value]) == keys(&[shown]) && value.children().next().is_some() && value.children().eq(shown.children());
+    let is_equal = || value.is_wholly_known() && values::says_the_same(shown, &values::to_json(&value));
+    if is_rebuilt || is_equal() { shown.clone() } else { value }
+}

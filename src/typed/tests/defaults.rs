@@ -1,0 +1,48 @@
+//! Defaults that a script supplies: default functions and `modifiedProps`.
+
+use denobridge_core::cty::Value;
+use denobridge_core::planning::Action;
+use serde_json::json;
+
+use super::keywords::{NESTINGS, object, resource_with};
+
+#[tokio::test]
+async fn a_default_function_runs_once_at_create() {
+    let token = json!({ "type": "string", "x-default-function": "token", "x-replaces": true });
+    for (nest_schema, nest) in NESTINGS {
+        let schema = nest_schema(object(json!({ "token": token, "size": { "type": "number" } })));
+        let stage = resource_with(schema.clone(), json!({})).await;
+        let config = |size: i64| json!({ "value": nest(json!({ "size": size })) });
+        let sent = |size: i64| json!({ "value": nest(json!({ "size": size, "token": "first" })) });
+        // The script fails `evaluate` while it plans, and after the create.
+        let plan = stage.good_plan(&stage.config(&config(1)), None).await;
+        stage.answers(&json!({ "evaluate": { "result": { "results": ["first"] } } }));
+        let state = stage.resource().apply(&plan, &stage.config(&config(1))).await.value.unwrap();
+        assert_eq!(stage.sent("create")["props"], sent(1), "{schema}");
+
+        // The server never returns the token.
+        stage.serves(&config(1), &json!({}));
+        let state = stage.good_refresh(&state).await;
+        assert_eq!(stage.action(&config(1), &state).await, Action::NoOp, "{schema}");
+        stage.good_apply(&config(2), Some(&state)).await;
+        assert_eq!(stage.sent("update")["nextProps"], sent(2), "{schema}");
+    }
+}
+
+#[tokio::test]
+async fn modified_props_fill_in_defaults_and_computed_attributes_show_them() {
+    let stage = resource_with(json!({ "type": "string", "x-computed": true }), json!({})).await;
+    let filled = json!({ "note": "hello", "value": "world" });
+    stage.answers(&json!({ "modifyPlan": { "result": { "modifiedProps": filled } } }));
+    let plan = stage.good_plan(&stage.config(&json!({})), None).await;
+    assert_eq!(plan.after.attribute("value"), Some(&Value::string("world")));
+    let state = stage.good_apply(&json!({}), None).await;
+    assert_eq!(stage.sent("create")["props"], filled);
+
+    let state = stage.good_refresh(&state).await;
+    assert_eq!(state.value.attribute("value"), Some(&Value::string("world")));
+    assert_eq!(stage.action(&json!({}), &state).await, Action::NoOp);
+    stage.serves(&json!({ "note": "drifted", "value": "world" }), &json!({}));
+    stage.good_apply(&json!({}), Some(&stage.good_refresh(&state).await)).await;
+    assert_eq!(stage.sent("update")["nextProps"]["note"], "hello");
+}

@@ -1,0 +1,94 @@
+//! Stored state and server responses that violate the current schema.
+
+use denobridge_core::planning::Action;
+use denobridge_core::{Diagnostics, Severity};
+use denobridge_framework::host::{ResourceState, StoredState};
+use serde_json::{Value as Json, json};
+
+use super::keywords::{object, resource_with};
+use super::{Stage, json_of};
+
+#[tokio::test]
+async fn an_invalid_response_is_a_warning_and_never_replaces() {
+    let stage =
+        resource_with(json!({ "type": "string", "x-replaces": true }), json!({ "size": { "type": "number" } })).await;
+    let config = json!({ "note": "a", "value": "b" });
+    let state = stage.good_apply(&config, None).await;
+    stage.serves(&json!({ "note": 1, "value": [] }), &json!({ "size": "large" }));
+    let (state, diagnostics) = stage.refresh(&state).await;
+    assert_eq!(diagnostics.iter().map(|one| one.severity).collect::<Vec<_>>(), [Severity::Warning]);
+    let state = state.unwrap();
+    assert_eq!(stage.action(&config, &state).await, Action::Update);
+    assert_eq!(json_of(&stage.good_apply(&config, Some(&state)).await)["note"], "a");
+}
+
+#[tokio::test]
+async fn a_required_output_that_only_create_returns_is_kept() {
+    let props = object(json!({ "note": { "type": "string" } }));
+    let state = json!({ "properties": { "key": { "type": "string" } }, "required": ["key"] });
+    let stage = Stage::new(json!({ "kind": "resource", "props": props, "state": state })).await;
+    stage.serves(&json!({}), &json!({ "key": "shown once" }));
+    let state = stage.good_apply(&json!({}), None).await;
+    stage.serves(&json!({}), &json!({}));
+    let state = stage.good_apply(&json!({ "note": "a" }), Some(&stage.good_refresh(&state).await)).await;
+    assert_eq!(json_of(&state)["key"], "shown once");
+}
+
+/// Version 1 of a resource, and the result of opening a stored state with it.
+async fn opened(version: i64, stored: Json, answers: Json) -> (Stage, Option<ResourceState>, Diagnostics) {
+    let mut props = object(json!({
+        "owner": { "type": "string", "x-replaces": true },
+        "healthCheck": object(json!({ "timeoutSeconds": { "type": "number" } })),
+        "ports": { "type": "array", "items": { "type": "number" }, "x-replaces": true },
+    }));
+    props["required"] = json!(["owner"]);
+    let stage = Stage::new(json!({ "kind": "resource", "props": props, "stateVersion": 1 })).await;
+    stage.answers(&answers);
+    let stored = StoredState {
+        type_name: "infra_bucket".to_owned(),
+        schema_version: version,
+        attributes: stored,
+        private: String::new(),
+        identity: None,
+        identity_schema_version: 0,
+        tainted: false,
+    };
+    let step = stage.resource().load(&stored).await;
+    (stage, step.value, step.report.diagnostics)
+}
+
+#[tokio::test]
+async fn a_new_required_prop_is_set_by_an_update() {
+    let (stage, state, _) = opened(0, json!({ "id": "x" }), json!({})).await;
+    assert_eq!(stage.action(&json!({ "owner": "ops" }), &state.unwrap()).await, Action::Update);
+}
+
+#[tokio::test]
+async fn a_type_change_without_a_new_version_reads_the_value_again() {
+    let read = json!({ "read": { "result": { "props": { "ports": [80] } } } });
+    let (stage, state, diagnostics) = opened(1, json!({ "id": "x", "owner": "ops", "ports": 80 }), read).await;
+    assert!(stage.text(&diagnostics).contains("warning at []: An attribute has changed its type"), "{diagnostics:#?}");
+    assert_eq!(json_of(&state.unwrap()), json!({ "id": "x", "owner": "ops", "ports": [80] }));
+}
+
+#[tokio::test]
+async fn a_migration_receives_script_names_and_must_return_valid_attributes() {
+    let stored = json!({
+        "id": "x",
+        "health_check": { "timeout_ms": 2000 },
+        "old_tags": { "cost_centre": "a" },
+        "ports": { "value": 80, "type": "number" },
+    });
+    let returning = |attributes| json!({ "migrateState": { "result": { "attributes": attributes } } });
+    let migrated = returning(json!({ "healthCheck": { "timeoutSeconds": 2 }, "ports": [80] }));
+    let (stage, state, _) = opened(0, stored.clone(), migrated).await;
+    let attributes =
+        json!({ "id": "x", "healthCheck": { "timeoutMs": 2000 }, "oldTags": { "cost_centre": "a" }, "ports": 80 });
+    assert_eq!(stage.sent("migrateState"), json!({ "attributes": attributes, "fromVersion": 0 }));
+    assert_eq!(json_of(&state.unwrap()), json!({ "id": "x", "health_check": { "timeout_seconds": 2 }, "ports": [80] }));
+
+    for invalid in [json!({ "ports": 80 }), Json::Null] {
+        let (_, state, diagnostics) = opened(0, stored.clone(), returning(invalid)).await;
+        assert!(state.is_none() && diagnostics.has_errors(), "{diagnostics:#?}");
+    }
+}

@@ -29,7 +29,7 @@ pub use bridged::{
 pub use error::SchemaError;
 pub use names::{ComponentNames, Field, ObjectNames, PackageNames, ResourceId, Returns, Shape, Source};
 pub use native::ComponentKind;
-pub use options::{BasePlugin, PackageOptions};
-pub use package::{Package, PackageSchema, generate};
+pub use options::{BasePlugin, PackageOptions, Refinements};
+pub use package::{Collection, ElementStyle, ElementType, Package, PackageSchema, generate, generate_refined};
 pub use path::{PropertyPath, PropertyPathError, PropertyStep};
 pub use translate::TranslateError;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::native::ComponentKind;
+use crate::package::{Collection, ElementStyle};
 
 /// How a package is to be made. Texts that are `None` or empty are left out of the schema.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -41,6 +42,21 @@ pub struct PackageOptions {
     pub primitive_results_in_objects: bool,
     /// Kinds of components that the package does not offer.
     pub without: BTreeSet<ComponentKind>,
+}
+
+/// SDK details that do not follow from the provider's schema.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Refinements {
+    /// How to type the collections that are not marked as exact.
+    pub style: ElementStyle,
+    /// The collections in the provider configuration.
+    pub provider: Vec<Collection>,
+    /// The collections of each component, by kind and Terraform type name.
+    pub components: BTreeMap<(ComponentKind, String), Vec<Collection>>,
+    /// Functions with object parameters take named arguments. For a positional object, Pulumi's TypeScript generator
+    /// refers to a type that it does not emit.
+    pub named_object_arguments: bool,
 }
 
 /// The plugin behind a parameterized package.

@@ -84,6 +84,16 @@ pub(super) fn put_primitive_result_in_object(function: &mut FunctionSpec) {
     }
 }
 
+/// See [`crate::Refinements::named_object_arguments`].
+pub(super) fn name_object_arguments(function: &mut FunctionSpec) {
+    fn has_object(ty: &TypeSpec) -> bool {
+        ty.token().is_some() || ty.parts().any(has_object)
+    }
+    if function.inputs.iter().flat_map(|inputs| inputs.properties.values()).any(|input| has_object(&input.ty)) {
+        function.multi_argument_inputs.clear();
+    }
+}
+
 fn parameters(signature: &FunctionSignature) -> impl Iterator<Item = &FunctionParameter> {
     signature.parameters.iter().chain(&signature.variadic)
 }

@@ -2,6 +2,7 @@
 
 mod defaults;
 pub(crate) mod docs;
+mod elements;
 mod functions;
 pub(crate) mod spec;
 mod text;
@@ -24,8 +25,9 @@ use crate::error::SchemaError;
 use crate::languages::{self, Helpers};
 use crate::names::{ComponentNames, Field, ObjectNames, PackageNames, build_component, build_function, build_provider};
 use crate::native::{self, ComponentKind};
-use crate::options::{BasePlugin, PackageOptions};
+use crate::options::{BasePlugin, PackageOptions, Refinements};
 
+pub use self::elements::{Collection, ElementStyle, ElementType};
 pub use self::text::PackageSchema;
 
 /// A Pulumi package: its schema and the names that the door translates with.
@@ -42,6 +44,18 @@ pub struct Package {
 /// # Errors
 /// The schema has names that clash or that Pulumi does not allow, or the options are not usable.
 pub fn generate(schema: &ProviderSchema, options: &PackageOptions) -> Result<Package, SchemaError> {
+    generate_refined(schema, options, &Refinements::default())
+}
+
+/// Like [`generate`], with [`Refinements`].
+///
+/// # Errors
+/// As for [`generate`].
+pub fn generate_refined(
+    schema: &ProviderSchema,
+    options: &PackageOptions,
+    refinements: &Refinements,
+) -> Result<Package, SchemaError> {
     check_options(options)?;
     let mut types = TypeWriter::new(&options.name);
     let mut spec = package_spec(options);
@@ -60,8 +74,12 @@ pub fn generate(schema: &ProviderSchema, options: &PackageOptions) -> Result<Pac
     languages::unions::widen(&mut spec);
     languages::dotnet::rename_members(&mut spec);
 
-    let schema = PackageSchema::of(&options.name, &spec)?;
     let names = PackageNames::new(options.name.as_str().into(), provider, components);
+    if refinements.named_object_arguments {
+        spec.functions.values_mut().for_each(functions::name_object_arguments);
+    }
+    elements::refine(&mut spec, &names, refinements);
+    let schema = PackageSchema::of(&options.name, &spec)?;
     Ok(Package { schema, names: Arc::new(names) })
 }
 

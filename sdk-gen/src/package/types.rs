@@ -190,7 +190,7 @@ impl<'p> TypeWriter<'p> {
 
 /// The type of one member of a union. The wire carries unions as dynamic values, in which nothing is renamed, so the
 /// attributes of objects get no named type: its names would promise a translation that does not happen.
-fn verbatim(ty: &Type) -> TypeSpec {
+pub(super) fn verbatim(ty: &Type) -> TypeSpec {
     match ty {
         Type::String => TypeSpec::string(),
         Type::Number => TypeSpec::number(),

@@ -1,0 +1,204 @@
+//! Enum and union types for the elements of arrays and maps, which a Terraform schema cannot express.
+//!
+//! This pass runs after all other types have their names, so it never renames an existing type.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use denobridge_core::cty::{Type, Value, json};
+
+use super::spec::{ComplexTypeSpec, EnumTypeSpec, EnumValueSpec, PackageSpec, Properties, ReturnSpec, TypeSpec};
+use super::types::verbatim;
+use crate::case::pascal_case;
+use crate::languages::last_part;
+use crate::names::{ObjectNames, PackageNames, Shape};
+use crate::native;
+use crate::options::Refinements;
+
+/// Go appends these words to an enum's name for its helper types, and .NET has methods with these names.
+const RESERVED_PREFIXES: [&str; 8] = ["Array", "Input", "Map", "Output", "Ptr", "Equals", "GetHashCode", "ToString"];
+
+/// Where SDKs get open types. An open enum is a union of the enum and its primitive type.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ElementStyle {
+    /// Nowhere: elements are primitives or `any`.
+    #[default]
+    Plain,
+    /// Nowhere, but the enums are declared. Compatible with `Plain` in every language.
+    Constants,
+    /// In top-level inputs. Breaks .NET and Java programs, because those SDKs wrap unions in a class.
+    OpenInputs,
+    /// Everywhere. Also breaks YAML programs, which cannot assign an enum output to an input.
+    Open,
+}
+
+/// An array or map property, possibly of further arrays or maps.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Collection {
+    /// The script names of the enclosing properties and of the property itself.
+    pub path: Vec<String>,
+    /// The type of the innermost elements.
+    pub element: ElementType,
+    /// Whether to use the exact type, even if programs written for the plain type no longer compile.
+    pub exact: bool,
+}
+
+/// The type of a collection's elements.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum ElementType {
+    /// One of these strings, or one of these numbers.
+    Enum(Vec<Value>),
+    /// A value of one of these types.
+    Union(Vec<Type>),
+}
+
+type Types = BTreeMap<String, ComplexTypeSpec>;
+
+/// The direction in which a property's values travel.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    Input,
+    Output,
+    /// Inputs and outputs share nested object types.
+    Both,
+}
+
+/// Replaces the plain element types in `spec`.
+pub(super) fn refine(spec: &mut PackageSpec, names: &PackageNames, elements: &Refinements) {
+    let provider = native::token(&spec.name, "Provider");
+    for collection in &elements.provider {
+        refine_collection(spec, &provider, &names.provider, collection, elements.style);
+    }
+    for component in names.components() {
+        let collections = elements.components.get(&(component.kind, component.type_name.to_string()));
+        for collection in collections.into_iter().flatten() {
+            refine_collection(spec, &component.token, &component.fields, collection, elements.style);
+        }
+    }
+}
+
+fn refine_collection(
+    spec: &mut PackageSpec,
+    owner: &str,
+    fields: &ObjectNames,
+    collection: &Collection,
+    style: ElementStyle,
+) {
+    if style == ElementStyle::Plain && !collection.exact {
+        return;
+    }
+    let Some(path) = pulumi_path(fields, &collection.path) else { return };
+    let token = enum_token(spec, owner, &path);
+    let mut types = std::mem::take(&mut spec.types);
+    for direction in [Direction::Input, Direction::Output] {
+        let root = root_properties(spec, owner, direction);
+        let Some(element) = root.and_then(|root| find_element(root, &mut types, &path)) else { continue };
+        let direction = if path.len() > 1 { Direction::Both } else { direction };
+        let is_open =
+            style == ElementStyle::Open || (style == ElementStyle::OpenInputs && direction == Direction::Input);
+        match &collection.element {
+            ElementType::Enum(values) if element.is_string() || *element == TypeSpec::number() => {
+                let ty = element.clone();
+                if collection.exact {
+                    *element = TypeSpec::named(&token);
+                } else if is_open {
+                    *element = TypeSpec::one_of([ty.clone(), TypeSpec::named(&token)]);
+                }
+                types.insert(token.clone(), ComplexTypeSpec::Enum(EnumTypeSpec { ty, values: members(values) }));
+            }
+            ElementType::Enum(_) => {}
+            ElementType::Union(types) => {
+                // Narrowing an output breaks TypeScript programs, and a single alternative changes the type in Go.
+                let is_compatible = is_open && direction == Direction::Input && types.len() > 1;
+                let union = TypeSpec::one_of(types.iter().map(verbatim));
+                if (collection.exact || is_compatible) && works_in_python(&union, direction) {
+                    *element = union;
+                }
+            }
+        }
+    }
+    spec.types = types;
+}
+
+/// See [`crate::languages::unions`].
+fn works_in_python(union: &TypeSpec, direction: Direction) -> bool {
+    !union.alternatives().iter().any(|ty| ty.is_array() || (ty.is_map() && direction != Direction::Input))
+}
+
+fn pulumi_path<'n>(fields: &'n ObjectNames, script_path: &[String]) -> Option<Vec<&'n str>> {
+    let mut fields = Some(fields);
+    let mut path = Vec::new();
+    for name in script_path {
+        let field = fields?.by_script(name)?;
+        path.push(&*field.pulumi);
+        fields = match field.shape.element().unwrap_or(&field.shape) {
+            Shape::Object(nested) => Some(nested),
+            _ => None,
+        };
+    }
+    Some(path)
+}
+
+/// The top-level inputs or outputs of a function, a resource or the provider.
+fn root_properties<'s>(spec: &'s mut PackageSpec, owner: &str, direction: Direction) -> Option<&'s mut Properties> {
+    if let Some(function) = spec.functions.get_mut(owner) {
+        return match (direction, &mut function.inputs, &mut function.outputs) {
+            (Direction::Input, Some(object), _) | (Direction::Output, _, Some(ReturnSpec::Object(object))) => {
+                Some(&mut object.properties)
+            }
+            _ => None,
+        };
+    }
+    let resource = spec.resources.get_mut(owner).unwrap_or(&mut spec.provider);
+    Some(if direction == Direction::Input { &mut resource.input_properties } else { &mut resource.properties })
+}
+
+/// The innermost element type of the property at `path`.
+fn find_element<'s>(root: &'s mut Properties, types: &'s mut Types, path: &[&str]) -> Option<&'s mut TypeSpec> {
+    let (name, parents) = path.split_last()?;
+    let properties = if parents.is_empty() {
+        root
+    } else {
+        let token = find_element(root, types, parents)?.token()?.to_owned();
+        let ComplexTypeSpec::Object(object) = types.get_mut(&token)? else { return None };
+        &mut object.properties
+    };
+    innermost(&mut properties.get_mut(*name)?.ty)
+}
+
+fn innermost(ty: &mut TypeSpec) -> Option<&mut TypeSpec> {
+    if ty.is_array() || ty.is_map() { innermost(ty.parts_mut().next()?) } else { Some(ty) }
+}
+
+/// A token such as `infra:index:UserRolesItem`. No other token starts with it, because Go prefixes the members with it.
+fn enum_token(spec: &PackageSpec, owner: &str, path: &[&str]) -> String {
+    let name = path.iter().fold(pascal_case(last_part(owner)), |parent, name| native::type_name(&parent, name));
+    let mut token = native::token(&spec.name, &format!("{name}Item"));
+    let taken = || spec.types.keys().chain(spec.resources.keys()).chain(spec.functions.keys());
+    while taken().any(|other| other.to_lowercase().starts_with(&token.to_lowercase())) {
+        token.push_str("Value");
+    }
+    token
+}
+
+/// Names every member: the names that generators derive from values such as `a-b` and `a_b` would collide.
+fn members(values: &[Value]) -> Vec<EnumValueSpec> {
+    let mut members: Vec<EnumValueSpec> = Vec::new();
+    let mut taken = BTreeSet::new();
+    for value in values.iter().filter_map(|value| json::to_json(value, &value.ty()).ok()) {
+        if members.iter().any(|member| member.value == value) {
+            continue;
+        }
+        let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        let mut base = pascal_case(&text.replace(|c: char| !c.is_ascii_alphanumeric(), "_"));
+        let is_reserved = RESERVED_PREFIXES.iter().any(|prefix| base.starts_with(prefix));
+        if is_reserved || !base.starts_with(|c: char| c.is_ascii_alphabetic()) {
+            base.insert_str(0, "Value");
+        }
+        let numbered = (2..=values.len()).map(|number| format!("{base}{number}"));
+        let name = [base.clone()].into_iter().chain(numbered).find(|name| taken.insert(name.to_lowercase()));
+        members.push(EnumValueSpec { name, value });
+    }
+    members
+}

@@ -19,7 +19,7 @@ use crate::layers::{Layers, LayersError};
 use crate::packages::{Packages, Unparameterized, VERSION, generic_resource};
 use crate::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
 use crate::sidecar::SidecarError;
-use crate::typed::{self, RecordedScripts, Release, ScriptPackages, TypedError};
+use crate::typed::{self, LivePackage, RecordedScripts, Release, ReleaseSource, ScriptPackages, TypedError};
 use crate::wrapped::{self, WrapError, Wrapped};
 
 /// Where Terraform users find the provider. Configurations and states written for the provider of that address work
@@ -81,11 +81,15 @@ pub(crate) fn layered(provider: Arc<dyn Provider>) -> Arc<dyn Provider> {
 }
 
 /// What this process is to Terraform, with its layers, and its address: the scripts that it was released with, or any script.
-fn served_to_terraform(runtime: Runtime, layers: &Layers) -> Result<(Arc<dyn Provider>, String), PluginError> {
+async fn served_to_terraform(runtime: Runtime, layers: &Layers) -> Result<(Arc<dyn Provider>, String), PluginError> {
+    if let Some(live) = LivePackage::of_process()? {
+        let provider = layered(live.provider(runtime, layers).await);
+        return Ok((layers.around(provider, &live.address), live.address));
+    }
     Ok(match Release::of_process()? {
         Some(release) => {
             note(&release, layers);
-            (layers.around(released(&release, runtime)?, &release.address), release.address)
+            (layers.around(layered(release.terraform_provider(runtime)?), &release.address), release.address)
         }
         None => (layers.around_embedded(embedded(runtime)?, TERRAFORM_ADDRESS), TERRAFORM_ADDRESS.to_owned()),
     })
@@ -112,7 +116,7 @@ pub async fn serve_terraform() -> Result<(), PluginError> {
     }
     let runtime = Runtime::default();
     let layers = Layers::of_process(HostKind::Terraform, None)?;
-    let (provider, address) = served_to_terraform(runtime.clone(), &layers)?;
+    let (provider, address) = served_to_terraform(runtime.clone(), &layers).await?;
     let farewell = layers.clone();
     let options = ServeOptions::new(address).with_farewell(Arc::new(move || {
         let layers = farewell.clone();
@@ -131,7 +135,7 @@ pub async fn serve_terraform() -> Result<(), PluginError> {
 pub async fn serve_terraform_debug() -> Result<(), PluginError> {
     let runtime = Runtime::default();
     let layers = Layers::of_process(HostKind::Terraform, None)?;
-    let (provider, address) = served_to_terraform(runtime.clone(), &layers)?;
+    let (provider, address) = served_to_terraform(runtime.clone(), &layers).await?;
     let served = denobridge_terraform::serve_debug(provider, ServeOptions::new(address)).await;
     layers.end(ShutdownReason::Complete).await;
     runtime.shutdown().await;
@@ -200,9 +204,12 @@ async fn serve_release(release: Release, options: Options, layers: Layers) -> Re
         .describe(|package| *package = described)
         .takes_over(generic_resource().into_iter().collect());
     let around = layers.clone();
-    let source = package.source_of_each(move || {
-        Ok::<_, TypedError>(around.around(released(&release, scripts.clone())?, &release.address))
+    let release = Arc::new(release);
+    let served = Arc::clone(&release);
+    let plugin = package.source_of_each(move || {
+        Ok::<_, TypedError>(around.around(released(&served, scripts.clone())?, &served.address))
     });
+    let source = ReleaseSource { release, plugin };
     let shutdown = async {
         layers.end(ShutdownReason::Complete).await;
         runtime.shutdown().await;

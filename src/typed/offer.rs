@@ -15,6 +15,9 @@ use serde_json::Value as Json;
 /// The largest offer that is read, in bytes of JSON: thousands of components.
 const LARGEST: u64 = 32 << 20;
 
+/// The type of the `deno` setting, which grows with denobridge and not with the scripts.
+const DENO_SETTINGS: &str = "type ProviderDeno";
+
 /// Marks what must be given.
 const REQUIRED: &str = "!";
 
@@ -86,11 +89,16 @@ impl Offer {
         Self(offer)
     }
 
+    /// The names of the resources that `now` no longer offers.
+    pub fn missing_resources<'a>(&'a self, now: &'a Self) -> impl Iterator<Item = &'a str> {
+        self.0.keys().filter(|name| !now.0.contains_key(*name)).filter_map(|name| name.strip_prefix("resource "))
+    }
+
     /// How `now` differs from this, which an SDK was made of.
     #[must_use]
     pub fn changes(&self, now: &Self) -> Changes {
         let mut changes = Changes::default();
-        for (name, then) in &self.0 {
+        for (name, then) in self.0.iter().filter(|(name, _)| *name != DENO_SETTINGS) {
             match now.0.get(name) {
                 Some(now) => then.compare(name, now, &mut changes),
                 None => changes.breaking.push(format!("{name} is gone")),
@@ -294,6 +302,12 @@ mod tests {
             told(|now| now["types"]["infra:index:BucketWebsite"]["properties"]["index"] = json!({"type": "string"})),
         ];
         insta::assert_snapshot!(all.join("\n--\n"));
+    }
+
+    #[test]
+    fn a_new_deno_setting_is_not_a_script_change() {
+        let offer = |settings| Offer::of(&json!({"types": {"infra:index:ProviderDeno": {"properties": settings}}}));
+        assert!(offer(json!({})).changes(&offer(json!({"added": {"type": "boolean"}}))).is_empty());
     }
 
     #[test]

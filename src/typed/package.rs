@@ -23,6 +23,20 @@ pub struct ScriptPackage {
     pub scripts: Vec<PackageScript>,
 }
 
+impl ScriptPackage {
+    /// A copy of the package with other scripts.
+    pub(super) fn with_scripts<'s>(&self, scripts: impl IntoIterator<Item = &'s PackageScript>) -> Self {
+        Self {
+            name: self.name.clone(),
+            version: self.version.clone(),
+            description: self.description.clone(),
+            config: self.config.clone(),
+            config_file: self.config_file.clone(),
+            scripts: scripts.into_iter().cloned().collect(),
+        }
+    }
+}
+
 /// A script that says what it is.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

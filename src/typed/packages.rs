@@ -16,14 +16,15 @@ use denobridge_core::call::LogLevel;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{Conventions, PackageError, PackageOptions, ServedPackage};
 use denobridge_registry::Environment;
-use denobridge_sdk_gen::{BasePlugin, generate};
+use denobridge_sdk_gen::BasePlugin;
 
 use super::collect::{Collector, CollectorOptions};
-use super::folder::{self, Manifest, Opened, Wishes};
+use super::folder::{self, Host, Inventory, Manifest, Opened, Skipped, Wishes};
 use super::location::{WantedScripts, is_local, is_url, local};
 use super::offer::{Changes, Offer};
 use super::parameter::{Kept, Pin, ScriptParameter};
 use super::remote::Remote;
+use super::sdk::{self, Target};
 use super::{RecordedScripts, ScriptPackage, TypedError, component_names, provider, type_prefix};
 use crate::bridged::{PluginIdentity, kept_path};
 use crate::layers::Layers;
@@ -40,6 +41,13 @@ pub struct ScriptPackages {
     environment: Environment,
     runtime: Runtime,
     layers: Layers,
+}
+
+/// A package loaded from a folder or a URL.
+struct Loaded {
+    opened: Opened,
+    pin: Option<Pin>,
+    skipped: Skipped,
 }
 
 impl ScriptPackages {
@@ -62,7 +70,7 @@ impl ScriptPackages {
     pub async fn by_arguments(&self, call: &Call, wanted: &WantedScripts) -> Result<ServedPackage, PackageError> {
         let wishes = Wishes { name: wanted.name.clone(), allow: wanted.allow.clone(), is_known: false };
         let opened = self.open(call, &wanted.location, &wishes, None).await;
-        let (opened, pin) = opened.map_err(PackageError::Unavailable)?;
+        let Loaded { opened, pin, .. } = opened.map_err(PackageError::Unavailable)?;
         self.plugin.refuse_own_name(&opened.package.name)?;
         if let Some(permissions) = told_permissions(&opened.package) {
             call.log(LogLevel::Info, MODULE, &permissions);
@@ -71,7 +79,9 @@ impl ScriptPackages {
         let mut kept = Kept::new(described.package.name.clone(), described.package.version.clone());
         kept.asks = asks(&described.package);
         kept.allow.clone_from(&wanted.allow);
-        kept.offer = described.offer()?;
+        kept.scripts = Inventory::of(&described.package);
+        kept.target = Target::of_project(&self.environment);
+        kept.offer = described.offer(kept.target)?;
         kept.pin = pin;
         let script = match is_url(&wanted.location) {
             true => wanted.location.clone(),
@@ -94,21 +104,21 @@ impl ScriptPackages {
         })?;
         let again = self.command(&script, &kept);
         let wishes = Wishes { name: Some(kept.name.clone()), allow: kept.allow.clone(), is_known: true };
-        let opened = self.open(call, &script, &wishes, kept.pin.as_ref()).await;
-        let (mut opened, _) = opened.map_err(|reason| {
+        let opened = self.open(call, &script, &wishes, Some(&kept)).await;
+        let Loaded { mut opened, skipped, .. } = opened.map_err(|reason| {
             PackageError::Unavailable(format!(
-                "the SDK of the package {name} was made of {script}: {reason}\nIf the scripts are elsewhere now, or have changed \
-                 on purpose, make the SDK again: {again}\nA stack keeps what it was made with until the next `pulumi up`; until \
-                 then `pulumi refresh` and `pulumi destroy` take the new SDK with `--run-program`."
+                "cannot load the package {name} from {script}: {reason}\nhint: restore the scripts; existing resources cannot \
+                 be refreshed or destroyed without them. If they moved or changed on purpose, regenerate the SDK from their \
+                 current location: {again}\nUntil the next `pulumi up`, pass `--run-program` to `pulumi refresh` and \
+                 `pulumi destroy` to use the new SDK."
             ))
         })?;
         restrict(call, &mut opened.package, &kept, &again);
         // Programs and stacks know the package by the version of the SDK.
         opened.package.version.clone_from(&kept.version);
         let served = self.served(self.describe(call, opened).await?, parameter)?;
-        let changes = kept.offer.changes(&Offer::of(&served.package.schema.to_value()));
-        if !changes.is_empty() {
-            call.log(LogLevel::Warn, MODULE, &told(&kept.name, &changes, &again));
+        for warning in warnings(&kept, &Offer::of(&served.package.schema.to_value()), &skipped, &again) {
+            call.log(LogLevel::Warn, MODULE, &warning);
         }
         Ok(served)
     }
@@ -119,38 +129,33 @@ impl ScriptPackages {
         format!("`pulumi package add {} -- {script} --provider-name {}{allow}`", self.plugin.name, kept.name)
     }
 
-    /// Reads the package. Whoever hangs up is not waited for.
-    async fn open(
-        &self,
-        call: &Call,
-        location: &str,
-        wishes: &Wishes,
-        pin: Option<&Pin>,
-    ) -> Result<(Opened, Option<Pin>), String> {
+    /// Loads the package, unless the call is cancelled. For an existing SDK (`kept`), broken local files are skipped.
+    async fn open(&self, call: &Call, location: &str, wishes: &Wishes, kept: Option<&Kept>) -> Result<Loaded, String> {
         tokio::select! {
-            opened = self.read(call, location, wishes, pin) => opened,
+            opened = self.read(call, location, wishes, kept) => opened,
             () = call.cancellation().cancelled() => Err("cancelled while the scripts were being read".to_owned()),
         }
     }
 
-    async fn read(
-        &self,
-        call: &Call,
-        location: &str,
-        wishes: &Wishes,
-        pin: Option<&Pin>,
-    ) -> Result<(Opened, Option<Pin>), String> {
+    async fn read(&self, call: &Call, location: &str, wishes: &Wishes, kept: Option<&Kept>) -> Result<Loaded, String> {
         let options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
         let collector = Collector::new(options.clone());
         if is_local(location) {
             let place = local(location, &self.environment)?;
-            let opened = folder::open(call, &place, wishes, &collector).await;
-            return opened.map(|opened| (opened, None)).map_err(|error| error.to_string());
+            let loaded = match kept {
+                Some(kept) => {
+                    folder::open_tolerant(call, &place, wishes, &options, &kept.known_scripts(), Host::Pulumi).await
+                }
+                None => folder::open(call, &place, wishes, &collector).await.map(|opened| (opened, Skipped::new())),
+            };
+            let (opened, skipped) = loaded.map_err(|error| error.to_string())?;
+            return Ok(Loaded { opened, pin: None, skipped });
         }
         let cache = options.cache.as_deref().ok_or("there is no place for caches on this machine: set HOME")?;
         let remote = Remote { collector: &collector, deno: &options.deno, cache };
-        let opened = remote.open(call, location, wishes, pin).await;
-        opened.map(|(opened, pin)| (opened, Some(pin))).map_err(|error| error.to_string())
+        let opened = remote.open(call, location, wishes, kept.and_then(|kept| kept.pin.as_ref())).await;
+        let (opened, pin) = opened.map_err(|error| error.to_string())?;
+        Ok(Loaded { opened, pin: Some(pin), skipped: Skipped::new() })
     }
 
     /// Asks the provider that is made of the package what it has.
@@ -220,20 +225,22 @@ impl Described {
         Ok(Self { plugin, provider, schema, options, package, manifest })
     }
 
-    fn generate(&self, options: &PackageOptions) -> Result<denobridge_sdk_gen::Package, PackageError> {
-        generate(&self.schema, options).map_err(|error| cannot_be(&self.package, &error))
+    fn generate(&self, options: &PackageOptions, target: Target) -> Result<denobridge_sdk_gen::Package, PackageError> {
+        sdk::generate(&self.package, &self.schema, options, target).map_err(|error| cannot_be(&self.package, &error))
     }
 
     /// What programs can use.
-    fn offer(&self) -> Result<Offer, PackageError> {
-        Ok(Offer::of(&self.generate(&self.options)?.schema.to_value()))
+    fn offer(&self, target: Target) -> Result<Offer, PackageError> {
+        Ok(Offer::of(&self.generate(&self.options, target)?.schema.to_value()))
     }
 
     /// The package, to be found again by `parameter`, or that of a plugin of its own.
     pub fn served(self, parameter: Option<&[u8]>) -> Result<ServedPackage, PackageError> {
         let PluginIdentity { name, version } = self.plugin.clone();
         let parameterization = parameter.map(|bytes| BasePlugin { name, version, parameter: bytes.to_vec() });
-        let package = self.generate(&PackageOptions { parameterization, ..self.options.clone() })?;
+        let stored = parameter.and_then(|bytes| ScriptParameter::read(bytes).ok());
+        let target = stored.map_or(Target::Portable, |stored| stored.denobridge.target);
+        let package = self.generate(&PackageOptions { parameterization, ..self.options.clone() }, target)?;
         Ok(ServedPackage {
             provider: self.provider,
             package,
@@ -282,6 +289,28 @@ fn restrict(call: &Call, package: &mut ScriptPackage, kept: &Kept, again: &str) 
             call.log(LogLevel::Warn, MODULE, &message);
         }
     }
+}
+
+/// Describes the differences between the SDK and the scripts that loaded.
+fn warnings(kept: &Kept, now: &Offer, skipped: &Skipped, again: &str) -> Vec<String> {
+    let skipping = |(file, reason)| format!("skipping {file} in the package {}:\n{reason}", kept.name);
+    let mut warnings: Vec<String> = skipped.iter().map(skipping).collect();
+    for resource in kept.offer.missing_resources(now) {
+        let file = kept.scripts.file_of(resource).map_or("its script", String::as_str);
+        let hint = match skipped.contains_key(file) {
+            true => format!("fix {file}"),
+            false => {
+                format!("restore {file} if a stack still has such resources. Otherwise, regenerate the SDK: {again}")
+            }
+        };
+        warnings.push(format!("the resource {resource} of the package {} is unavailable\nhint: {hint}", kept.name));
+    }
+    // Regenerating the SDK is the wrong advice while scripts are broken or missing.
+    let changes = kept.offer.changes(now);
+    if warnings.is_empty() && !changes.is_empty() {
+        warnings.push(told(&kept.name, &changes, again));
+    }
+    warnings
 }
 
 /// What has changed since an SDK was made.

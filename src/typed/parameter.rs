@@ -9,7 +9,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::folder::Inventory;
 use super::offer::Offer;
+use super::sdk::Target;
 
 /// The form that is written here. One of a later version of ours has a higher number.
 const FORM: u32 = 1;
@@ -44,6 +46,12 @@ pub struct Kept {
     /// For a package that comes from elsewhere: what pins it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pin: Option<Pin>,
+    /// The components that each script defined.
+    #[serde(default, skip_serializing_if = "Inventory::is_empty")]
+    pub(super) scripts: Inventory,
+    /// The languages that the SDK was generated for.
+    #[serde(default)]
+    pub(super) target: Target,
 }
 
 /// What pins a package that comes from elsewhere.
@@ -57,10 +65,25 @@ pub struct Pin {
 }
 
 impl Kept {
+    /// The scripts that the SDK was generated from. Older SDKs list only the files that request permissions.
+    pub(super) fn known_scripts(&self) -> Inventory {
+        if self.scripts.is_empty() { Inventory::partial(self.asks.keys().cloned()) } else { self.scripts.clone() }
+    }
+
     /// What is kept of a package that was just read.
     #[must_use]
     pub fn new(name: String, version: String) -> Self {
-        Self { form: FORM, name, version, asks: BTreeMap::new(), allow: Vec::new(), offer: Offer::default(), pin: None }
+        Self {
+            form: FORM,
+            name,
+            version,
+            asks: BTreeMap::new(),
+            allow: Vec::new(),
+            offer: Offer::default(),
+            pin: None,
+            scripts: Inventory::default(),
+            target: Target::default(),
+        }
     }
 }
 

@@ -8,13 +8,22 @@
 //!
 //! Nothing is asked of the scripts at the start.
 
-use denobridge_pulumi::PackageOptions;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use denobridge_core::schema::ProviderSchema;
+use denobridge_core::{Call, Provider};
+use denobridge_pulumi::{OwnPackage, PackageError, PackageOptions, PackageSource, Parameter, ServedPackage};
+use denobridge_sdk_gen::Package;
 use serde::{Deserialize, Serialize};
 
-use super::folder::Manifest;
+use super::folder::{Manifest, Skipped};
 use super::packages::package_options;
-use super::{ScriptPackage, TypedError};
+use super::unavailable::{guarded_provider, placeholders};
+use super::{PackageScript, ScriptPackage, TypedError, sdk};
 use crate::deno::command::NO_CONFIG;
+use crate::packages::schema_of;
+use crate::scripted::Runtime;
 use crate::sidecar::{FORM, Sidecar, SidecarError};
 
 /// What a released package is.
@@ -32,13 +41,33 @@ pub struct Release {
     /// What its provider is made of. Where its scripts are is relative to the release's folder in the file, and absolute once
     /// it was found.
     pub package: ScriptPackage,
+    /// Resources of earlier releases that the package no longer defines.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    removed: Vec<PackageScript>,
 }
 
 impl Release {
     /// A release of a package whose scripts' locations are relative to the release's folder.
     #[must_use]
     pub fn new(address: String, manifest: Manifest, package: ScriptPackage) -> Self {
-        Self { form: FORM, address, download_url: None, manifest, package }
+        Self { form: FORM, address, download_url: None, manifest, package, removed: Vec::new() }
+    }
+
+    /// Records the resources that `previous` had and this release lacks.
+    pub(crate) fn record_removed(&mut self, previous: Self) {
+        let earlier = [previous.package.scripts, previous.removed].concat();
+        self.removed = placeholders(&self.package, earlier, &Skipped::new());
+    }
+
+    /// The provider to serve to Terraform.
+    pub(crate) fn terraform_provider(&self, runtime: Runtime) -> Result<Arc<dyn Provider>, TypedError> {
+        guarded_provider(&self.package, &self.removed, &Skipped::new(), runtime)
+    }
+
+    /// Generates the Pulumi package from the provider's schema.
+    pub(crate) fn pulumi_package(&self, schema: &ProviderSchema) -> Result<Package, String> {
+        let options = self.package_options().map_err(|error| error.to_string())?;
+        sdk::generate(&self.package, schema, &options, sdk::Target::Portable).map_err(|error| error.to_string())
     }
 
     /// The package as Pulumi's schema describes it.
@@ -83,6 +112,21 @@ impl Release {
             script.location = absolute(&script.location);
         }
         Ok(release)
+    }
+}
+
+/// Serves a release to Pulumi with the same schema that `denobridge build` wrote to `schema.json`.
+pub(crate) struct ReleaseSource {
+    pub release: Arc<Release>,
+    pub plugin: OwnPackage,
+}
+
+#[async_trait]
+impl PackageSource for ReleaseSource {
+    async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
+        let served = self.plugin.resolve(call, parameter).await?;
+        let package = schema_of(call, &*served.provider).await.and_then(|schema| self.release.pulumi_package(&schema));
+        Ok(ServedPackage { package: package.map_err(PackageError::Unavailable)?, ..served })
     }
 }
 

@@ -20,6 +20,8 @@ use sha2::{Digest as _, Sha256};
 use super::collect::Collector;
 use super::folder::{Assembly, FolderError, MANIFEST, Manifest, Opened, Wishes, is_pattern};
 use super::parameter::Pin;
+use crate::deno::command::{ConfigurationFile, Location};
+use crate::deno::imports::Imports;
 use crate::deno::{Deno, causes};
 use crate::files::{hexadecimal, write_aside};
 
@@ -97,8 +99,16 @@ impl Remote<'_> {
         let deno = self.deno.locate().await.map_err(|error| failed(&error.to_string()))?;
         let folder = tempfile::tempdir().map_err(|error| failed(&error.to_string()))?;
         let lock = folder.path().join("deno.lock");
+        let scripts: Vec<_> = addresses.iter().cloned().map(Location::Remote).collect();
+        let flags = Imports::new(&ConfigurationFile::Off, None, &scripts)
+            .flags()
+            .map_err(|error| failed(&error.to_string()))?;
         let mut command = tokio::process::Command::new(deno);
-        command.args(["cache", "--quiet", "--no-config", "--frozen=false", "--lock"]).arg(&lock).args(addresses);
+        command
+            .args(["cache", "--quiet", "--no-config", "--frozen=false", "--lock"])
+            .arg(&lock)
+            .args(flags)
+            .args(addresses);
         command.current_dir(folder.path()).stdin(Stdio::null()).kill_on_drop(true);
         // What Deno says is for people, and who asked for backtraces did not mean Deno's own.
         command.env("NO_COLOR", "1").env("RUST_BACKTRACE", "0");

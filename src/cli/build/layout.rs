@@ -8,6 +8,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::BuildError;
 use super::archive::{self, Content, Entry};
+use super::mirror::installable_version;
 use super::target::Target;
 use crate::files::{copy_aside, hexadecimal};
 use crate::typed::Release;
@@ -54,11 +55,9 @@ impl Layout<'_> {
         Ok(files)
     }
 
-    /// The provider in a folder that Terraform takes providers from: the zips of the release, which `terraform` has made in
-    /// its folder.
+    /// Copies the archives that [`Self::terraform`] wrote to `release` into the provider's `folder` in a mirror.
     pub(super) fn mirror(&self, folder: &Path, release: &Path) -> Result<Vec<PathBuf>, BuildError> {
-        let folder = folder.join(&self.release.address);
-        std::fs::create_dir_all(&folder).map_err(writing(&folder))?;
+        std::fs::create_dir_all(folder).map_err(writing(folder))?;
         let mut files = Vec::new();
         for target in self.targets {
             let name = self.zip_name(target);
@@ -89,7 +88,7 @@ impl Layout<'_> {
     }
 
     fn beginning(&self) -> String {
-        format!("terraform-provider-{}_{}", self.name(), self.version())
+        format!("terraform-provider-{}_{}", self.name(), installable_version(self.version()))
     }
 
     fn zip_name(&self, target: &Target) -> String {
@@ -97,7 +96,7 @@ impl Layout<'_> {
     }
 
     fn terraform_program(&self, target: &Target) -> String {
-        format!("terraform-provider-{}_v{}{}", self.name(), self.version(), target.suffix())
+        format!("terraform-provider-{}_v{}{}", self.name(), installable_version(self.version()), target.suffix())
     }
 
     /// The program, what says what it serves, and the scripts.
@@ -113,7 +112,7 @@ impl Layout<'_> {
     }
 }
 
-fn writing(path: &Path) -> impl FnOnce(std::io::Error) -> BuildError {
+pub(super) fn writing(path: &Path) -> impl FnOnce(std::io::Error) -> BuildError {
     let path = path.to_owned();
     move |reason| BuildError::Write { path, reason }
 }
@@ -174,7 +173,7 @@ mod tests {
         // Nothing can be made of it once more.
         std::fs::remove_file(path("program")).unwrap();
         for _ in 0..2 {
-            let mirrored = layout.mirror(&path("mirror"), &path("terraform")).unwrap();
+            let mirrored = layout.mirror(&path("mirror/example.com/acme/infra"), &path("terraform")).unwrap();
             assert_eq!(mirrored.len(), 2);
             for (mirrored, made) in mirrored.iter().zip(&made) {
                 assert!(mirrored.starts_with(path("mirror/example.com/acme/infra")), "{}", mirrored.display());

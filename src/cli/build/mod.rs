@@ -9,7 +9,9 @@
 //! The scripts are asked here what they are, so that nobody has to ask them when the provider starts.
 
 mod archive;
+pub(super) mod dev;
 mod layout;
+mod mirror;
 mod modules;
 mod target;
 
@@ -22,10 +24,10 @@ use denobridge_core::Call;
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::schema::ProviderSchema;
 use denobridge_framework::documentation::{self, Documentation};
-use denobridge_sdk_gen::generate;
 use thiserror::Error;
 
 use self::layout::Layout;
+use self::mirror::{Address, installable_version, previous_release, reject_conflicts};
 use self::modules::{Files, ModulesError};
 use self::target::Target;
 use super::tell;
@@ -35,25 +37,35 @@ use crate::scripted::{Runtime, ScriptedOptions};
 use crate::typed::folder::{self, FolderError, Opened, Wishes};
 use crate::typed::{self, CollectError, Collector, CollectorOptions, Release, TypedError};
 
+/// Arguments shared by `denobridge build` and `denobridge dev`.
+#[derive(Debug, Args)]
+struct PackageArguments {
+    /// The package: a folder of scripts, or one script.
+    #[arg(value_name = "PATH")]
+    path: PathBuf,
+    /// Override the version in denobridge.json.
+    #[arg(long, value_name = "VERSION")]
+    version: Option<String>,
+    /// The provider's source address: [HOSTNAME/]NAMESPACE/NAME. Defaults to local/NAME.
+    #[arg(long, value_name = "ADDRESS")]
+    address: Option<String>,
+    /// Request a permission in addition to those in denobridge.json. May be repeated.
+    #[arg(long, value_name = "PERMISSION")]
+    allow: Vec<String>,
+}
+
 /// Arguments of `denobridge build`.
 #[derive(Debug, Args)]
 pub struct Arguments {
-    /// The package: a folder of scripts, or one script.
-    #[arg(value_name = "PATH")]
-    package: PathBuf,
+    #[command(flatten)]
+    package: PackageArguments,
     /// Where to put it; must not be there, or be empty.
     #[arg(long, value_name = "FOLDER", default_value = "dist")]
     out: PathBuf,
-    /// The version to release, if not the one in denobridge.json.
-    #[arg(long, value_name = "VERSION")]
-    version: Option<String>,
-    /// The provider's source address for Terraform: [HOSTNAME/]NAMESPACE/NAME. Without it, local/NAME.
-    #[arg(long, value_name = "ADDRESS")]
-    address: Option<String>,
     /// This program for another platform, by Go's names: linux_arm64=PATH. May be repeated. Without it, this one for this machine.
     #[arg(long, value_name = "PLATFORM=PATH")]
     binary: Vec<Target>,
-    /// A folder that Terraform is told to take providers from (`filesystem_mirror`), to add the provider to.
+    /// Also add the provider to this filesystem mirror, for Terraform and OpenTofu.
     #[arg(long, value_name = "FOLDER")]
     mirror: Option<PathBuf>,
     /// Make the plugin for Pulumi too.
@@ -65,9 +77,6 @@ pub struct Arguments {
     /// Signs the sums: a command that gets their file as its last word and leaves a detached signature beside it, as FILE.sig.
     #[arg(long, value_name = "COMMAND")]
     sign: Option<String>,
-    /// A permission that scripts ask for beside those in denobridge.json. May be repeated.
-    #[arg(long, value_name = "PERMISSION")]
-    allow: Vec<String>,
 }
 
 /// Why nothing was built.
@@ -88,7 +97,9 @@ enum BuildError {
     #[error("{} is not empty: name another folder with --out, or remove it", .0.display())]
     NotEmpty(PathBuf),
     #[error("the package cannot be one of Pulumi: {0}")]
-    Pulumi(#[from] denobridge_sdk_gen::SchemaError),
+    Pulumi(String),
+    #[error("a mirror cannot hold a release and live scripts with the same version\nhint: pass another --version, or remove {}", .0.join(" and "))]
+    MirrorConflict(Vec<String>),
     #[error("the provider does not tell its schema: {0}")]
     Schema(String),
     #[error("the documentation cannot be written: {0}")]
@@ -112,13 +123,19 @@ async fn build(arguments: Arguments) -> Result<String, BuildError> {
     }
     let call = Call::new().with_log(Arc::new(Console));
     let options = CollectorOptions::from_environment()?;
-    let opened = open(&call, &arguments, Collector::new(options.clone())).await?;
+    let opened = open(&call, &arguments.package, Collector::new(options.clone())).await?;
     let schema = schema(&call, &opened).await?;
     let deno = options.deno.locate().await?;
-    let files = Files::of(&opened.package, &folder::root(&arguments.package), &deno).await?;
-    let address = address(arguments.address.as_deref(), &opened.package.name)?;
-    let mut release = Release::new(address, opened.manifest.clone(), files.relative(&opened.package));
+    let files = Files::of(&opened.package, &folder::root(&arguments.package.path), &deno).await?;
+    let (name, version) = (&opened.package.name, installable_version(&opened.package.version));
+    let address = Address::parse(arguments.package.address.as_deref(), name)?;
+    let mirrors = arguments.mirror.as_deref().map(|mirror| address.folders(mirror)).unwrap_or_default();
+    reject_conflicts(mirrors.iter().map(|folder| folder.join(version)))?;
+    let mut release = Release::new(address.qualified(), opened.manifest.clone(), files.relative(&opened.package));
     release.download_url.clone_from(&arguments.download_url);
+    if let Some(previous) = previous_release(&mirrors, name, version) {
+        release.record_removed(previous);
+    }
     let targets = match arguments.binary.is_empty() {
         true => vec![Target::of_process().map_err(BuildError::Ourselves)?],
         false => arguments.binary.clone(),
@@ -129,16 +146,16 @@ async fn build(arguments: Arguments) -> Result<String, BuildError> {
     let pages = Documentation::new(typed::type_prefix(&opened.package)?, Arc::clone(&schema)).generate().pages;
     documentation::write(&arguments.out, &pages)?;
     if arguments.pulumi {
-        let package = generate(&schema, &release.package_options()?)?;
+        let package = release.pulumi_package(&schema).map_err(BuildError::Pulumi)?;
         made.extend(layout.pulumi(&arguments.out.join("pulumi"), &package.schema.to_value())?);
     }
-    if let Some(mirror) = &arguments.mirror {
+    for mirror in &mirrors {
         made.extend(layout.mirror(mirror, &terraform)?);
     }
     Ok(told(&opened, &made, &arguments))
 }
 
-async fn open(call: &Call, arguments: &Arguments, collector: Collector) -> Result<Opened, BuildError> {
+async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -> Result<Opened, BuildError> {
     let wrong = |option: &'static str, given: &str, problem: String| BuildError::Argument {
         option,
         given: given.to_owned(),
@@ -148,31 +165,13 @@ async fn open(call: &Call, arguments: &Arguments, collector: Collector) -> Resul
         folder::check_permission(entry).map_err(|problem| wrong("allow", entry, problem))?;
     }
     let wishes = Wishes { allow: arguments.allow.clone(), ..Wishes::default() };
-    let mut opened = folder::open(call, &arguments.package, &wishes, &collector).await?;
+    let mut opened = folder::open(call, &arguments.path, &wishes, &collector).await?;
     if let Some(version) = &arguments.version {
         let parsed = semver::Version::parse(version);
         parsed.map_err(|error| wrong("version", version, format!("it is no version, such as 1.2.0: {error}")))?;
         opened.package.version.clone_from(version);
     }
     Ok(opened)
-}
-
-/// The provider's whole address.
-fn address(given: Option<&str>, name: &str) -> Result<String, BuildError> {
-    let Some(given) = given else { return Ok(format!("registry.terraform.io/local/{name}")) };
-    let wrong = |problem: &str| BuildError::Argument {
-        option: "address",
-        given: given.to_owned(),
-        problem: problem.to_owned(),
-    };
-    let parts: Vec<&str> = given.split('/').collect();
-    if parts.iter().any(|part| part.is_empty()) || !(2..=3).contains(&parts.len()) {
-        return Err(wrong("an address is [HOSTNAME/]NAMESPACE/NAME"));
-    }
-    if parts.last() != Some(&name) {
-        return Err(wrong(&format!("it must end with the package's name, {name}")));
-    }
-    Ok(if parts.len() == 2 { format!("registry.terraform.io/{given}") } else { given.to_owned() })
 }
 
 /// What the provider is to Terraform, by which all of it is described.

@@ -40,6 +40,11 @@ impl Assembly<'_> {
         wishes: &Wishes,
     ) -> Result<Opened, FolderError> {
         let scripts = self.scripts(call, collected, wishes)?;
+        self.with_scripts(scripts, wishes)
+    }
+
+    /// The package that consists of `scripts`.
+    pub(super) fn with_scripts(self, scripts: Vec<PackageScript>, wishes: &Wishes) -> Result<Opened, FolderError> {
         let package = ScriptPackage {
             name: self.name(wishes.name.as_deref())?,
             version: self.manifest.version.clone().unwrap_or_else(|| NO_VERSION.to_owned()),
@@ -98,7 +103,7 @@ impl Assembly<'_> {
         Ok(scripts)
     }
 
-    fn script(&self, file: String, description: Description, allow: &[String]) -> PackageScript {
+    pub(super) fn script(&self, file: String, description: Description, allow: &[String]) -> PackageScript {
         let mut asks = Vec::new();
         // Functions run without any permission.
         if description.kind != Kind::Function {

@@ -23,9 +23,20 @@ pub(super) struct Candidate {
     pub is_named: bool,
 }
 
+/// How to treat a missing script or an unreadable subfolder.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Missing {
+    Fail,
+    Skip,
+}
+
 /// The files that may be scripts, in order: those that `named` says, or all that are not excluded by their names.
-pub(super) fn candidates(folder: &Path, named: Option<&[String]>) -> Result<Vec<Candidate>, FolderError> {
-    let found = Walk { folder, files: Vec::new() }.run()?;
+pub(super) fn candidates(
+    folder: &Path,
+    named: Option<&[String]>,
+    missing: Missing,
+) -> Result<Vec<Candidate>, FolderError> {
+    let found = Walk { folder, files: Vec::new() }.run(missing)?;
     let Some(named) = named else {
         return Ok(found.into_iter().map(|file| Candidate { file, is_named: false }).collect());
     };
@@ -36,13 +47,15 @@ pub(super) fn candidates(folder: &Path, named: Option<&[String]>) -> Result<Vec<
         if is_pattern(plain) {
             let matcher = pattern(plain)?;
             let mut matching = found.iter().filter(|file| matcher.is_match(file)).peekable();
-            matching.peek().ok_or_else(nothing)?;
+            if matching.peek().is_none() && missing == Missing::Fail {
+                return Err(nothing());
+            }
             for file in matching {
                 files.entry(file.clone()).or_insert(false);
             }
         } else if is_inside(plain) && folder.join(plain).is_file() {
             files.insert(plain.to_owned(), true);
-        } else {
+        } else if missing == Missing::Fail {
             return Err(nothing());
         }
     }
@@ -88,10 +101,13 @@ struct Walk<'a> {
 }
 
 impl Walk<'_> {
-    fn run(mut self) -> Result<Vec<String>, FolderError> {
+    fn run(mut self, missing: Missing) -> Result<Vec<String>, FolderError> {
         let mut open = vec![(self.folder.to_owned(), String::new())];
         while let Some((folder, prefix)) = open.pop() {
-            self.read(&folder, &prefix, &mut open)?;
+            match self.read(&folder, &prefix, &mut open) {
+                Err(FolderError::Unreadable { .. }) if missing == Missing::Skip && !prefix.is_empty() => {}
+                result => result?,
+            }
         }
         self.files.sort();
         Ok(self.files)
@@ -136,7 +152,7 @@ mod tests {
     fn found(folder: &Path, named: &[&str]) -> Result<Vec<String>, String> {
         let named: Vec<String> = named.iter().map(|name| (*name).to_owned()).collect();
         let named = Some(named).filter(|named| !named.is_empty());
-        candidates(folder, named.as_deref())
+        candidates(folder, named.as_deref(), Missing::Fail)
             .map(|found| found.into_iter().map(|found| found.file).collect())
             .map_err(|error| error.to_string().replace(folder.to_str().unwrap(), "DIR"))
     }

@@ -4,7 +4,9 @@
 mod assembly;
 mod error;
 mod files;
+mod isolation;
 mod manifest;
+mod tolerant;
 
 use std::path::{Path, PathBuf};
 
@@ -12,10 +14,12 @@ use denobridge_core::Call;
 
 pub(crate) use assembly::Assembly;
 pub use error::FolderError;
+pub(crate) use isolation::{Host, Inventory};
 pub use manifest::{MANIFEST, Manifest, check_name, check_permission, name_of};
+pub(crate) use tolerant::{Skipped, open_tolerant};
 
-use self::files::Candidate;
 pub(crate) use self::files::is_pattern;
+use self::files::{Candidate, Missing};
 use super::ScriptPackage;
 use super::collect::Collector;
 
@@ -53,20 +57,10 @@ struct Folder {
 /// # Errors
 /// There is none; says what to do about it.
 pub async fn open(call: &Call, place: &Path, wishes: &Wishes, collector: &Collector) -> Result<Opened, FolderError> {
-    let Folder { root, manifest, stem, candidates } = Folder::at(place)?;
-    let files: Vec<String> = candidates.iter().map(|candidate| candidate.file.clone()).collect();
-    let collected = collector.collect(call, &root, None, &files).await;
+    let folder = Folder::at(place, Missing::Fail)?;
+    let collected = collector.collect(call, &folder.root, None, &folder.files()).await;
     let collected = collected.map_err(|error| FolderError::Unasked { reason: error.to_string() })?;
-    let assembly = Assembly {
-        place: &root.display().to_string(),
-        manifest,
-        stem: &stem,
-        locations: files.into_iter().map(|file| (file.clone(), root.join(&file).display().to_string())).collect(),
-        // Deno finds it from where the script is.
-        config_file: None,
-        named: candidates.into_iter().filter(|candidate| candidate.is_named).map(|candidate| candidate.file).collect(),
-    };
-    assembly.package(call, collected, wishes)
+    folder.assembly(&folder.root.display().to_string()).package(call, collected, wishes)
 }
 
 /// The folder of a package at `place`, in which its files are.
@@ -78,7 +72,25 @@ pub fn root(place: &Path) -> PathBuf {
 }
 
 impl Folder {
-    fn at(place: &Path) -> Result<Self, FolderError> {
+    fn files(&self) -> Vec<String> {
+        self.candidates.iter().map(|candidate| candidate.file.clone()).collect()
+    }
+
+    fn assembly<'a>(&'a self, place: &'a str) -> Assembly<'a> {
+        let location = |file: String| (file.clone(), self.root.join(file).display().to_string());
+        let named = self.candidates.iter().filter(|candidate| candidate.is_named);
+        Assembly {
+            place,
+            manifest: self.manifest.clone(),
+            stem: &self.stem,
+            locations: self.files().into_iter().map(location).collect(),
+            // Deno finds it from where the script is.
+            config_file: None,
+            named: named.map(|candidate| candidate.file.clone()).collect(),
+        }
+    }
+
+    fn at(place: &Path, missing: Missing) -> Result<Self, FolderError> {
         let place = match place.file_name() {
             Some(name) if name == MANIFEST => root(place),
             _ => place.to_owned(),
@@ -89,7 +101,7 @@ impl Folder {
         let stem = |stem: Option<&std::ffi::OsStr>| stem.unwrap_or_default().to_string_lossy().into_owned();
         if place.is_dir() {
             let manifest = Manifest::of_folder(&place)?;
-            let candidates = files::candidates(&place, manifest.scripts.as_deref())?;
+            let candidates = files::candidates(&place, manifest.scripts.as_deref(), missing)?;
             // Of a path that ends with `..`, only the resolved one has a name.
             let resolved = place.canonicalize().unwrap_or_else(|_| place.clone());
             return Ok(Self { stem: stem(resolved.file_name()), root: place, manifest, candidates });

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use denobridge_core::cty::Type;
+use denobridge_sdk_gen::ElementType;
 use denobridge_sdk_gen::native::{self, Level};
 use serde_json::{Map, Value as Json};
 
@@ -14,6 +15,7 @@ use crate::scripted::values;
 use crate::typed::TypedError;
 use crate::typed::error::SchemaFault;
 use crate::typed::names::{camel_case, snake_case};
+use crate::typed::sdk::EXACT_TYPES;
 
 /// The properties of a schema that must be an object's.
 pub(in crate::typed) fn read_object(schema: &Json, place: &Place<'_>) -> Result<Vec<Property>, TypedError> {
@@ -43,6 +45,19 @@ struct Part {
     shape: Shape,
     facts: Facts,
     nullable: bool,
+}
+
+impl Part {
+    /// Records the SDK type of this element in the facts of its collection.
+    fn describe_element(&self, collection: &mut Facts) {
+        collection.exact_types |= self.facts.exact_types;
+        collection.element = match &self.shape {
+            // Pulumi's unions cannot include null.
+            Shape::Anything { union_of } if !self.nullable => Some(ElementType::Union(union_of.clone())),
+            _ if !self.facts.allowed.is_empty() => Some(ElementType::Enum(self.facts.allowed.clone())),
+            _ => self.facts.element.clone(),
+        };
+    }
 }
 
 impl Reader<'_> {
@@ -189,6 +204,7 @@ impl Reader<'_> {
             Some(schema @ Json::Object(_)) => {
                 let element = self.value(schema, &flat.followed, &place.elements())?;
                 facts.sensitive |= element.facts.sensitive;
+                element.describe_element(facts);
                 Ok(Shape::Map(Box::new(element.shape)))
             }
             _ => Ok(anything()),
@@ -201,6 +217,7 @@ impl Reader<'_> {
             Some(schema @ (Json::Object(_) | Json::Bool(true))) => {
                 let element = self.value(schema, &flat.followed, &place.elements())?;
                 facts.sensitive |= element.facts.sensitive;
+                element.describe_element(facts);
                 Ok(Shape::List(Box::new(element.shape)))
             }
             _ => {
@@ -303,6 +320,8 @@ fn facts(keywords: &Map<String, Json>) -> Facts {
         autonamed: flag("x-autonamed"),
         default: None,
         allowed: Vec::new(),
+        element: None,
+        exact_types: flag(EXACT_TYPES),
     }
 }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_sdk_gen::ElementType;
 
 use crate::typed::names::pascal_case;
 
@@ -67,6 +68,10 @@ pub(in crate::typed) struct Facts {
     pub default: Option<Value>,
     /// The only values that it may have; empty for any.
     pub allowed: Vec<Value>,
+    /// The innermost element type of an array or map, if it is an enum or a union.
+    pub element: Option<ElementType>,
+    /// Whether SDKs use exact element types here and in nested properties.
+    pub exact_types: bool,
 }
 
 impl Property {

@@ -1,0 +1,75 @@
+//! `denobridge dev`: installs a provider that runs a package's scripts from their source folder.
+
+use std::env::consts::EXE_SUFFIX;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::sync::Arc;
+
+use clap::Args;
+use denobridge_core::Call;
+use denobridge_registry::Platform;
+
+use super::layout::writing;
+use super::mirror::{Address, installable_version, reject_conflicts};
+use super::{BuildError, Console, PackageArguments, open, schema};
+use crate::cli::install::place::place;
+use crate::cli::tell;
+use crate::sidecar::Sidecar;
+use crate::typed::folder::Skipped;
+use crate::typed::{Collector, CollectorOptions, LivePackage, told_permissions};
+
+/// Arguments of `denobridge dev`.
+#[derive(Debug, Args)]
+pub struct Arguments {
+    #[command(flatten)]
+    package: PackageArguments,
+    /// The filesystem mirror to install into. Terraform and OpenTofu search the default in their working directory.
+    #[arg(long, value_name = "FOLDER", default_value = "terraform.d/plugins")]
+    mirror: PathBuf,
+}
+
+/// Installs the provider and prints the next steps.
+pub async fn run(arguments: Arguments) -> ExitCode {
+    tell(install(&arguments).await)
+}
+
+async fn install(Arguments { package, mirror }: &Arguments) -> Result<String, BuildError> {
+    let call = Call::new().with_log(Arc::new(Console));
+    let opened = open(&call, package, Collector::new(CollectorOptions::from_environment()?)).await?;
+    schema(&call, &opened).await?;
+    let (name, version) = (&opened.package.name, installable_version(&opened.package.version));
+    let address = Address::parse(package.address.as_deref(), name)?;
+    let folders = address.folders(mirror);
+    let platform = Platform::current().to_string();
+    let archive = format!("terraform-provider-{name}_{version}_{platform}.zip");
+    reject_conflicts(folders.iter().map(|folder| folder.join(&archive)))?;
+
+    let absolute = |path: &Path| std::path::absolute(path).map_err(writing(path));
+    let live = LivePackage {
+        address: address.qualified(),
+        name: name.clone(),
+        source: absolute(&package.path)?,
+        allow: package.allow.clone(),
+        snapshot: absolute(&mirror.join(address.qualified()).join("schemas.json"))?,
+    };
+    let executable = std::env::current_exe().map_err(BuildError::Ourselves)?;
+    for folder in folders {
+        let folder = folder.join(version).join(&platform);
+        let provider = folder.join(format!("terraform-provider-{name}_v{version}{EXE_SUFFIX}"));
+        place(&executable, &provider, false).map_err(writing(&provider))?;
+        let sidecar = folder.join(Sidecar::file_name(name));
+        live.sidecar().and_then(|content| std::fs::write(&sidecar, content)).map_err(writing(&sidecar))?;
+    }
+    live.update_snapshot(&opened.package, &Skipped::new());
+
+    let permissions = told_permissions(&opened.package).map(|text| format!("\n{text}\n")).unwrap_or_default();
+    Ok(format!(
+        "Installed {source} {version} in {mirror}. Every run loads the current scripts from {path}.\n\n  \
+         terraform {{\n    required_providers {{\n      {name} = {{ source = \"{source}\" }}\n    }}\n  }}\n\n\
+         Next, run `terraform init` or `tofu init`. If .terraform.lock.hcl already lists {source}, delete that entry first.\n\
+         {permissions}",
+        source = address.source,
+        mirror = mirror.display(),
+        path = package.path.display(),
+    ))
+}

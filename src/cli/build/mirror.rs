@@ -1,0 +1,87 @@
+//! Source addresses, and a provider's folders in a filesystem mirror.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use semver::Version;
+
+use super::BuildError;
+use crate::typed::Release;
+
+const TERRAFORM_REGISTRY: &str = "registry.terraform.io";
+const OPENTOFU_REGISTRY: &str = "registry.opentofu.org";
+
+/// A provider's source address, as a configuration spells it.
+pub(super) struct Address {
+    pub source: String,
+    has_host: bool,
+}
+
+impl Address {
+    /// Validates the value of `--address` for the package `name`.
+    pub fn parse(given: Option<&str>, name: &str) -> Result<Self, BuildError> {
+        let source = given.map_or_else(|| format!("local/{name}"), str::to_owned);
+        let invalid = |problem: String| BuildError::Argument { option: "address", given: source.clone(), problem };
+        let parts: Vec<&str> = source.split('/').collect();
+        if parts.iter().any(|part| matches!(*part, "" | "." | "..")) || !(2..=3).contains(&parts.len()) {
+            return Err(invalid("an address is [HOSTNAME/]NAMESPACE/NAME".to_owned()));
+        }
+        if parts.last() != Some(&name) {
+            return Err(invalid(format!("it must end with the package's name, {name}")));
+        }
+        Ok(Self { has_host: parts.len() == 3, source })
+    }
+
+    /// The address with Terraform's default host.
+    pub fn qualified(&self) -> String {
+        if self.has_host { self.source.clone() } else { format!("{TERRAFORM_REGISTRY}/{}", self.source) }
+    }
+
+    /// The provider's folders in `mirror`. Terraform and OpenTofu have different default hosts.
+    pub fn folders(&self, mirror: &Path) -> Vec<PathBuf> {
+        let opentofu = (!self.has_host).then(|| mirror.join(OPENTOFU_REGISTRY).join(&self.source));
+        [mirror.join(self.qualified())].into_iter().chain(opentofu).collect()
+    }
+}
+
+/// The version for Terraform and OpenTofu, which never install 0.0.0.
+pub(super) fn installable_version(version: &str) -> &str {
+    if version == "0.0.0" { "0.0.1" } else { version }
+}
+
+/// Fails if one of `paths` exists. With a release and live scripts under one version, Terraform could pick either.
+pub(super) fn reject_conflicts(paths: impl Iterator<Item = PathBuf>) -> Result<(), BuildError> {
+    let existing: Vec<String> = paths.filter(|path| path.exists()).map(|path| path.display().to_string()).collect();
+    if existing.is_empty() { Ok(()) } else { Err(BuildError::MirrorConflict(existing)) }
+}
+
+/// The newest release in `folders` that is not newer than `version`, if denobridge built it.
+pub(super) fn previous_release(folders: &[PathBuf], name: &str, version: &str) -> Option<Release> {
+    let current = Version::parse(version).ok()?;
+    let entries = folders.iter().flat_map(std::fs::read_dir).flatten().flatten();
+    let archives = entries.filter_map(|entry| {
+        // terraform-provider-NAME_VERSION_OS_ARCH.zip
+        let version = Version::parse(entry.file_name().to_str()?.strip_suffix(".zip")?.split('_').nth(1)?).ok()?;
+        (version <= current).then(|| (version, entry.path()))
+    });
+    let (_, newest) = archives.max()?;
+    let mut archive = zip::ZipArchive::new(File::open(newest).ok()?).ok()?;
+    let sidecar = std::io::read_to_string(archive.by_name(&Release::file_name(name)).ok()?).ok()?;
+    serde_json::from_str(&sidecar).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_address_without_a_host_is_mirrored_for_both_registries() {
+        let folders = |given| Address::parse(given, "infra").map(|address| address.folders(Path::new("m")));
+        let both = ["m/registry.terraform.io/local/infra", "m/registry.opentofu.org/local/infra"];
+        assert_eq!(folders(None).unwrap(), both.map(PathBuf::from));
+        assert_eq!(folders(Some("example.com/acme/infra")).unwrap(), [Path::new("m/example.com/acme/infra")]);
+        for invalid in ["infra", "acme/other", "../../infra", "/acme/infra"] {
+            assert!(folders(Some(invalid)).is_err(), "{invalid}");
+        }
+    }
+}

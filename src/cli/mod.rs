@@ -1,10 +1,12 @@
 //! The command line: what people and their shells call. Each command is a module with its arguments and a `run`.
 
 mod build;
+mod check;
 mod contract;
 mod doctor;
 mod install;
 mod integrations;
+mod local;
 mod new;
 mod replay;
 mod run;
@@ -29,12 +31,19 @@ struct CommandLine {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a script without Terraform or Pulumi, and show all that is said.
+    /// Run a script locally and print each request and response.
     Try(Box<try_script::Arguments>),
-    /// Write a script to begin with, and its test.
+    /// Test a package's resources for permanent diffs and unexpected replacements.
+    ///
+    /// Takes the `examples` of each props schema through create, empty plan, refresh, update, import and destroy. This
+    /// creates real objects, and deletes them afterwards.
+    Check(Box<check::Arguments>),
+    /// Create a package or a script, or update a project's copy of the script library.
     New(new::Arguments),
     /// Make a provider of its own of a package of scripts, for Terraform's registries and for Pulumi.
     Build(Box<build::Arguments>),
+    /// Let Terraform and OpenTofu run a package's scripts without a build.
+    Dev(build::dev::Arguments),
     /// Put this program where Terraform, OpenTofu or Pulumi looks for its plugins.
     Install(install::Arguments),
     /// Look at what the bridge needs on this machine, and say what is wrong and what to do about it.
@@ -73,8 +82,10 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     };
     match command_line.command {
         Command::Try(arguments) => with_threads(try_script::run(&arguments)),
+        Command::Check(arguments) => with_threads(check::run(&arguments)),
         Command::New(arguments) => new::run(&arguments),
         Command::Build(arguments) => with_threads(build::run(*arguments)),
+        Command::Dev(arguments) => with_threads(build::dev::run(arguments)),
         Command::Install(arguments) => install::run(&arguments),
         Command::Doctor(arguments) => with_threads(doctor::run(&arguments)),
         Command::Contract(arguments) => contract::run(&arguments),

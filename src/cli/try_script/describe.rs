@@ -1,63 +1,61 @@
-//! `denobridge try SCRIPT schema`: what a script says of itself, found out as for a typed package.
+//! Loads a script's schema the way a typed package does.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use denobridge_core::call::Call;
 use tokio_util::sync::CancellationToken;
 
-use super::arguments::Arguments;
-use super::printer::Printer;
-use crate::deno::DenoSource;
-use crate::deno::command::Location;
-use crate::deno::command::NO_CONFIG;
-use crate::deno::program::Search;
-use crate::typed::{Collector, CollectorOptions, Outcome};
+use crate::cli::local::package::Settings;
+use crate::deno::command::{Location, NO_CONFIG};
+use crate::typed::Outcome;
 
-/// As for a package, but each time anew, and with the Deno that is named.
-pub(super) fn collector(arguments: &Arguments) -> Result<Collector, String> {
-    let mut options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
-    options.cache = None;
-    if let Some(deno) = arguments.deno.as_deref() {
-        let source = DenoSource::from_environment(Some(deno));
-        options.deno = Search { source, ..Search::from_environment() }.into();
-    }
-    Ok(Collector::new(options))
+/// A script and the result of requesting its schema.
+pub(super) struct Described {
+    pub location: Location,
+    pub outcome: Outcome,
 }
 
-/// Shows the description, as JSON; false if there is none.
-pub(super) async fn show(
-    arguments: &Arguments,
-    collector: Result<Collector, String>,
-    printer: &Printer,
+/// Requests the schema. The script runs without permissions.
+pub(super) async fn describe(
+    script: &str,
+    config_file: Option<&str>,
+    settings: &Settings,
     stop: &CancellationToken,
-) -> Result<bool, String> {
-    let (collector, call) = (collector?, Call::new().with_cancellation(stop.clone()));
+) -> Result<Described, String> {
+    let (collector, call) = (settings.collector()?, Call::new().with_cancellation(stop.clone()));
     let here = std::env::current_dir().map_err(|error| error.to_string())?;
-    let config_file = arguments.config_file.as_deref();
-    let script = &arguments.script;
-    let collected = match Location::parse(script, &here).map_err(|error| error.to_string())? {
+    let location = Location::parse(script, &here).map_err(|error| error.to_string())?;
+    let collected = match &location {
         Location::Remote(address) => {
             let config_file = config_file.filter(|path| *path != NO_CONFIG).map(|path| here.join(path));
-            collector.collect_remote(&call, config_file.as_deref(), &[address]).await
+            collector.collect_remote(&call, config_file.as_deref(), std::slice::from_ref(address)).await
         }
         Location::File(path) => {
             let folder = path.parent().map_or_else(PathBuf::new, PathBuf::from);
-            let file = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-            // The setting starts from where we are, not from where the script is.
+            // `--config-file` is relative to the working directory, not to the script.
             let config_file = config_file.map(|path| here.join(path).display().to_string());
-            collector.collect(&call, &folder, config_file.as_deref(), &[file]).await
+            collector.collect(&call, &folder, config_file.as_deref(), &[file_name(path)]).await
         }
     };
-    match collected.map_err(|error| error.to_string())?.into_iter().next().map(|script| script.outcome) {
-        Some(Outcome::Described(description)) => {
-            let text = serde_json::to_string_pretty(&description).map_err(|error| error.to_string())?;
-            printer.text(&text);
-            Ok(true)
+    let collected = collected.map_err(|error| error.to_string())?.pop();
+    Ok(Described { location, outcome: collected.map_or(Outcome::NotAScript, |script| script.outcome) })
+}
+
+/// The last component of a path or URL.
+pub(super) fn file_name(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// The output of `denobridge try SCRIPT schema`.
+pub(super) fn render(script: &str, outcome: Outcome) -> Result<String, String> {
+    match outcome {
+        Outcome::Described(description) => {
+            serde_json::to_string_pretty(&description).map_err(|error| error.to_string())
         }
-        Some(Outcome::Undescribed) => Err(format!(
+        Outcome::Undescribed => Err(format!(
             "{script} does not say what it is: it has no method `schema`. With the authoring library, give its provider schemas"
         )),
-        Some(Outcome::NotAScript) | None => Err(format!("{script} is no script: it serves nothing")),
-        Some(Outcome::Failed(reason)) => Err(format!("{script}: {reason}")),
+        Outcome::NotAScript => Err(format!("{script} is no script: it serves nothing")),
+        Outcome::Failed(reason) => Err(format!("{script}: {reason}")),
     }
 }

@@ -4,42 +4,33 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::diagnostics::Diagnostic;
 use denobridge_framework::host::{Host, ListedObject};
 
-use super::arguments::{Kind, Wanted};
-use super::findings::Findings;
-use super::show;
-use crate::scripted::{ACTION, DATA_SOURCE, EPHEMERAL_RESOURCE, FUNCTION, RESOURCE};
+use super::Target;
+use super::arguments::Kind;
+use crate::cli::local::findings::Findings;
+use crate::cli::local::show;
 
 /// How many objects a list is asked for, as Terraform asks by itself.
 const LIST_LIMIT: i64 = 100;
 
-/// Who asks the script.
-#[derive(Clone, Copy)]
-pub(super) struct Hosts<'h> {
-    pub(super) host: &'h Host,
-    /// The same, also after an interruption: what is open must be closed.
-    pub(super) uncancelled: &'h Host,
-}
-
-/// Runs a script of a kind that has no state. `name` is what messages call the instance.
+/// Runs a script of a kind that has no state. `name` is what messages call the instance. `cleanup` is the host to use
+/// after an interruption.
 ///
 /// # Errors
 /// The arguments do not fit the kind.
 pub(super) async fn run(
-    hosts: Hosts<'_>,
+    target: &Target,
+    cleanup: &Host,
     findings: &mut Findings<'_>,
-    kind: Kind,
     name: &str,
-    wanted: &Wanted,
 ) -> Result<(), Diagnostic> {
-    let host = hosts.host;
     let nothing = Value::object::<&str>([]);
-    let written = wanted.configurations.first().unwrap_or(&nothing);
-    match kind {
-        Kind::Datasource => data_source(host, findings, name, written).await,
-        Kind::Ephemeral => ephemeral(hosts, findings, name, written).await,
-        Kind::Action => action(host, findings, name, written).await,
-        Kind::List => list(host, findings, name, written).await,
-        Kind::Function => function(host, findings, wanted).await,
+    let written = target.configurations.first().unwrap_or(&nothing);
+    match target.kind {
+        Kind::Datasource => data_source(target, findings, name, written).await,
+        Kind::Ephemeral => ephemeral(target, cleanup, findings, name, written).await,
+        Kind::Action => action(target, findings, name, written).await,
+        Kind::List => list(target, findings, name, written).await,
+        Kind::Function => function(target, findings).await,
         // Driven through its life instead.
         Kind::Resource => Ok(()),
     }
@@ -59,8 +50,13 @@ macro_rules! configured {
     };
 }
 
-async fn data_source(host: &Host, findings: &mut Findings<'_>, name: &str, written: &Value) -> Result<(), Diagnostic> {
-    let source = host.data_source(DATA_SOURCE, name)?;
+async fn data_source(
+    target: &Target,
+    findings: &mut Findings<'_>,
+    name: &str,
+    written: &Value,
+) -> Result<(), Diagnostic> {
+    let source = target.host.data_source(&target.type_name, name)?;
     let config = configured!(source, findings, written);
     findings.printer.heading("read");
     if let Some(Some(state)) = findings.value("read", source.read(&config).await) {
@@ -71,12 +67,13 @@ async fn data_source(host: &Host, findings: &mut Findings<'_>, name: &str, writt
 }
 
 async fn ephemeral(
-    hosts: Hosts<'_>,
+    target: &Target,
+    cleanup: &Host,
     findings: &mut Findings<'_>,
     name: &str,
     written: &Value,
 ) -> Result<(), Diagnostic> {
-    let resource = hosts.host.ephemeral_resource(EPHEMERAL_RESOURCE, name)?;
+    let resource = target.host.ephemeral_resource(&target.type_name, name)?;
     let config = configured!(resource, findings, written);
     findings.printer.heading("open");
     let Some(Some(mut open)) = findings.value("open", resource.open(&config).await) else { return Ok(()) };
@@ -91,15 +88,15 @@ async fn ephemeral(
         open = step.value;
     }
     findings.printer.heading("close");
-    let resource = hosts.uncancelled.ephemeral_resource(EPHEMERAL_RESOURCE, name)?;
+    let resource = cleanup.ephemeral_resource(&target.type_name, name)?;
     if findings.value("close", resource.close(open).await).is_some() {
         findings.printer.good("closed");
     }
     Ok(())
 }
 
-async fn action(host: &Host, findings: &mut Findings<'_>, name: &str, written: &Value) -> Result<(), Diagnostic> {
-    let action = host.action(ACTION, name)?;
+async fn action(target: &Target, findings: &mut Findings<'_>, name: &str, written: &Value) -> Result<(), Diagnostic> {
+    let action = target.host.action(&target.type_name, name)?;
     let config = configured!(action, findings, written);
     findings.printer.heading("invoke");
     if findings.value("invoke", action.invoke(&config).await).is_some() {
@@ -108,15 +105,18 @@ async fn action(host: &Host, findings: &mut Findings<'_>, name: &str, written: &
     Ok(())
 }
 
-async fn list(host: &Host, findings: &mut Findings<'_>, name: &str, written: &Value) -> Result<(), Diagnostic> {
-    let list = host.list_resource(RESOURCE, name)?;
-    let resource = host.resource(RESOURCE, name)?;
+async fn list(target: &Target, findings: &mut Findings<'_>, name: &str, written: &Value) -> Result<(), Diagnostic> {
+    let list = target.host.list_resource(&target.type_name, name)?;
+    let resource = target.host.resource(&target.type_name, name)?;
     let config = configured!(list, findings, written);
     findings.printer.heading("list");
     let step = list.list(&config, true, LIST_LIMIT).await;
     for ListedObject { identity, display_name, object } in &step.value {
         findings.printer.note(&format!("{display_name}: {}", show::value(identity)));
-        if let Some(object) = object {
+        let Some(object) = object else { continue };
+        if target.is_typed {
+            findings.printer.note(&format!("  {}", show::value(&resource.marked(object))));
+        } else {
             let state = |name: &str| resource.marked(object).attribute(name).map(show::value).unwrap_or_default();
             findings.printer.note(&format!("  props = {}, state = {}", state("props"), state("state")));
         }
@@ -127,10 +127,10 @@ async fn list(host: &Host, findings: &mut Findings<'_>, name: &str, written: &Va
     Ok(())
 }
 
-async fn function(host: &Host, findings: &mut Findings<'_>, wanted: &Wanted) -> Result<(), Diagnostic> {
-    let function = host.function(FUNCTION)?;
+async fn function(target: &Target, findings: &mut Findings<'_>) -> Result<(), Diagnostic> {
+    let function = target.host.function(&target.type_name)?;
     findings.printer.heading("call");
-    if let Some(result) = findings.value("call", function.call(&wanted.call).await) {
+    if let Some(result) = findings.value("call", function.call(&target.call).await) {
         let result = result.unwrap_or_else(|| Value::null(Type::Dynamic));
         findings.printer.good(&format!("returned {}", show::value(&result)));
     }

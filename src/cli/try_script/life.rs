@@ -4,16 +4,18 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
 use denobridge_framework::host::ResourceState;
 
-use super::arguments::{Arguments, Wanted};
-use super::printer::Printer;
+use super::Target;
+use super::arguments::Arguments;
 use super::session::Session;
 use super::state_file::StateFile;
+use crate::cli::local::printer::Printer;
+use crate::cli::local::show;
 
 /// Runs the whole life: create, then every further version of the props, then delete. Whatever was created is deleted in
 /// the end, also when something went wrong: by [`clean_up`], which gets what this returns.
-pub(super) async fn whole(session: &mut Session<'_>, printer: &Printer, wanted: &Wanted) -> Option<ResourceState> {
+pub(super) async fn whole(session: &mut Session<'_>, printer: &Printer, target: &Target) -> Option<ResourceState> {
     let mut state = None;
-    for (index, written) in wanted.configurations.iter().enumerate() {
+    for (index, written) in target.configurations.iter().enumerate() {
         printer.heading(if index == 0 { "plan" } else { "plan the change" });
         let Some(config) = session.config(written) else { break };
         let Some(plan) = session.plan(&config, state.as_ref()).await else { break };
@@ -38,7 +40,7 @@ pub(super) async fn whole(session: &mut Session<'_>, printer: &Printer, wanted: 
 pub(super) async fn clean_up(session: &mut Session<'_>, printer: &Printer, state: &ResourceState) {
     printer.heading("delete");
     if let Some(left) = session.destroy(state).await {
-        let id = left.value.attribute("id").map(super::show::value).unwrap_or_default();
+        let id = left.value.attribute("id").map(show::value).unwrap_or_default();
         printer.note(&format!("the object {id} may still exist; nothing remembers it but you"));
     }
 }
@@ -48,7 +50,7 @@ pub(super) async fn step(
     session: &mut Session<'_>,
     printer: &Printer,
     arguments: &Arguments,
-    wanted: &Wanted,
+    target: &Target,
     file: &StateFile,
 ) -> Result<(), String> {
     if !arguments.plan {
@@ -64,7 +66,7 @@ pub(super) async fn step(
         }
         None => None,
     };
-    if let Some(id) = &wanted.import {
+    if let Some(id) = &target.import {
         if state.is_some() {
             return Err(format!(
                 "{} already holds an object; import into a state file that does not exist",
@@ -97,7 +99,7 @@ pub(super) async fn step(
         return save(session, file, left.as_ref());
     }
     printer.heading("plan");
-    let Some(written) = wanted.configurations.first() else { return Ok(()) };
+    let Some(written) = target.configurations.first() else { return Ok(()) };
     apply_to(session, printer, arguments, written, state, file).await
 }
 

@@ -1,47 +1,63 @@
-//! `denobridge try`: a script without Terraform or Pulumi. How people write scripts.
-//!
-//! The embedded provider behind the framework's host, which holds every answer to Terraform core's rules; what goes to the
-//! script and comes back is shown as it happens.
+//! `denobridge try`: runs one script in the embedded host, which validates every response against Terraform's rules,
+//! and prints each request and response.
 
 mod arguments;
 mod describe;
-mod diff;
-mod findings;
+mod generic;
 mod kinds;
 mod life;
-mod permissions;
-mod printer;
 mod session;
-mod show;
 mod state_file;
-mod style;
 #[cfg(test)]
 mod tests;
+mod typed;
 
 use std::fs::File;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use denobridge_core::call::Call;
-use denobridge_core::diagnostics::Diagnostics;
-use denobridge_framework::host::{Host, HostOptions, Observer};
-use tokio_util::sync::CancellationToken;
+use denobridge_core::cty::Value;
+use denobridge_framework::host::Host;
 
 pub(super) use arguments::Arguments;
 
-use crate::scripted::{self, Runtime, ScriptedOptions};
-use arguments::{Kind, Only, Wanted};
-use findings::Findings;
-use printer::Printer;
+use super::local::findings::Findings;
+use super::local::interrupt::Interrupts;
+use super::local::printer::Printer;
+use super::local::style::Style;
+use super::local::{self, Failure};
+use crate::scripted::{self, Runtime};
+use arguments::{Inputs, Kind, Only};
 use session::Session;
 use state_file::StateFile;
-use style::Style;
+
+/// One invocation of the command.
+struct Run<'r> {
+    arguments: &'r Arguments,
+    inputs: Inputs,
+    printer: &'r Arc<Printer>,
+    interrupts: &'r Interrupts,
+    runtime: &'r Runtime,
+}
+
+/// The script as a component of a running provider, with the inputs in that provider's format.
+struct Target {
+    host: Host,
+    kind: Kind,
+    type_name: String,
+    /// The configuration to create, followed by each update.
+    configurations: Vec<Value>,
+    import: Option<String>,
+    /// Function arguments.
+    call: Vec<Value>,
+    is_typed: bool,
+}
 
 /// Runs the command; 1 if anything went wrong.
 pub(super) async fn run(arguments: &Arguments) -> ExitCode {
     let style = Style::of_standard_output();
-    let mut printer = Printer::new(Box::new(std::io::stdout()), style, arguments.verbose);
+    let mut printer = Printer::new(Box::new(std::io::stdout()), style, arguments.verbosity());
     if let Some(path) = &arguments.record {
         match File::create(path) {
             Ok(file) => printer = printer.recording_to(Box::new(file)),
@@ -52,123 +68,83 @@ pub(super) async fn run(arguments: &Arguments) -> ExitCode {
         }
     }
     let printer = Arc::new(printer);
-    let stop = CancellationToken::new();
-    let listener = tokio::spawn(cancel_on_interrupt(stop.clone(), Arc::clone(&printer)));
-    let good = run_with(arguments, &printer, &stop, &Runtime::default()).await;
-    listener.abort();
+    let interrupts = Interrupts::default();
+    let _listener = interrupts.listen(&printer);
+    let good = run_with(arguments, &printer, &interrupts, &Runtime::default()).await;
     if good { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-async fn cancel_on_interrupt(stop: CancellationToken, printer: Arc<Printer>) {
-    if interruption().await.is_ok() {
-        printer.note("interrupted: waiting a little for the running call to end");
-        stop.cancel();
-    }
-}
-
-/// Ends when somebody wants us to end: by Ctrl-C or, where there is one, by the signal for that.
-async fn interruption() -> std::io::Result<()> {
-    #[cfg(unix)]
-    {
-        let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
-        tokio::select! {
-            interrupted = tokio::signal::ctrl_c() => interrupted,
-            _ = terminate.recv() => Ok(()),
-        }
-    }
-    #[cfg(not(unix))]
-    tokio::signal::ctrl_c().await
-}
-
-async fn run_with(arguments: &Arguments, printer: &Arc<Printer>, stop: &CancellationToken, runtime: &Runtime) -> bool {
+async fn run_with(arguments: &Arguments, printer: &Arc<Printer>, interrupts: &Interrupts, runtime: &Runtime) -> bool {
     let outcome = match arguments.read() {
-        Ok(_) if arguments.only == Some(Only::Schema) => {
-            let collector = describe::collector(arguments);
-            describe::show(arguments, collector, printer, stop).await.map_err(Failure::Message)
-        }
-        Ok(wanted) => drive(arguments, &wanted, printer, stop, runtime).await,
-        Err(message) => Err(Failure::Message(message)),
+        Ok(inputs) => Run { arguments, inputs, printer, interrupts, runtime }.execute().await,
+        Err(message) => Err(message.into()),
     };
     runtime.shutdown().await;
-    match outcome {
-        Ok(good) => good,
-        Err(Failure::Message(message)) => {
-            printer.bad(&message);
-            false
+    outcome.inspect_err(|failure| failure.print(printer)).unwrap_or(false)
+}
+
+impl Run<'_> {
+    async fn execute(mut self) -> Result<bool, Failure> {
+        let arguments = self.arguments;
+        if arguments.only == Some(Only::Schema) {
+            self.printer.text(&describe::render(&arguments.script, self.describe().await?.outcome)?);
+            return Ok(true);
         }
-        Err(Failure::Said(diagnostics)) => {
-            printer.diagnostics(&diagnostics);
-            false
+        let mut use_schema = !arguments.no_schema;
+        if let Some(path) = &arguments.state
+            && let Some((state, launch)) = StateFile::new(path.clone()).read_with_launch()?
+        {
+            // An object stays with the provider that created it: its stored props need not match any schema.
+            use_schema &= state.type_name != scripted::RESOURCE;
+            if let Some(launch) = launch.filter(|_| arguments.refresh || arguments.destroy) {
+                self.inputs.launch.fill_from(launch);
+            }
         }
+        let typed = if use_schema { typed::target(&self).await? } else { None };
+        let target = match typed {
+            Some(target) => target,
+            None => generic::target(&self, arguments.kind.unwrap_or(Kind::Resource)).await?,
+        };
+        drive(&self, &target).await
+    }
+
+    async fn describe(&self) -> Result<describe::Described, String> {
+        let config_file = self.inputs.launch.config_file.as_deref();
+        describe::describe(&self.arguments.script, config_file, &self.inputs.settings, &self.interrupts.stop).await
     }
 }
 
-/// Why the script was not even started.
-enum Failure {
-    Message(String),
-    Said(Diagnostics),
-}
-
-impl From<String> for Failure {
-    fn from(message: String) -> Self {
-        Self::Message(message)
-    }
-}
-
-async fn drive(
-    arguments: &Arguments,
-    wanted: &Wanted,
-    printer: &Arc<Printer>,
-    stop: &CancellationToken,
-    runtime: &Runtime,
-) -> Result<bool, Failure> {
-    let provider =
-        scripted::provider(ScriptedOptions { runtime: runtime.clone(), deno: arguments.deno.as_ref().map(Into::into) })
-            .map_err(|error| Failure::Message(error.to_string()))?;
-    let call = Call::new().with_log(Arc::clone(printer) as _);
-    let options = HostOptions {
-        call: call.clone().with_cancellation(stop.clone()),
-        observer: Arc::clone(printer) as Arc<dyn Observer>,
-        ..HostOptions::default()
-    };
-    let host = Host::start(provider, options).await.map_err(Failure::Said)?;
-    let configured = host.configure(&wanted.provider).await.report;
-    if configured.failed() {
-        return Err(Failure::Said(configured.diagnostics));
-    }
-    printer.diagnostics(&configured.diagnostics);
+async fn drive(run: &Run<'_>, target: &Target) -> Result<bool, Failure> {
+    let Run { arguments, printer, .. } = run;
     let name = instance_name(&arguments.script);
-    if arguments.kind != Kind::Resource {
+    let cleanup = target.host.with_call(local::call(printer, &run.interrupts.abort));
+    if target.kind != Kind::Resource {
         let mut findings = Findings::new(printer);
-        let hosts = kinds::Hosts { host: &host, uncancelled: &host.with_call(call) };
-        let tried = kinds::run(hosts, &mut findings, arguments.kind, &name, wanted).await;
-        tried.map_err(|diagnostic| Failure::Said(diagnostic.into()))?;
+        kinds::run(target, &cleanup, &mut findings, &name).await?;
         return Ok(findings.verdict("the script did what was asked of it, by Terraform's rules"));
     }
-    let resource = |host| Host::resource(host, scripted::RESOURCE, &name).map_err(|error| Failure::Said(error.into()));
-    let uncancelled = host.with_call(call);
-    let mut session = Session::new(resource(&host)?, printer);
+    let mut session = Session::new(target.host.resource(&target.type_name, &name)?, printer, target.is_typed);
     if let Some(path) = &arguments.state {
-        let file = StateFile::new(path.clone());
-        life::step(&mut session, printer, arguments, wanted, &file).await?;
+        let file = StateFile::new(path.clone()).with_launch(target.is_typed.then(|| run.inputs.launch.clone()));
+        life::step(&mut session, printer, arguments, target, &file).await?;
         return Ok(session.verdict("done"));
     }
-    if let Some(id) = &wanted.import {
+    if let Some(id) = &target.import {
         printer.heading("import");
         session.import(id).await;
         return Ok(session.verdict("the object can be imported; nothing was changed"));
     }
     if arguments.plan {
         printer.heading("plan");
-        if let Some(config) = wanted.configurations.first().and_then(|written| session.config(written)) {
+        if let Some(config) = target.configurations.first().and_then(|written| session.config(written)) {
             session.plan(&config, None).await;
         }
         return Ok(session.verdict("planned; nothing was changed"));
     }
-    let state = life::whole(&mut session, printer, wanted).await;
+    let state = life::whole(&mut session, printer, target).await;
     if let Some(state) = state {
         // Also after an interruption: then with calls that are not cancelled.
-        session.go_on_with(resource(&uncancelled)?);
+        session.go_on_with(cleanup.resource(&target.type_name, &name)?);
         life::clean_up(&mut session, printer, &state).await;
     }
     Ok(session.verdict("the script did all that was asked of it, by Terraform's rules"))

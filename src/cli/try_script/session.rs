@@ -4,19 +4,21 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
 use denobridge_framework::host::{Plan, Report, ResourceHost, ResourceState};
 
-use super::findings::Findings;
-use super::printer::Printer;
+use crate::cli::local::findings::Findings;
+use crate::cli::local::printer::Printer;
+use crate::cli::local::show;
 
 /// One resource being driven.
 pub(super) struct Session<'s> {
     resource: ResourceHost<'s>,
     printer: &'s Printer,
     findings: Findings<'s>,
+    is_typed: bool,
 }
 
 impl<'s> Session<'s> {
-    pub(super) fn new(resource: ResourceHost<'s>, printer: &'s Printer) -> Self {
-        Self { resource, printer, findings: Findings::new(printer) }
+    pub(super) fn new(resource: ResourceHost<'s>, printer: &'s Printer, is_typed: bool) -> Self {
+        Self { resource, printer, findings: Findings::new(printer), is_typed }
     }
 
     pub(super) fn resource(&self) -> &ResourceHost<'s> {
@@ -75,6 +77,9 @@ impl<'s> Session<'s> {
                 "the next run would change something although nothing has changed: what `read` answers differs from \
                  the props given, or `modifyPlan` asks for a change every time",
             );
+            if self.is_typed {
+                self.printer.note("hint: `denobridge check` names the schema keyword that fixes each difference");
+            }
         }
     }
 
@@ -97,7 +102,7 @@ impl<'s> Session<'s> {
             }
         }
         if let Some(state) = step.value.as_ref().filter(|state| state.tainted) {
-            let id = state.value.attribute("id").map(super::show::value).unwrap_or_default();
+            let id = state.value.attribute("id").map(show::value).unwrap_or_default();
             self.printer.note(&format!("the object {id} was not created to the end; the next apply replaces it"));
         }
         step.value
@@ -118,7 +123,9 @@ impl<'s> Session<'s> {
                 self.printer.note("the object has changed:");
                 let (before, after) = (self.resource.marked(&state.value), self.resource.marked(&found.value));
                 self.printer.changes(&before, &after, &[]);
-                self.warn_of_lost_states(&state.value, &found.value);
+                if !self.is_typed {
+                    self.warn_of_lost_states(&state.value, &found.value);
+                }
             }
         }
         step.value

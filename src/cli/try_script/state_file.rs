@@ -5,26 +5,62 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use denobridge_framework::host::StoredState;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
+
+use crate::cli::local::permissions::PermissionFlags;
+
+/// The field that holds a [`Launch`], next to the fields of [`StoredState`].
+const LAUNCH: &str = "launch";
+
+/// How Deno runs the script. The generic resource stores this in its attributes. For a typed resource the state file
+/// stores it, so that `--refresh` and `--destroy` need no further flags either.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Launch {
+    pub permissions: PermissionFlags,
+    pub config_file: Option<String>,
+}
+
+impl Launch {
+    /// Takes the settings that the command line omits from `stored`.
+    pub(super) fn fill_from(&mut self, stored: Self) {
+        if self.permissions.grants_nothing() {
+            let denied = std::mem::replace(&mut self.permissions, stored.permissions).deny;
+            self.permissions.deny.extend(denied);
+        }
+        self.config_file = self.config_file.take().or(stored.config_file);
+    }
+}
 
 /// A file with the state of one resource.
 #[derive(Debug)]
 pub(super) struct StateFile {
     path: PathBuf,
+    launch: Option<Launch>,
 }
 
 impl StateFile {
     pub(super) fn new(path: PathBuf) -> Self {
-        Self { path }
+        Self { path, launch: None }
+    }
+
+    /// Writes `launch` along with the state.
+    pub(super) fn with_launch(self, launch: Option<Launch>) -> Self {
+        Self { launch, ..self }
     }
 
     /// The state; none if there is no file.
     pub(super) fn read(&self) -> Result<Option<StoredState>, String> {
+        Ok(self.read_with_launch()?.map(|(state, _)| state))
+    }
+
+    pub(super) fn read_with_launch(&self) -> Result<Option<(StoredState, Option<Launch>)>, String> {
         let text = match fs::read(&self.path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(format!("cannot read the state file {}: {error}", self.shown())),
         };
-        let stored = serde_json::from_slice(&text)
+        let stored = parse(&text)
             .map_err(|error| format!("{} is not a state file of `denobridge try`: {error}", self.shown()))?;
         Ok(Some(stored))
     }
@@ -53,7 +89,11 @@ impl StateFile {
                 _ => Ok(()),
             };
         };
-        let mut text = serde_json::to_vec_pretty(state).map_err(|error| failed(error.into()))?;
+        let mut json = json!(state);
+        if let Some(launch) = &self.launch {
+            json[LAUNCH] = json!(launch);
+        }
+        let mut text = serde_json::to_vec_pretty(&json).map_err(|error| failed(error.into()))?;
         text.push(b'\n');
         let aside = self.aside();
         let written = write_private(&aside, &text).and_then(|()| fs::rename(&aside, &self.path));
@@ -65,6 +105,15 @@ impl StateFile {
 
     pub(super) fn shown(&self) -> std::path::Display<'_> {
         self.path.display()
+    }
+}
+
+fn parse(text: &[u8]) -> serde_json::Result<(StoredState, Option<Launch>)> {
+    let mut json: Json = serde_json::from_slice(text)?;
+    match json.as_object_mut().and_then(|fields| fields.remove(LAUNCH)) {
+        Some(launch) => Ok((serde_json::from_value(json)?, serde_json::from_value(launch)?)),
+        // Parsing the text keeps line numbers in errors.
+        None => Ok((serde_json::from_slice(text)?, None)),
     }
 }
 

@@ -8,7 +8,7 @@ use clap::Parser;
 use serde_json::{Value as Json, json};
 use tokio_util::sync::CancellationToken;
 
-use super::{Arguments, Printer, Style, run_with};
+use super::{Arguments, Interrupts, Printer, Style, run_with};
 use crate::children::{Watcher, WatcherProgram};
 use crate::deno::testing::deno;
 use crate::scripted::Runtime;
@@ -60,10 +60,11 @@ impl Desk {
         let fixed = ["try", &script, "--deno", deno.to_str().unwrap(), "--config-file", "/dev/null"];
         let arguments = CommandLine::parse_from(fixed.iter().chain(arguments)).arguments;
         let shown = Shared::default();
-        let printer = Arc::new(Printer::new(Box::new(shown.clone()), Style::PLAIN, arguments.verbose));
+        let printer = Arc::new(Printer::new(Box::new(shown.clone()), Style::PLAIN, arguments.verbosity()));
         // A test program is no watcher.
         let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None));
-        let good = run_with(&arguments, &printer, stop, &runtime).await;
+        let interrupts = Interrupts { stop: stop.clone(), ..Interrupts::default() };
+        let good = run_with(&arguments, &printer, &interrupts, &runtime).await;
         let shown = String::from_utf8(shown.0.lock().unwrap().clone()).unwrap();
         if shown.contains("→ create ") {
             assert!(shown.contains("  │ writing "), "the script's own words are missing in\n{shown}");

@@ -11,10 +11,15 @@ const ONE_LINE: usize = 100;
 const MOST_LINES: usize = 40;
 
 /// A value on one line.
-pub(super) fn value(value: &Value) -> String {
+pub fn value(value: &Value) -> String {
+    cut(&whole(value))
+}
+
+/// A value on one line, however long.
+pub fn whole(value: &Value) -> String {
     let mut text = String::new();
     write_value(value, &mut text);
-    cut(&text)
+    text
 }
 
 fn write_value(value: &Value, text: &mut String) {
@@ -51,7 +56,8 @@ fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
-fn cut(text: &str) -> String {
+/// Truncates long text.
+pub fn cut(text: &str) -> String {
     match text.char_indices().nth(LONGEST_VALUE) {
         None => text.to_owned(),
         Some((end, _)) => {
@@ -62,7 +68,7 @@ fn cut(text: &str) -> String {
 }
 
 /// JSON text, each part of it on one line if it fits, else spread; cut when there are too many lines.
-pub(super) fn json(text: &str) -> String {
+pub fn json(text: &str) -> String {
     let Ok(parsed) = serde_json::from_str::<Json>(text) else { return cut(text) };
     let mut lines = Vec::new();
     let last = lay_out(&parsed, String::new(), 0, &mut lines);

@@ -10,20 +10,20 @@ use super::show;
 
 /// One part that changes.
 #[derive(Debug, PartialEq)]
-pub(super) struct Part {
+pub struct Part {
     /// `+`, `-` or `~`.
-    pub(super) sign: char,
+    pub sign: char,
     /// Where in the resource.
-    pub(super) path: Path,
+    pub path: Path,
     /// The value before; null where it comes.
-    pub(super) before: String,
+    pub before: String,
     /// The value after; null where it goes.
-    pub(super) after: String,
+    pub after: String,
 }
 
 impl Part {
     /// The value that comes or goes, or `before -> after`.
-    pub(super) fn text(&self) -> String {
+    pub fn text(&self) -> String {
         match self.sign {
             '+' => self.after.clone(),
             '-' => self.before.clone(),
@@ -34,7 +34,7 @@ impl Part {
 
 /// The parts in which two values differ, in the order of their names. Null and absent are the same here, so a null before
 /// is a part that comes. Marked values are compared but never shown.
-pub(super) fn parts(before: &Value, after: &Value) -> Vec<Part> {
+pub fn parts(before: &Value, after: &Value) -> Vec<Part> {
     let mut found = Vec::new();
     compare(before, after, &mut Path::root(), &mut found);
     found

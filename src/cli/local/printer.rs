@@ -1,7 +1,7 @@
 //! What is shown while a script runs: the traffic with it, its own words, diagnostics, plans.
 
 use std::io::Write;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::cty::Value;
@@ -11,26 +11,53 @@ use denobridge_framework::host::{Exchange, Observer, Plan, ResourceHost};
 
 use serde_json::Value as Json;
 
+use super::redactor::Redactor;
 use super::style::Style;
 use super::{diff, show};
 use crate::scripted::traffic;
 
+/// How much a [`Printer`] shows. Each level includes the previous one.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Verbosity {
+    /// Results and diagnostics.
+    Results,
+    /// Script requests, responses and logs.
+    Script,
+    /// Terraform protocol requests.
+    Protocol,
+}
+
 /// Writes to standard output, or for tests to anything else. Everything goes to one place, so that it is in order.
-pub(super) struct Printer {
+pub struct Printer {
     out: Mutex<Box<dyn Write + Send>>,
     style: Style,
-    verbose: bool,
+    verbosity: Verbosity,
+    redactor: Mutex<Redactor>,
     /// Where the traffic goes beside that.
     record: Option<Mutex<Box<dyn Write + Send>>>,
 }
 
 impl Printer {
-    pub(super) fn new(out: Box<dyn Write + Send>, style: Style, verbose: bool) -> Self {
-        Self { out: Mutex::new(out), style, verbose, record: None }
+    pub fn new(out: Box<dyn Write + Send>, style: Style, verbosity: Verbosity) -> Self {
+        Self { out: Mutex::new(out), style, verbosity, redactor: Mutex::default(), record: None }
+    }
+
+    pub fn redactor(&self) -> MutexGuard<'_, Redactor> {
+        self.redactor.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Redacts the secrets seen so far.
+    pub fn redacted(&self, text: &str) -> String {
+        self.redactor().redact_text(text)
+    }
+
+    /// Formats a value, also redacting secrets that were copied into its unmarked parts.
+    pub fn value(&self, value: &Value) -> String {
+        show::cut(&self.redacted(&show::whole(value)))
     }
 
     /// Writes the traffic to `record` too, in the form that Terraform's log has with `TF_LOG=JSON`.
-    pub(super) fn recording_to(self, record: Box<dyn Write + Send>) -> Self {
+    pub fn recording_to(self, record: Box<dyn Write + Send>) -> Self {
         Self { record: Some(Mutex::new(record)), ..self }
     }
 
@@ -58,33 +85,33 @@ impl Printer {
     }
 
     /// Begins a step.
-    pub(super) fn heading(&self, title: &str) {
+    pub fn heading(&self, title: &str) {
         self.line("");
         self.line(&self.style.bold(&format!("── {title}")));
     }
 
-    pub(super) fn text(&self, text: &str) {
+    pub fn text(&self, text: &str) {
         self.line(text);
     }
 
-    pub(super) fn note(&self, text: &str) {
+    pub fn note(&self, text: &str) {
         self.line(&format!("  {text}"));
     }
 
-    pub(super) fn good(&self, text: &str) {
+    pub fn good(&self, text: &str) {
         self.line(&self.style.green(&format!("✓ {text}")));
     }
 
-    pub(super) fn bad(&self, text: &str) {
+    pub fn bad(&self, text: &str) {
         self.line(&self.style.red(&format!("✗ {text}")));
     }
 
-    pub(super) fn blank(&self) {
+    pub fn blank(&self) {
         self.line("");
     }
 
     /// What would be done, as one line that other programs may look for, and part by part.
-    pub(super) fn plan(&self, resource: &ResourceHost<'_>, plan: &Plan) {
+    pub fn plan(&self, resource: &ResourceHost<'_>, plan: &Plan) {
         self.line(&format!("plan: {}", plan.action));
         let null = Value::null(resource.schema().implied_type());
         let before = plan.before.as_ref().map_or(null, |before| resource.marked(&before.value));
@@ -95,7 +122,7 @@ impl Printer {
     }
 
     /// The parts in which two values with marks differ.
-    pub(super) fn changes(&self, before: &Value, after: &Value, replacing: &[denobridge_core::cty::Path]) {
+    pub fn changes(&self, before: &Value, after: &Value, replacing: &[denobridge_core::cty::Path]) {
         for part in diff::parts(before, after) {
             let forces = replacing.iter().any(|path| part.path.steps().starts_with(path.steps()));
             let comment = if forces { "  # forces replacement" } else { "" };
@@ -109,28 +136,48 @@ impl Printer {
     }
 
     /// What a plan left open and is known now.
-    pub(super) fn learned(&self, planned: &Value, actual: &Value) {
+    pub fn learned(&self, planned: &Value, actual: &Value) {
         for part in diff::parts(planned, actual).iter().filter(|part| part.sign != '-') {
             self.line(&format!("    {} = {}", part.path, part.after));
         }
     }
 
-    pub(super) fn diagnostics(&self, diagnostics: &Diagnostics) {
+    pub fn diagnostics(&self, diagnostics: &Diagnostics) {
         for diagnostic in diagnostics {
             self.diagnostic(diagnostic);
         }
     }
 
-    pub(super) fn diagnostic(&self, diagnostic: &Diagnostic) {
+    pub fn diagnostic(&self, diagnostic: &Diagnostic) {
         let (label, paint): (_, fn(Style, &str) -> String) = match diagnostic.severity {
             Severity::Error => ("error", Style::red),
             Severity::Warning => ("warning", Style::yellow),
         };
         let place =
             if diagnostic.attribute.is_root() { String::new() } else { format!(" (at {})", diagnostic.attribute) };
-        self.line(&format!("{} {}{place}", paint(self.style, &format!("{label}:")), diagnostic.summary));
-        for line in diagnostic.detail.lines() {
+        self.line(&format!(
+            "{} {}{place}",
+            paint(self.style, &format!("{label}:")),
+            self.redacted(&diagnostic.summary)
+        ));
+        for line in self.redacted(&diagnostic.detail).lines() {
             self.line(&if line.is_empty() { String::new() } else { format!("  {line}") });
+        }
+    }
+
+    fn log_traffic(&self, message: &str, fields: &[(&str, &str)]) {
+        if let Some(traffic::Line::Answer { result, .. }) = traffic::Line::read(message, fields) {
+            self.redactor().learn_response(result);
+        }
+        let redact = |&(name, value): &(&str, &str)| match name {
+            "script" | "method" | "milliseconds" => value.to_owned(),
+            _ => self.redactor().redact(value),
+        };
+        let values: Vec<String> = fields.iter().map(redact).collect();
+        let fields: Vec<_> = fields.iter().zip(&values).map(|((name, _), value)| (*name, value.as_str())).collect();
+        self.record(message, &fields);
+        if let Some(line) = traffic::Line::read(message, &fields) {
+            self.traffic(line);
         }
     }
 
@@ -168,24 +215,24 @@ impl LogSink for Printer {
     }
 
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
+        if self.verbosity == Verbosity::Results {
+            return;
+        }
         if module == traffic::MODULE {
-            self.record(message, fields);
-            if let Some(line) = traffic::Line::read(message, fields) {
-                self.traffic(line);
-            }
+            return self.log_traffic(message, fields);
+        }
+        if level == LogLevel::Trace && self.verbosity < Verbosity::Protocol {
             return;
         }
-        if level == LogLevel::Trace && !self.verbose {
-            return;
-        }
-        let text = format!("  │ {message}");
+        let text = format!("  │ {}", self.redacted(message));
         self.line(&if level >= LogLevel::Warn { self.style.yellow(&text) } else { self.style.dim(&text) });
     }
 }
 
 impl Observer for Printer {
     fn asking(&self, exchange: &Exchange) {
-        if !self.verbose {
+        exchange.sent.iter().for_each(|(_, value)| self.redactor().learn(value));
+        if self.verbosity < Verbosity::Protocol {
             return;
         }
         self.line(&self.style.dim(&format!("  » {}", exchange.procedure)));
@@ -195,7 +242,8 @@ impl Observer for Printer {
     }
 
     fn answered(&self, exchange: &Exchange) {
-        if !self.verbose {
+        exchange.received.iter().for_each(|(_, value)| self.redactor().learn(value));
+        if self.verbosity < Verbosity::Protocol {
             return;
         }
         self.line(&self.style.dim(&format!(

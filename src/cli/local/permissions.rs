@@ -1,5 +1,28 @@
 //! Deno permissions as they are written on the command line.
 
+use serde::{Deserialize, Serialize};
+
+/// The permission flags. Serializes to the `permissions` attribute.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct PermissionFlags {
+    pub all: bool,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub allow: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub deny: Vec<String>,
+}
+
+impl PermissionFlags {
+    pub fn parse(all: bool, allow: &[String], deny: &[String]) -> Result<Self, String> {
+        Ok(Self { all, allow: parse("--allow", allow)?, deny: parse("--deny", deny)? })
+    }
+
+    pub fn grants_nothing(&self) -> bool {
+        !self.all && self.allow.is_empty()
+    }
+}
+
 /// The names of Deno's permissions.
 const NAMES: [&str; 8] = ["read", "write", "net", "env", "run", "sys", "ffi", "import"];
 
@@ -7,7 +30,7 @@ const NAMES: [&str; 8] = ["read", "write", "net", "env", "run", "sys", "ffi", "i
 ///
 /// A comma separates permissions and also the values of one permission. A piece that is the name of a permission, by itself
 /// or before `=`, begins a new one; every other piece belongs to the one before.
-pub(super) fn parse(option: &str, lists: &[String]) -> Result<Vec<String>, String> {
+fn parse(option: &str, lists: &[String]) -> Result<Vec<String>, String> {
     let mut permissions: Vec<String> = Vec::new();
     for list in lists {
         let mut in_values = false;

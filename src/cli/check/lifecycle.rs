@@ -1,0 +1,146 @@
+//! Takes one resource through create, empty plan, refresh, update, import and destroy.
+//!
+//! A step returns `None` if the lifecycle cannot continue. The reason has been reported by then.
+
+use denobridge_core::cty::Value;
+use denobridge_core::planning::Action;
+use denobridge_framework::host::{Plan, ResourceHost, ResourceState};
+use tokio_util::sync::CancellationToken;
+
+use super::report::{Reporter, Stage};
+
+pub(super) struct Lifecycle<'a, 'p> {
+    resource: &'a ResourceHost<'a>,
+    reporter: Reporter<'a, 'p>,
+    stop: &'a CancellationToken,
+    /// The object to destroy at the end, even if its creation failed.
+    state: Option<ResourceState>,
+    /// The state from the latest refresh.
+    observed: Option<ResourceState>,
+    /// The objects that replacements deleted.
+    replaced: Vec<ResourceState>,
+}
+
+impl<'a, 'p> Lifecycle<'a, 'p> {
+    pub fn new(resource: &'a ResourceHost<'a>, reporter: Reporter<'a, 'p>, stop: &'a CancellationToken) -> Self {
+        Self { resource, reporter, stop, state: None, observed: None, replaced: Vec::new() }
+    }
+
+    /// Applies each configuration in turn, then imports the object. [`Self::clean_up`] must follow.
+    pub async fn exercise(&mut self, configurations: &[Value], import: bool) -> Option<()> {
+        let mut previous = None;
+        let mut has_updated = false;
+        for config in configurations {
+            let plan = self.plan(config, self.state.clone().as_ref()).await?;
+            if let Some(previous) = previous.replace(config) {
+                self.reporter.replacement(&plan, previous, config);
+            }
+            self.apply(&plan, config).await?;
+            self.settle(&plan, config).await?;
+            has_updated |= plan.action == Action::Update;
+        }
+        if !has_updated {
+            self.reporter
+                .warn("update was not checked", "add an example that changes only props that can be updated in place");
+        }
+        if import {
+            self.import(previous?).await?;
+        }
+        Some(())
+    }
+
+    fn unless_interrupted(&self) -> Option<()> {
+        (!self.stop.is_cancelled()).then_some(())
+    }
+
+    async fn plan(&mut self, config: &Value, prior: Option<&ResourceState>) -> Option<Plan> {
+        self.unless_interrupted()?;
+        let step = self.resource.plan(config, prior).await;
+        self.reporter.succeeded("plan", &step.report).then_some(step.value)?
+    }
+
+    async fn apply(&mut self, plan: &Plan, config: &Value) -> Option<()> {
+        self.unless_interrupted()?;
+        let step = self.resource.apply(plan, config).await;
+        let before = std::mem::replace(&mut self.state, step.value);
+        self.replaced.extend(before.filter(|before| self.state.as_ref().map(id) != Some(id(before))));
+        if !self.reporter.succeeded(&plan.action.to_string(), &step.report) {
+            self.reporter.apply_failed(plan, self.state.as_ref());
+            return None;
+        }
+        self.reporter.applied(plan, self.state.as_ref()?);
+        Some(())
+    }
+
+    /// Expects an empty plan both without a refresh (Pulumi's default) and after one (Terraform's).
+    async fn settle(&mut self, applied: &Plan, config: &Value) -> Option<()> {
+        let state = self.state.clone()?;
+        let plan = self.plan(config, Some(&state)).await?;
+        self.reporter.expect_empty(&plan, Stage::Apply);
+
+        let step = self.resource.refresh(&state).await;
+        let Some(refreshed) = self.reporter.succeeded("refresh", &step.report).then_some(step.value)? else {
+            let hint = "return the id that `read` expects from `create`, and wait until the object is visible";
+            self.reporter.fail("`read` reports that the object does not exist", hint);
+            return None;
+        };
+        let plan = self.plan(config, Some(&refreshed)).await?;
+        let before = self.observed.replace(refreshed.clone()).filter(|_| applied.action == Action::Update);
+        self.reporter.expect_empty(&plan, Stage::Refresh { before_update: before.as_ref() });
+        // A difference that has been reported must not distort the plan for the next example.
+        if plan.action == Action::NoOp {
+            self.state = Some(refreshed);
+        }
+        Some(())
+    }
+
+    async fn import(&mut self, config: &Value) -> Option<()> {
+        self.unless_interrupted()?;
+        let step = self.resource.import(id(self.state.as_ref()?)).await;
+        if !self.reporter.succeeded("import", &step.report) {
+            self.reporter.hint("`read` must work from the id alone, with null props; otherwise pass --skip-import");
+            return None;
+        }
+        let plan = self.plan(config, Some(&step.value?)).await?;
+        self.reporter.expect_empty(&plan, Stage::Import);
+        Some(())
+    }
+
+    /// Destroys the object through `resource`, which outlasts an interruption. Returns the objects that may remain.
+    pub async fn clean_up(mut self, resource: &ResourceHost<'_>) -> Vec<String> {
+        let mut deleted = std::mem::take(&mut self.replaced);
+        let mut remaining = Vec::new();
+        if let Some(state) = self.state.take() {
+            deleted.retain(|replaced| id(replaced) != id(&state));
+            let step = resource.destroy(&state).await;
+            if self.reporter.succeeded("destroy", &step.report) {
+                self.reporter.pass("destroy");
+                deleted.push(state);
+            } else {
+                remaining.push(state);
+            }
+        }
+        for state in deleted {
+            if !self.is_gone(resource, &state).await {
+                remaining.push(state);
+            }
+        }
+        remaining.iter().map(|state| self.reporter.object(state)).collect()
+    }
+
+    async fn is_gone(&mut self, resource: &ResourceHost<'_>, state: &ResourceState) -> bool {
+        let step = resource.refresh(state).await;
+        let hint = "`read` must return `{ exists: false }` once `delete` has returned";
+        if !self.reporter.succeeded("refresh after destroy", &step.report) {
+            self.reporter.hint(hint);
+        } else if step.value.is_some() {
+            self.reporter.fail("`read` still finds the object after `delete`", hint);
+        }
+        step.value.is_none()
+    }
+}
+
+/// The script's id for an object.
+pub(super) fn id(state: &ResourceState) -> &str {
+    state.value.attribute("id").and_then(Value::as_str).unwrap_or_default()
+}

@@ -1,0 +1,137 @@
+//! The resources to check, and their example props.
+
+use std::path::Path;
+
+use denobridge_core::cty::Value;
+use denobridge_core::{Call, Diagnostic};
+use denobridge_framework::host::{Host, ResourceHost};
+use serde_json::Value as Json;
+
+use super::Arguments;
+use crate::cli::local::package::{Settings, package_root};
+use crate::cli::local::permissions::PermissionFlags;
+use crate::cli::local::printer::Printer;
+use crate::cli::local::{Failure, input, names};
+use crate::typed::folder::{self, MANIFEST, Wishes};
+use crate::typed::{self, Kind, PackageScript, ScriptPackage};
+
+/// A resource to check.
+pub(super) struct Subject {
+    pub script: PackageScript,
+    /// The Terraform resource type.
+    pub type_name: String,
+    /// The props to create, followed by each update.
+    examples: Vec<Json>,
+}
+
+/// Opens the package and selects the resources that the arguments name.
+pub(super) async fn load(
+    arguments: &Arguments,
+    settings: &Settings,
+    permissions: &PermissionFlags,
+) -> Result<(ScriptPackage, Vec<Subject>), String> {
+    let (path, examples) = (&arguments.package, arguments.examples()?);
+    let resolved =
+        path.canonicalize().map_err(|error| format!("cannot open the package {}: {error}", path.display()))?;
+    // A single script is checked as part of the package that contains it.
+    let is_script = path.is_file() && !path.ends_with(MANIFEST);
+    let root = is_script.then(|| package_root(path)).flatten().unwrap_or_else(|| path.clone());
+    // Without a manifest, only the command line can request permissions.
+    let has_manifest = folder::root(&root).join(MANIFEST).is_file();
+    let wishes =
+        Wishes { allow: if has_manifest { Vec::new() } else { permissions.allow.clone() }, ..Wishes::default() };
+    let opened = folder::open(&Call::new(), &root, &wishes, &settings.collector()?).await;
+    let package = opened.map_err(|error| error.to_string())?.package;
+
+    let is_wanted = |script: &&PackageScript| {
+        script.description.kind == Kind::Resource
+            && (!is_script || Path::new(&script.location).canonicalize().is_ok_and(|file| file == resolved))
+    };
+    let subjects = package.scripts.iter().filter(is_wanted).map(|script| Subject::new(&package, script));
+    let subjects: Vec<_> = subjects.collect::<Result<_, _>>()?;
+    if subjects.is_empty() {
+        return Err(format!(
+            "{} has no resources to check\n  hint: run other scripts with `denobridge try`",
+            path.display()
+        ));
+    }
+    Ok((package, select(subjects, &arguments.resource, examples)?))
+}
+
+fn select(mut subjects: Vec<Subject>, names: &[String], examples: Vec<Json>) -> Result<Vec<Subject>, String> {
+    let available: Vec<_> = subjects.iter().map(|subject| subject.type_name.as_str()).collect();
+    let hint = format!("hint: pass --resource with one of: {}", available.join(", "));
+    if let Some(name) = names.iter().find(|name| !subjects.iter().any(|subject| subject.is_named(name))) {
+        return Err(format!("the package has no resource {name:?}\n  {hint}"));
+    }
+    subjects.retain(|subject| names.is_empty() || names.iter().any(|name| subject.is_named(name)));
+    if !examples.is_empty() {
+        let [subject] = subjects.as_mut_slice() else {
+            return Err(format!("--props needs a single resource\n  {hint}"));
+        };
+        subject.examples = examples;
+    }
+    Ok(subjects)
+}
+
+impl Subject {
+    fn new(package: &ScriptPackage, script: &PackageScript) -> Result<Self, String> {
+        let alone = ScriptPackage { scripts: vec![script.clone()], ..package.clone() };
+        let names = typed::component_names(&alone).map_err(|error| error.to_string())?;
+        let type_name = names.into_keys().map(|(_, name)| name).next().unwrap_or_default();
+        let examples = script.description.props.as_ref().and_then(|props| props["examples"].as_array());
+        Ok(Self { script: script.clone(), type_name, examples: examples.cloned().unwrap_or_default() })
+    }
+
+    fn is_named(&self, name: &str) -> bool {
+        let stem = Path::new(&self.script.file).file_stem().unwrap_or_default();
+        name == self.type_name || name == self.script.file || stem.eq_ignore_ascii_case(name)
+    }
+
+    pub fn resource<'h>(&self, host: &'h Host) -> Result<ResourceHost<'h>, Diagnostic> {
+        host.resource(&self.type_name, "check")
+    }
+
+    /// Whether `keyword` appears anywhere in the schema of a top-level prop.
+    pub fn prop_declares(&self, prop: &str, keyword: &str) -> bool {
+        let Some(props) = &self.script.description.props else { return false };
+        // A schema that is composed or uses references is searched as a whole.
+        let schema = props["properties"].get(prop).filter(|schema| !contains_key(schema, "$ref"));
+        contains_key(schema.unwrap_or(props), keyword)
+    }
+
+    /// Validates all examples, so that an invalid one is found before anything is created.
+    pub async fn configurations(&self, host: &Host, printer: &Printer) -> Result<Vec<Value>, String> {
+        let file = &self.script.file;
+        if self.examples.is_empty() {
+            return Err(format!(
+                "{file} has no example props and was not checked\n  \
+                 hint: add `.meta({{ examples: [created, updated] }})` to its props schema, or pass --props JSON"
+            ));
+        }
+        let mut configurations = Vec::new();
+        for (number, example) in (1..).zip(&self.examples) {
+            let configuration = self.configuration(host, example).await.inspect_err(|failure| failure.print(printer));
+            configurations.push(configuration.map_err(|_| format!("example {number} of {file} is invalid"))?);
+        }
+        Ok(configurations)
+    }
+
+    async fn configuration(&self, host: &Host, example: &Json) -> Result<Value, Failure> {
+        if !example.is_object() {
+            return Err(Diagnostic::error("Invalid example", "An example must be an object of props.").into());
+        }
+        let resource = self.resource(host)?;
+        let config = resource.config(&input::value(&names::configuration(&resource.schema().block, example))?)?;
+        let report = resource.validate(&config).await.report;
+        if report.failed() { Err(report.diagnostics.into()) } else { Ok(config) }
+    }
+}
+
+fn contains_key(json: &Json, key: &str) -> bool {
+    match json {
+        Json::Object(fields) => fields.iter().any(|(name, value)| name == key || contains_key(value, key)),
+        Json::Array(items) => items.iter().any(|item| contains_key(item, key)),
+        _ => false,
+    }
+}

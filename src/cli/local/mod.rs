@@ -1,0 +1,80 @@
+//! Runs scripts in the framework's embedded host, without Terraform or Pulumi. Shared by `try` and `check`.
+
+mod diff;
+pub mod findings;
+pub mod input;
+pub mod interrupt;
+pub mod names;
+pub mod package;
+pub mod permissions;
+pub mod printer;
+mod redactor;
+pub mod show;
+pub mod style;
+
+use std::sync::Arc;
+
+use denobridge_core::{Call, Diagnostic, Diagnostics, Provider};
+use denobridge_framework::host::{Host, HostOptions};
+use tokio_util::sync::CancellationToken;
+
+use printer::Printer;
+
+/// An error that stops a command before it calls a script.
+pub enum Failure {
+    Message(String),
+    Diagnostics(Diagnostics),
+}
+
+impl Failure {
+    pub fn print(&self, printer: &Printer) {
+        match self {
+            Self::Message(message) => printer.bad(message),
+            Self::Diagnostics(diagnostics) => printer.diagnostics(diagnostics),
+        }
+    }
+}
+
+impl From<String> for Failure {
+    fn from(message: String) -> Self {
+        Self::Message(message)
+    }
+}
+
+impl From<Diagnostics> for Failure {
+    fn from(diagnostics: Diagnostics) -> Self {
+        Self::Diagnostics(diagnostics)
+    }
+}
+
+impl From<Diagnostic> for Failure {
+    fn from(diagnostic: Diagnostic) -> Self {
+        Self::Diagnostics(diagnostic.into())
+    }
+}
+
+/// A call context that logs to `printer` and is cancelled by `cancel`.
+pub fn call(printer: &Arc<Printer>, cancel: &CancellationToken) -> Call {
+    Call::new().with_log(Arc::clone(printer) as _).with_cancellation(cancel.clone())
+}
+
+/// Starts a host that reports every request to `printer`. The provider is not configured yet.
+pub async fn start(
+    provider: Arc<dyn Provider>,
+    printer: &Arc<Printer>,
+    cancel: &CancellationToken,
+) -> Result<Host, Diagnostics> {
+    let options =
+        HostOptions { call: call(printer, cancel), observer: Arc::clone(printer) as _, ..HostOptions::default() };
+    Host::start(provider, options).await
+}
+
+/// Configures the provider and prints its warnings.
+pub async fn configure(host: &Host, config: &serde_json::Value, printer: &Printer) -> Result<(), Failure> {
+    let report = host.configure(&input::value(config)?).await.report;
+    if report.failed() {
+        return Err(report.diagnostics.into());
+    }
+    printer.diagnostics(&report.diagnostics);
+    Ok(())
+}

@@ -1,0 +1,101 @@
+//! Converts between script names (`maxSize`), which authors write, and attribute names (`max_size`), which hosts use.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Path, PathStep, Type, Value};
+use denobridge_core::schema::{Attribute, AttributeType, Block, Nesting};
+use serde_json::Value as Json;
+
+use super::input::fields;
+
+/// The prop under which the script library groups write-only props.
+const WRITE_ONLY: &str = "writeOnly";
+
+fn script_name(attribute: &Attribute) -> Option<&Arc<str>> {
+    attribute.annotations.as_ref()?.script_name.as_ref()
+}
+
+/// The configuration for `props`. Write-only props may be inline or grouped under `writeOnly`.
+pub fn configuration(block: &Block, props: &Json) -> Json {
+    let has_write_only = block.attributes.iter().any(|attribute| attribute.write_only);
+    let is_grouped = has_write_only && props[WRITE_ONLY].is_object();
+    let mut flat: serde_json::Map<_, _> = fields(props).collect();
+    if is_grouped && let Some(group) = flat.remove(WRITE_ONLY) {
+        flat.extend(fields(&group));
+    }
+    to_attributes(&block.attributes, &Json::Object(flat))
+}
+
+/// Renames the fields of an object at any depth. Unknown fields are kept, so that validation reports them.
+pub fn to_attributes(attributes: &[Attribute], object: &Json) -> Json {
+    if !object.is_object() {
+        return object.clone();
+    }
+    let rename = |(name, value): (String, Json)| match attributes
+        .iter()
+        .find(|attribute| script_name(attribute).is_some_and(|script| **script == name))
+    {
+        Some(attribute) => (attribute.name.to_string(), rename_nested(attribute, value)),
+        None => (name, value),
+    };
+    fields(object).map(rename).collect()
+}
+
+fn rename_nested(attribute: &Attribute, value: Json) -> Json {
+    let AttributeType::Nested(nested) = &attribute.ty else { return value };
+    let rename = |object: &Json| to_attributes(&nested.attributes, object);
+    match (nested.nesting, &value) {
+        (Nesting::Map, Json::Object(entries)) => {
+            entries.iter().map(|(key, item)| (key.clone(), rename(item))).collect()
+        }
+        (_, Json::Array(items)) => items.iter().map(rename).collect(),
+        _ => rename(&value),
+    }
+}
+
+/// Renames the fields of a function argument. Parameter types carry no script names, but only use names that
+/// convert to snake case and back.
+pub fn to_argument(ty: &Type, value: &Json) -> Json {
+    match (ty, value) {
+        (Type::List(element), Json::Array(items)) => items.iter().map(|item| to_argument(element, item)).collect(),
+        (Type::Map(element), Json::Object(_)) => {
+            fields(value).map(|(key, item)| (key, to_argument(element, &item))).collect()
+        }
+        (Type::Object(object), Json::Object(_)) => {
+            let rename = |(name, item): (String, Json)| match object
+                .attributes
+                .iter()
+                .find(|(snake, _)| snake.replace('_', "").eq_ignore_ascii_case(&name))
+            {
+                Some((snake, ty)) => (snake.to_string(), to_argument(ty, &item)),
+                None => (name, item),
+            };
+            fields(value).map(rename).collect()
+        }
+        _ => value.clone(),
+    }
+}
+
+/// An attribute path as the script spells it.
+pub fn script_path(block: &Block, path: &Path) -> Path {
+    let mut attributes = block.attributes.as_slice();
+    let rename = |step: &PathStep| {
+        let PathStep::Attribute(name) = step else { return step.clone() };
+        let attribute = attributes.iter().find(|attribute| attribute.name == *name);
+        attributes = match attribute.map(|attribute| &attribute.ty) {
+            Some(AttributeType::Nested(nested)) => &nested.attributes,
+            _ => &[],
+        };
+        PathStep::Attribute(Arc::clone(attribute.and_then(script_name).unwrap_or(name)))
+    };
+    path.steps().iter().map(rename).fold(Path::root(), Path::then)
+}
+
+/// The attributes of `object` that the script declares and `wanted` accepts.
+pub fn declared(block: &Block, object: &Value, wanted: impl Fn(&Attribute) -> bool) -> Value {
+    let attributes = block.attributes.iter().filter(|attribute| script_name(attribute).is_some() && wanted(attribute));
+    Value::object(
+        attributes
+            .filter_map(|attribute| Some((Arc::clone(&attribute.name), object.attribute(&attribute.name)?.clone()))),
+    )
+}

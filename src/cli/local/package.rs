@@ -1,0 +1,105 @@
+//! Runs a typed package with settings from the command line.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use denobridge_core::Provider;
+use denobridge_framework::host::Host;
+use serde_json::{Value as Json, json};
+
+use super::printer::Printer;
+use super::{Failure, input, names};
+use crate::deno::program::Search;
+use crate::deno::{DenoSource, ScriptError, ScriptErrorKind};
+use crate::scripted::{Owner, Runtime, ScriptedOptions};
+use crate::typed::folder::{self, MANIFEST};
+use crate::typed::{self, Collector, CollectorOptions, ScriptPackage};
+
+/// The nearest directory above `script` that has a manifest.
+pub fn package_root(script: &Path) -> Option<PathBuf> {
+    let directory = folder::root(script).canonicalize().ok()?;
+    directory.ancestors().find(|directory| directory.join(MANIFEST).is_file()).map(Path::to_owned)
+}
+
+/// Provider settings from the command line.
+pub struct Settings {
+    /// `--config`, or null.
+    pub config: Json,
+    /// `--sensitive-config`, or null.
+    pub sensitive_config: Json,
+    /// `--deno`.
+    pub deno: Option<String>,
+}
+
+impl Settings {
+    pub fn parse(config: Option<&str>, sensitive_config: Option<&str>, deno: Option<&str>) -> Result<Self, String> {
+        let parse = |flag, text: Option<&str>| text.map_or(Ok(Json::Null), |text| input::json(flag, text));
+        Ok(Self {
+            config: parse("--config", config)?,
+            sensitive_config: parse("--sensitive-config", sensitive_config)?,
+            deno: deno.map(str::to_owned),
+        })
+    }
+
+    /// Both configuration flags as one object. The package's schema decides which fields are sensitive.
+    pub fn merged(&self) -> Result<Json, String> {
+        if [&self.config, &self.sensitive_config].iter().any(|json| !json.is_null() && !json.is_object()) {
+            return Err("--config and --sensitive-config must be JSON objects".to_owned());
+        }
+        if let Some((name, _)) = input::fields(&self.config).find(|(name, _)| self.sensitive_config.get(name).is_some())
+        {
+            return Err(format!("--config and --sensitive-config both set {name:?}"));
+        }
+        Ok(input::fields(&self.config).chain(input::fields(&self.sensitive_config)).collect())
+    }
+
+    /// A schema collector that bypasses the cache.
+    pub fn collector(&self) -> Result<Collector, String> {
+        let mut options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
+        options.cache = None;
+        if let Some(deno) = self.deno.as_deref() {
+            let source = DenoSource::from_environment(Some(deno));
+            options.deno = Search { source, ..Search::from_environment() }.into();
+        }
+        Ok(Collector::new(options))
+    }
+
+    /// The provider that Terraform and Pulumi would run for `package`.
+    pub fn provider(
+        &self,
+        package: &ScriptPackage,
+        runtime: &Runtime,
+        hint: PermissionHint,
+    ) -> Result<Arc<dyn Provider>, String> {
+        let runtime = runtime.advised_by(Arc::new(hint));
+        let options = ScriptedOptions { runtime, deno: self.deno.as_ref().map(Into::into) };
+        typed::provider(package, options).map_err(|error| error.to_string())
+    }
+
+    /// Configures the provider of a package. `permissions` is the provider attribute of that name.
+    pub async fn configure(&self, host: &Host, permissions: Json, printer: &Printer) -> Result<(), Failure> {
+        printer.redactor().watch(host.schema(), &input::value(&self.sensitive_config)?);
+        let mut config = names::to_attributes(&host.schema().provider.block.attributes, &self.merged()?);
+        config["permissions"] = permissions;
+        if let Some(deno) = &self.deno {
+            let path = ("deno_binary_path".to_owned(), json!(deno));
+            config["deno"] = input::fields(&config["deno"]).chain([path]).collect();
+        }
+        super::configure(host, &config, printer).await.map_err(|failure| {
+            failure.print(printer);
+            let hint = "hint: pass the settings that `config` in denobridge.json declares with --config JSON";
+            Failure::Message(format!("the provider configuration is invalid\n  {hint}"))
+        })
+    }
+}
+
+/// Builds the hint for a denied Deno permission, such as `net=example.com`.
+#[derive(Clone, Copy)]
+pub struct PermissionHint(pub fn(&str) -> String);
+
+impl Owner for PermissionHint {
+    fn advice(&self, error: &ScriptError) -> Option<String> {
+        let ScriptErrorKind::PermissionDenied { denied, .. } = &error.kind else { return None };
+        Some(self.0(&denied.allow_entry()))
+    }
+}

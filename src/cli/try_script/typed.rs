@@ -1,0 +1,183 @@
+//! Runs a script that declares a schema as a typed package of one script.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use denobridge_core::{Diagnostic, Provider};
+use denobridge_framework::host::Host;
+use serde_json::{Value as Json, json};
+
+use super::arguments::{Arguments, Kind};
+use super::describe::{Described, file_name};
+use super::{Run, Target};
+use crate::cli::local::package::{PermissionHint, Settings, package_root};
+use crate::cli::local::{self, Failure, input, names};
+use crate::deno::command::Location;
+use crate::typed::folder::Manifest;
+use crate::typed::{self, Description, Outcome, PackageScript, ScriptPackage};
+
+/// The package name when no manifest declares one.
+const DEFAULT_NAME: &str = "script";
+
+const PERMISSION_HINT: PermissionHint =
+    PermissionHint(|entry| format!("hint: grant the permission with --allow {entry}"));
+
+/// Returns `None` if the script must run through the generic provider instead.
+pub(super) async fn target(run: &Run<'_>) -> Result<Option<Target>, Failure> {
+    // If Deno or the script is missing, the generic provider reports that in more detail.
+    let Ok(Described { location, outcome }) = run.describe().await else { return Ok(None) };
+    let mut description = match outcome {
+        Outcome::Described(description) => *description,
+        Outcome::Failed(reason) if location.file().is_none_or(Path::exists) => {
+            warn_untyped(run, &format!("{}: {}", run.arguments.script, reason.lines().next().unwrap_or_default()));
+            return Ok(None);
+        }
+        _ => return Ok(None),
+    };
+    let kind = kind(run.arguments, &description)?;
+    if kind == Kind::Function {
+        select_function(&mut description, &run.arguments.function)?;
+    }
+    run.arguments.check_kind(kind)?;
+
+    let root = location.file().and_then(package_root);
+    let manifest = root.as_deref().map(Manifest::of_folder).transpose().map_err(|error| error.to_string())?;
+    let provider = match provider(run, &location, description, manifest.as_ref()) {
+        Ok(provider) => provider,
+        Err(reason) if manifest.is_some() => {
+            return Err(format!("{reason}\n  hint: pass --no-schema to run the script outside its package").into());
+        }
+        // A standalone script may be meant for the generic provider only.
+        Err(reason) => {
+            warn_untyped(run, &reason);
+            return Ok(Some(super::generic::target(run, kind).await?));
+        }
+    };
+    let host = local::start(provider, run.printer, &run.interrupts.stop).await?;
+    if kind == Kind::Function {
+        // Terraform calls functions without configuring the provider.
+        return Ok(Some(function_target(run, host)?));
+    }
+    let permissions = json!({ "all": true, "deny": run.inputs.launch.permissions.deny });
+    run.inputs.settings.configure(&host, permissions, run.printer).await?;
+    Ok(Some(component_target(run, host, kind)?))
+}
+
+fn warn_untyped(run: &Run<'_>, reason: &str) {
+    let detail = format!("{reason}\nhint: --no-schema skips the schema and this warning");
+    run.printer.diagnostic(&Diagnostic::warning("Running the script without a schema", detail));
+}
+
+/// The declared kind, which `--kind` must not contradict.
+fn kind(arguments: &Arguments, description: &Description) -> Result<Kind, String> {
+    let declared = match description.kind {
+        typed::Kind::Resource if arguments.kind == Some(Kind::List) => Kind::List,
+        typed::Kind::Resource => Kind::Resource,
+        typed::Kind::Datasource => Kind::Datasource,
+        typed::Kind::Ephemeral => Kind::Ephemeral,
+        typed::Kind::Action => Kind::Action,
+        typed::Kind::Function => Kind::Function,
+    };
+    if arguments.kind.is_some_and(|given| given != declared) {
+        let (script, declared) = (&arguments.script, json!(description.kind));
+        return Err(format!(
+            "--kind does not match {script}, which declares the kind {declared}\n  \
+             hint: omit --kind, or pass --no-schema"
+        ));
+    }
+    Ok(declared)
+}
+
+/// Removes all functions except `wanted`.
+fn select_function(description: &mut Description, wanted: &str) -> Result<(), String> {
+    if !description.functions.contains_key(wanted) {
+        let names: Vec<_> = description.functions.keys().map(String::as_str).collect();
+        return Err(format!("--function must name one of the script's functions: {}", names.join(", ")));
+    }
+    description.functions.retain(|name, _| name == wanted);
+    Ok(())
+}
+
+fn provider(
+    run: &Run<'_>,
+    location: &Location,
+    description: Description,
+    manifest: Option<&Manifest>,
+) -> Result<Arc<dyn Provider>, String> {
+    let (settings, launch) = (&run.inputs.settings, &run.inputs.launch);
+    let has_props = run.inputs.props.iter().flat_map(input::fields).next().is_some();
+    let is_list = run.arguments.kind == Some(Kind::List);
+    let unsupported = [
+        (is_list && description.list.is_none(), "the script declares no schema for `list`"),
+        (!is_list && has_props && description.props.is_none(), "the script declares no schema for its props"),
+        (
+            !run.inputs.write_only.is_null() && description.write_only_props.is_none(),
+            "the script declares no write-only props",
+        ),
+        (
+            manifest.is_none() && has_props && run.arguments.import.is_some(),
+            "a typed resource is imported by id alone, without --props",
+        ),
+    ];
+    if let Some((_, reason)) = unsupported.iter().find(|(applies, _)| *applies) {
+        return Err((*reason).to_owned());
+    }
+
+    let location = match location {
+        Location::File(path) => path.display().to_string(),
+        Location::Remote(url) => url.clone(),
+    };
+    // The command line alone decides the permissions, so the script requests exactly those.
+    let asks = if launch.permissions.all { vec!["all".to_owned()] } else { launch.permissions.allow.clone() };
+    let package = ScriptPackage {
+        name: manifest.and_then(|manifest| manifest.name.clone()).unwrap_or_else(|| DEFAULT_NAME.to_owned()),
+        version: "0.0.0".to_owned(),
+        description: None,
+        config: manifest.and_then(|manifest| manifest.config.clone()).or(implied_config_schema(settings)?),
+        config_file: launch.config_file.clone(),
+        scripts: vec![PackageScript { file: file_name(Path::new(&location)), location, description, asks }],
+    };
+    settings.provider(&package, run.runtime, PERMISSION_HINT)
+}
+
+/// A schema that passes the configuration flags to the script unchanged.
+fn implied_config_schema(settings: &Settings) -> Result<Option<Json>, String> {
+    let property = |(name, _): (String, Json)| {
+        let schema = json!({ "x-sensitive": settings.sensitive_config.get(&name).is_some() });
+        (name, schema)
+    };
+    let properties: Json = input::fields(&settings.merged()?).map(property).collect();
+    let is_given = !settings.config.is_null() || !settings.sensitive_config.is_null();
+    Ok(is_given.then(|| json!({ "type": "object", "properties": properties })))
+}
+
+fn component_target(run: &Run<'_>, host: Host, kind: Kind) -> Result<Target, String> {
+    let all = Arc::clone(host.schema());
+    let schemas = match kind {
+        Kind::Datasource => &all.data_sources,
+        Kind::Ephemeral => &all.ephemeral_resources,
+        Kind::Action => &all.actions,
+        Kind::List => &all.list_resources,
+        Kind::Resource | Kind::Function => &all.resources,
+    };
+    let (type_name, schema) = schemas.first_key_value().ok_or("the script declares no component")?;
+    let configuration = |props: &Json| {
+        let props = input::fields(props).chain(input::fields(&run.inputs.write_only)).collect();
+        input::value(&names::configuration(&schema.block, &props))
+    };
+    let configurations = run.inputs.props.iter().map(configuration).collect::<Result<_, _>>()?;
+    let (type_name, import) = (type_name.to_string(), run.arguments.import.clone());
+    Ok(Target { host, kind, type_name, configurations, import, call: Vec::new(), is_typed: true })
+}
+
+fn function_target(run: &Run<'_>, host: Host) -> Result<Target, String> {
+    let (name, signature) = host.schema().functions.first_key_value().ok_or("the script declares no function")?;
+    let argument = |(index, json): (usize, &Json)| match signature.parameters.get(index).or(signature.variadic.as_ref())
+    {
+        Some(parameter) => input::value(&names::to_argument(&parameter.ty, json)),
+        None => input::value(json),
+    };
+    let call = run.inputs.call.iter().enumerate().map(argument).collect::<Result<_, _>>()?;
+    let type_name = name.to_string();
+    Ok(Target { host, kind: Kind::Function, type_name, configurations: Vec::new(), import: None, call, is_typed: true })
+}

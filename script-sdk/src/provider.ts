@@ -5,8 +5,9 @@
  * @module
  */
 
+import type { ProviderConfig } from "./config.ts";
 import { type Caller, createContext } from "./context.ts";
-import type { CallContext } from "./context.ts";
+import type { CreateContext } from "./context.ts";
 import {
   type Diagnostic,
   type Diagnostics,
@@ -35,7 +36,7 @@ export interface ProviderOptions {
    * `config` as in {@linkcode CallContext.config}. What it throws is what the
    * user is told about all calls.
    */
-  configure?: (config: unknown) => Awaitable<void>;
+  configure?: (config: ProviderConfig) => Awaitable<void>;
 }
 
 /** Members of a request or an answer of the contract. */
@@ -44,7 +45,7 @@ export type Members = Record<string, unknown>;
 /** A method of the contract, in the contract's own terms. */
 export type Method = (
   params: Members,
-  context: CallContext,
+  context: CreateContext,
 ) => Promise<Members>;
 
 /** The methods that a provider serves, by their names in the contract. */
@@ -78,7 +79,7 @@ export abstract class Provider {
     const given = isRecord(params) ? params : {};
     if (method === "configure") {
       this.#config = joinSensitive(given.config, given.sensitiveConfig);
-      await this.#configure?.(this.#config);
+      await this.#configure?.(this.#config as ProviderConfig);
       return {};
     }
     if (!Object.hasOwn(this.#methods, method)) {

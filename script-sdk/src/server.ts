@@ -122,6 +122,8 @@ function nobody(): Caller {
 function caller(connection: Connection, incoming: Incoming): Caller {
   return {
     signal: incoming.signal,
+    reportId: (id) =>
+      connection.notify("reportId", { id, requestId: incoming.id }),
     progress: (message) => {
       if (typeof message !== "string") {
         throw new RpcError(-32602, "A progress message must be text");

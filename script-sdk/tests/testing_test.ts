@@ -8,7 +8,6 @@ import {
   DatasourceProvider,
   EphemeralResourceProvider,
   FunctionProvider,
-  ResourceProvider,
 } from "../mod.ts";
 import {
   callFunction,
@@ -101,19 +100,6 @@ Deno.test("warnings and unknown values", async () => {
   const next = { path: folder.path, text: "x" };
   equal((await object.plan(next, [["path"]])).action, "update");
   equal((await object.plan(null)).action, "delete");
-});
-
-Deno.test("an id must be text", async () => {
-  const numbered = new ResourceProvider<{ a: number }, void, number>({
-    create: () => ({ id: 5 }),
-    read: () => ({ exists: false }),
-    update: () => {},
-    delete: () => {},
-  });
-  await rejects(
-    resource(numbered).apply({ a: 1 }),
-    /an id that is text, not 5/,
-  );
 });
 
 Deno.test("a provider is configured as by the host", async () => {

@@ -41,13 +41,31 @@ fn spawner() -> io::Result<mpsc::Sender<Task>> {
 }
 
 /// Starts the command. When the caller no longer waits for it, the process is killed again.
-pub(crate) async fn spawn(mut command: Command, watcher: Arc<Watcher>) -> io::Result<Spawned> {
+pub(crate) async fn spawn(command: Command, watcher: Arc<Watcher>) -> io::Result<Spawned> {
+    start(command, watcher, Isolation::Group).await
+}
+
+/// Like [`spawn`], but on Unix the process cannot open `/dev/tty`, so a password prompt fails at once.
+///
+/// A background process group that reads from the terminal would be stopped by `SIGTTIN` and never resume.
+pub(crate) async fn spawn_without_terminal(command: Command, watcher: Arc<Watcher>) -> io::Result<Spawned> {
+    start(command, watcher, Isolation::Session).await
+}
+
+/// What a new process leads on Unix. A session leader also leads a process group.
+#[derive(Clone, Copy)]
+enum Isolation {
+    Group,
+    Session,
+}
+
+async fn start(mut command: Command, watcher: Arc<Watcher>, isolation: Isolation) -> io::Result<Spawned> {
     let runtime = tokio::runtime::Handle::current();
     let (reply, result) = oneshot::channel();
     command.env(watch::MARK, watch::mark());
     let task: Task = Box::new(move || {
         let _inside = runtime.enter();
-        prepare(&mut command);
+        prepare(&mut command, isolation);
         let mut command = tokio::process::Command::from(command);
         command.kill_on_drop(true);
         let spawned = command.spawn().and_then(|child| {
@@ -62,13 +80,16 @@ pub(crate) async fn spawn(mut command: Command, watcher: Arc<Watcher>) -> io::Re
     result.await.map_err(|_| gone())?
 }
 
-// `unsafe` for `pre_exec`: between fork and exec only async-signal-safe calls are allowed. prctl and getppid are system
-// calls without memory or locks.
+// `unsafe` for `pre_exec`: between fork and exec only async-signal-safe calls are allowed. setsid, prctl and getppid
+// are system calls without memory or locks.
 #[cfg(unix)]
 #[allow(unsafe_code)]
-fn prepare(command: &mut Command) {
+fn prepare(command: &mut Command, isolation: Isolation) {
     use std::os::unix::process::CommandExt;
-    command.process_group(0);
+    match isolation {
+        Isolation::Group => command.process_group(0),
+        Isolation::Session => unsafe { command.pre_exec(|| Ok(rustix::process::setsid().map(drop)?)) },
+    };
     #[cfg(target_os = "linux")]
     {
         let owner = rustix::process::getpid();
@@ -87,7 +108,7 @@ fn prepare(command: &mut Command) {
 }
 
 #[cfg(not(unix))]
-fn prepare(_: &mut Command) {}
+fn prepare(_: &mut Command, _: Isolation) {}
 
 /// A process and its descendants, as far as they have not left. Dropping it kills them all.
 #[cfg(unix)]

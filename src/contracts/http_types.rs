@@ -25,7 +25,7 @@ pub struct Create {
 #[derive(JsonSchema)]
 pub struct Created {
     /// Its name from now on.
-    #[schemars(length(min = 1))]
+    #[schemars(length(min = 1), extend("type" = ["string", "number"]))]
     pub id: String,
     /// What users may know about it beside its props.
     pub state: Option<OrNull<Members>>,
@@ -92,7 +92,7 @@ pub struct ModifyPlan {
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct PlanChanges {
-    /// The props to plan with: the present ones, or those that are asked for.
+    /// The current props, to suppress a change, or the configured props with defaults added.
     pub modified_props: Option<Value>,
     /// The object has to be removed and made anew.
     pub requires_replacement: Option<bool>,

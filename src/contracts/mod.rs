@@ -9,6 +9,7 @@
 pub mod http_types;
 mod openapi;
 mod openrpc;
+pub mod package_types;
 pub mod types;
 
 use serde_json::Value;

@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 use super::http_types::{
     Create, Created, Delete, Failure, Health, ModifyPlan, Opened, PlanChanges, Progress, Read, Renewed, Update, Updated,
 };
+use super::package_types::{EvaluateParams, Evaluated, MigrateStateParams, Migrated};
 use super::types::{ConfigureParams, Nothing, PropsParams};
 use crate::typed::Description;
 
@@ -44,6 +45,13 @@ pub fn document() -> Value {
         answers.json::<PlanChanges>("200", "Something is to be said of it");
         answers.nothing("204", "Nothing is");
         answers.nothing("404", "The script does not look at changes");
+    });
+    paths.add::<MigrateStateParams>("/migrate-state", "Migrates stored state to the current schema", |answers| {
+        answers.json::<Migrated>("200", "The migrated attributes");
+        answers.nothing("404", "The script has no migration");
+    });
+    paths.add::<EvaluateParams>("/evaluate", "Calls functions that the schema names", |answers| {
+        answers.json::<Evaluated>("200", "The results");
     });
     paths.add::<PropsParams>("/open", "Opens what lasts as long as a run", |answers| {
         answers.json::<Opened>("200", "It is open");

@@ -5,6 +5,7 @@ use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Map, Value, json};
 
 use super::Contract;
+use super::package_types::{EvaluateParams, Evaluated, MigrateStateParams, Migrated};
 use super::types::*;
 use crate::typed::Description;
 
@@ -31,6 +32,9 @@ pub fn document(contract: Contract) -> Value {
         Contract::Action => methods.call::<PropsParams, OrNull<Done>>("invoke", "Does it."),
         Contract::Function => methods.call::<CallParams, Data>("call", "Calls one of the script's functions."),
         Contract::Http => {}
+    }
+    if matches!(contract, Contract::Resource | Contract::Datasource | Contract::Ephemeral) {
+        methods.optional::<EvaluateParams, Evaluated>("evaluate", "Calls functions that the schema names.");
     }
     methods.notification::<CancelParams>(
         "$/cancelRequest",
@@ -66,10 +70,16 @@ fn name(contract: Contract) -> &'static str {
 
 fn resource(methods: &mut Methods) {
     methods.call::<CreateParams, Created>("create", "Makes an object.");
+    methods.notification::<ReportIdParams>(
+        "reportId",
+        "Reports the ID during `create`, so that the object is stored even if the call fails.",
+        "script to bridge",
+    );
     methods.call::<ReadParams, Found>("read", "Looks at an object as it really is.");
     methods.call::<UpdateParams, Updated>("update", "Changes an object.");
     methods.call::<DeleteParams, OrNull<Done>>("delete", "Removes an object.");
     methods.optional::<ModifyPlanParams, OrNull<PlanChanges>>("modifyPlan", "Looks at a change before it is made.");
+    methods.optional::<MigrateStateParams, Migrated>("migrateState", "Migrates stored state to the current schema.");
     methods.optional::<ListParams, Page>("list", "Finds objects that exist.");
 }
 

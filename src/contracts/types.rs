@@ -132,12 +132,23 @@ pub struct CreateParams {
     pub write_only_props: Option<Value>,
 }
 
+/// The ID of an object that `create` is still working on.
+#[derive(JsonSchema)]
+#[schemars(rename_all = "camelCase")]
+pub struct ReportIdParams {
+    /// The object's ID. A number is stored as a string.
+    #[schemars(length(min = 1), extend("type" = ["string", "number"]))]
+    pub id: String,
+    /// The ID of the `create` request. Required if the script serves concurrent calls.
+    pub request_id: Option<u64>,
+}
+
 /// An object that was made.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Created {
-    /// Its name from now on. May only be left out beside an error diagnostic.
-    #[schemars(length(min = 1))]
+    /// The object's ID. A number is stored as a string. May be omitted after `reportId` or with an error diagnostic.
+    #[schemars(length(min = 1), extend("type" = ["string", "number", "null"]))]
     pub id: Option<String>,
     /// What users may know about it beside its props.
     pub state: Option<Value>,
@@ -270,9 +281,9 @@ pub struct PlanChanges {
     pub no_changes: Option<bool>,
     /// The object has to be removed and made anew.
     pub requires_replacement: Option<bool>,
-    /// The props to plan with: the present ones, or those that are asked for.
+    /// The current props, to suppress a change, or the configured props with defaults added.
     pub modified_props: Option<Value>,
-    /// The state after the change.
+    /// The state after the change. May be partial in typed resources and in updates.
     pub planned_state: Option<Value>,
     /// Whatever there is to say.
     pub diagnostics: Option<Vec<Diagnostic>>,
@@ -308,7 +319,7 @@ pub struct Page {
 #[schemars(rename_all = "camelCase")]
 pub struct Listed {
     /// Its name.
-    #[schemars(length(min = 1))]
+    #[schemars(length(min = 1), extend("type" = ["string", "number"]))]
     pub id: String,
     /// What people call it.
     pub display_name: Option<String>,

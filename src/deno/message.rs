@@ -1,5 +1,6 @@
 //! JSON-RPC messages: what we write, and what the JSON values that a script writes mean.
 
+use super::object_id;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -94,7 +95,8 @@ fn message(value: Value) -> Message {
     match members.swap_remove("error") {
         None | Some(Value::Null) => {}
         Some(error) => {
-            let object = members.get("result").and_then(|result| result.get("id")).and_then(text_of_id);
+            let object =
+                members.get("result").and_then(|result| result.get("id")).and_then(object_id::parse).map(Into::into);
             return Message::Answer { id, outcome: Err(RpcError { object, ..read_error(error) }) };
         }
     }
@@ -111,16 +113,7 @@ pub(crate) fn answered(value: &Value) -> Option<u64> {
     if is_answer { value.get("id").and_then(read_id) } else { None }
 }
 
-/// What a script calls an object, as text.
-fn text_of_id(id: &Value) -> Option<Box<str>> {
-    match id {
-        Value::String(text) if !text.is_empty() => Some(text.as_str().into()),
-        Value::Number(number) => Some(number.to_string().into()),
-        _ => None,
-    }
-}
-
-fn read_id(id: &Value) -> Option<u64> {
+pub(super) fn read_id(id: &Value) -> Option<u64> {
     match id {
         Value::Number(number) => number.as_u64(),
         Value::String(text) => text.parse().ok(),

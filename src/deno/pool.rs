@@ -22,6 +22,7 @@ use super::error::{ScriptError, ScriptErrorKind};
 use super::http::{Remote, Transport};
 use super::limits::Limits;
 use super::log::{LogSink, NoLog};
+use super::object_id::ReportedId;
 use super::process::CallOptions;
 use super::program::Deno;
 use crate::children::Watcher;
@@ -129,6 +130,18 @@ impl Pool {
         params: &Value,
         options: &CallOptions,
     ) -> Result<Value, ScriptError> {
+        self.call_tracking_id(spec, method, params, options, None).await
+    }
+
+    /// Like [`call`](Self::call), and stores an ID that the script reports in `reported_id`.
+    pub(crate) async fn call_tracking_id(
+        &self,
+        spec: &ScriptSpec,
+        method: &str,
+        params: &Value,
+        options: &CallOptions,
+        reported_id: Option<ReportedId>,
+    ) -> Result<Value, ScriptError> {
         let error = |method, kind| ScriptError { script: spec.script.clone(), method, kind };
         if let Some(endpoint) = spec.remote.as_ref().and_then(|remote| remote.endpoint(&spec.script)) {
             let outcome = match endpoint {
@@ -146,9 +159,24 @@ impl Pool {
             () = self.shared.closed.cancelled() => Err(ScriptErrorKind::ShutDown),
         };
         let lease = lease.map_err(|kind| error(None, kind))?;
-        let outcome = lease.process().call(method, params, options, self.shared.options.limits.call).await;
+        let limit = self.shared.options.limits.call;
+        let outcome = lease.process().call_tracking_id(method, params, options, limit, reported_id).await;
         drop(lease);
         outcome.map_err(|kind| error(Some(method.to_owned()), kind))
+    }
+
+    /// Whether a script requests the provider's configuration. Starts the script if necessary.
+    ///
+    /// Returns `false` if the script fails before it can ask; calling it reports that error.
+    pub(crate) async fn requests_configuration(&self, spec: &ScriptSpec) -> bool {
+        if spec.remote.as_ref().is_some_and(|remote| remote.endpoint(&spec.script).is_some()) {
+            return false;
+        }
+        let Ok(entry) = self.entry(spec) else { return false };
+        match entry.acquire(None).await {
+            Ok(lease) => lease.process().configured,
+            Err(kind) => matches!(kind, ScriptErrorKind::NotConfigured { .. }),
+        }
     }
 
     /// Whether a call must not begin any more.

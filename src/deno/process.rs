@@ -12,12 +12,13 @@ use super::http::Endpoint;
 use super::limits::{Limits, setting};
 use super::log::{LogLevel, LogSink};
 use super::message::INTERNAL_ERROR;
+use super::object_id::ReportedId;
 use super::permission::Denied;
 use super::script_log::ScriptLog;
 use crate::children::Watcher;
 use denobridge_core::mask::Secrets;
 use serde_json::{Value, json};
-use shared::{InFlight, Shared};
+use shared::{InFlight, Pending, Shared};
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -111,6 +112,8 @@ pub(crate) struct Process {
     pub(crate) start_time: Duration,
     /// Whether the script says that it serves several calls at once: `"concurrent": true` in its answer to `health`.
     pub(crate) concurrent: bool,
+    /// Whether the script requested the provider's configuration.
+    pub(crate) configured: bool,
     /// How many calls it has been given, `health` and `shutdown` apart.
     calls: AtomicU32,
 }
@@ -126,7 +129,7 @@ const UNCAUGHT_WAIT: Duration = Duration::from_millis(500);
 impl Process {
     fn new(shared: Arc<Shared>, speech: Speech, announced: Announced, start_time: Duration) -> Self {
         let concurrent = announced.concurrent;
-        Self { shared, speech, start_time, concurrent, calls: AtomicU32::new(0) }
+        Self { shared, speech, start_time, concurrent, configured: announced.configure, calls: AtomicU32::new(0) }
     }
 
     /// Starts Deno and waits for the answer to `health`.
@@ -143,6 +146,7 @@ impl Process {
         match process.ready(&launch.configuration, limits.start).await {
             Ok(announced) => {
                 process.concurrent = announced.concurrent;
+                process.configured = announced.configure;
                 process.shared.tells_cancelled(announced.cancel);
                 process.start_time = began.elapsed();
                 let ready = format!("ready after {:?}", process.start_time);
@@ -209,14 +213,26 @@ impl Process {
         options: &CallOptions,
         default_limit: Option<Duration>,
     ) -> Result<Value, ScriptErrorKind> {
+        self.call_tracking_id(method, params, options, default_limit, None).await
+    }
+
+    /// Like [`call`](Self::call), and stores an ID that the script reports in `reported_id`.
+    pub(crate) async fn call_tracking_id(
+        &self,
+        method: &str,
+        params: &Value,
+        options: &CallOptions,
+        default_limit: Option<Duration>,
+        reported_id: Option<ReportedId>,
+    ) -> Result<Value, ScriptErrorKind> {
         self.shared.log.add_secrets(&options.secrets);
         let mark = self.shared.stderr.mark();
         let limit = options.time_limit.or(default_limit);
         let outcome = match &self.speech {
             Speech::Messages => {
                 let (reply, answer) = oneshot::channel();
-                let progress = options.progress.clone();
-                let call = InFlight::send(&self.shared, method, params, reply, progress, !self.concurrent)?;
+                let pending = Pending { reply, progress: options.progress.clone(), reported_id };
+                let call = InFlight::send(&self.shared, method, params, pending, !self.concurrent)?;
                 // The sender is dropped with the reason already recorded.
                 let answer = async { answer.await.unwrap_or_else(|_| Err(self.shared.why_ended())) };
                 self.wait(call, answer, method, options, limit, default_limit).await
@@ -349,7 +365,8 @@ impl Process {
         let began = Instant::now();
         let (reply, answer) = oneshot::channel();
         self.shared.set_ending();
-        match InFlight::send(&self.shared, "shutdown", &json!({}), reply, None, false) {
+        let pending = Pending { reply, progress: None, reported_id: None };
+        match InFlight::send(&self.shared, "shutdown", &json!({}), pending, false) {
             Ok(mut call) => {
                 // Whatever comes back, the script has heard it.
                 tokio::select! {
@@ -404,7 +421,7 @@ async fn spawn(
         .stderr(Stdio::piped());
     launch.inherited.apply(&mut command);
     command.envs(launch.environment.iter().map(|(name, value)| (name, value)));
-    let spawned = crate::children::spawn(command, watcher)
+    let spawned = crate::children::spawn_without_terminal(command, watcher)
         .await
         .map_err(|error| ScriptErrorKind::NotStarted { program: launch.program.clone(), reason: error.to_string() })?;
     if let Some(error) = &spawned.unwatched {

@@ -7,6 +7,7 @@ use serde_json::{Map, Value as Json};
 use thiserror::Error;
 
 use super::values::{self, ValueError};
+use crate::deno::object_id;
 
 /// Why an answer cannot be used. Never quotes a value.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
@@ -114,6 +115,12 @@ impl Answer {
     /// A member that must be a string.
     pub fn text(&self, member: &str) -> Result<Option<&str>, WrongAnswer> {
         self.get(member).map(|json| json.as_str().ok_or_else(|| wrong(member, "a string", json))).transpose()
+    }
+
+    /// The object's ID. An empty string counts as absent.
+    pub fn id(&self) -> Result<Option<String>, WrongAnswer> {
+        let id = self.get("id").filter(|json| json.as_str() != Some(""));
+        id.map(|json| object_id::parse(json).ok_or_else(|| wrong("id", "a string or a number", json))).transpose()
     }
 
     /// A member that must be true or false.

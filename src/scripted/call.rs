@@ -12,6 +12,7 @@ use super::answer::{Answer, WrongAnswer};
 use super::messages::{Operation, Reports};
 use super::runtime::{Scripts, permissions};
 use super::values;
+use crate::deno::object_id::ReportedId;
 use crate::deno::{CallOptions, ProgressSink, ScriptError, ScriptErrorKind, ScriptSpec, Transport};
 
 /// The attributes that say how a script is run; a change of them reaches it as a change of props does.
@@ -61,6 +62,7 @@ pub(super) struct ScriptCall<'c> {
     object: Value,
     secrets: Secrets,
     progress: Option<ProgressSink>,
+    reported_id: Option<ReportedId>,
     /// The members of the params for which the user has given nothing.
     left_out: Vec<&'static str>,
 }
@@ -97,7 +99,17 @@ impl<'c> ScriptCall<'c> {
             secrets.add_marked(value);
         }
         let left_out = if attribute(object, "props").is_null() { vec!["props", "nextProps"] } else { Vec::new() };
-        Ok(Self { context, scripts, spec, operation, object: object.clone(), secrets, progress: None, left_out })
+        Ok(Self {
+            context,
+            scripts,
+            spec,
+            operation,
+            object: object.clone(),
+            secrets,
+            progress: None,
+            reported_id: None,
+            left_out,
+        })
     }
 
     /// Says what the object was like before a change.
@@ -114,6 +126,17 @@ impl<'c> ScriptCall<'c> {
         self
     }
 
+    /// Stores an ID that the script reports during the call in `reported_id`.
+    pub fn tracking_id(mut self, reported_id: &ReportedId) -> Self {
+        self.reported_id = Some(reported_id.clone());
+        self
+    }
+
+    /// Whether the script depends on provider settings that are unknown until apply.
+    pub async fn needs_unknown_settings(&self) -> bool {
+        self.scripts.needs_unknown_settings(self.context, &self.spec).await
+    }
+
     /// Keeps further texts out of logs and messages.
     pub fn with_secrets(mut self, secrets: &Secrets) -> Self {
         self.secrets.extend(secrets);
@@ -128,7 +151,9 @@ impl<'c> ScriptCall<'c> {
             left_out: self.left_out.clone(),
             ..CallOptions::default()
         };
-        self.scripts.call(self.context, &self.spec, self.operation.method(), params, options).await
+        self.scripts
+            .call(self.context, &self.spec, self.operation.method(), params, options, self.reported_id.clone())
+            .await
     }
 
     /// Sends and takes the answer apart.

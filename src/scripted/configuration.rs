@@ -29,6 +29,11 @@ pub(super) fn for_scripts(provider: &Value) -> Configuration {
     Configuration { params, secrets }
 }
 
+/// Whether part of the configuration is unknown until apply.
+pub(super) fn is_unknown(configuration: &Configuration) -> bool {
+    configuration.params.get("unknownPaths").is_some()
+}
+
 /// Tells configurations apart without saying anything about them: the same one has another digest in another process.
 pub(super) fn digest(configuration: &Configuration) -> String {
     static SALT: LazyLock<[u8; 16]> = LazyLock::new(rand::random);

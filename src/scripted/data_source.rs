@@ -9,9 +9,9 @@ use denobridge_framework::Context;
 use denobridge_framework::erased::{DataRead, ErasedDataSource};
 use serde_json::json;
 
-use super::call::{ScriptCall, props_json, scripts};
+use super::call::{ScriptCall, props_json};
 use super::messages::Operation;
-use super::schema;
+use super::{schema, unknown_settings};
 
 /// The data source; all it needs is in the provider's data.
 pub(crate) struct ScriptDataSource;
@@ -32,11 +32,14 @@ impl ErasedDataSource for ScriptDataSource {
 }
 
 async fn read(context: &Context, config: Value) -> Result<DataRead, Diagnostic> {
-    let unknown = scripts(context, Operation::ReadData)?.deno_is_unknown();
-    if unknown && context.client_capabilities().deferral_allowed {
+    let call = ScriptCall::new(context, Operation::ReadData, &config, &[])?;
+    if call.needs_unknown_settings().await {
+        // Terraform rejects unknown values in the result of a data source.
+        if !context.client_capabilities().deferral_allowed {
+            return Err(unknown_settings::data_source_failed());
+        }
         return Ok(DataRead { deferred: Some(Deferred::ProviderConfigUnknown), ..DataRead::default() });
     }
-    let call = ScriptCall::new(context, Operation::ReadData, &config, &[])?;
     let (answer, diagnostics) = call.ask(&json!({ "props": props_json(&config) })).await?;
     if diagnostics.has_errors() {
         return Ok(DataRead::failed(diagnostics));

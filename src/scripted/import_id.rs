@@ -9,6 +9,7 @@ use serde_json::{Map, Value as Json};
 
 use super::answer::Kind;
 use super::values;
+use crate::deno::object_id;
 
 const EXAMPLE: &str = r#"{"id": "the-object", "path": "./script.ts", "permissions": {"allow": ["read"]}}"#;
 
@@ -34,8 +35,12 @@ pub(super) fn parse(text: &str) -> Result<Given, Diagnostic> {
 fn read(text: &str) -> Result<Given, String> {
     let json = serde_json::from_str(text).map_err(|error| format!("The id is not JSON: {error}."))?;
     let members = members("The id", json)?;
+    let id = match members.get("id").and_then(object_id::parse) {
+        Some(id) => id,
+        None => required(&members, "id", "what the script calls the object")?,
+    };
     let mut attributes = vec![
-        ("id", Value::string(required(&members, "id", "what the script calls the object")?)),
+        ("id", Value::string(id)),
         ("path", Value::string(required(&members, "path", "the script that manages the object")?)),
     ];
     for name in ["config_file", "transport"] {
@@ -157,7 +162,8 @@ mod tests {
         assert_eq!(reason("[]"), "The id must be an object, not an array.");
         assert_eq!(reason(r#"{"path":"a.ts"}"#), "\"id\" is missing: what the script calls the object.");
         assert_eq!(reason(r#"{"id":"x","path":""}"#), "\"path\" is missing: the script that manages the object.");
-        assert_eq!(reason(r#"{"id":1,"path":"a"}"#), "\"id\" must be a string, not a number.");
+        assert_eq!(reason(r#"{"id":true,"path":"a"}"#), "\"id\" must be a string, not a boolean.");
+        assert_eq!(read(r#"{"id":7,"path":"a"}"#).unwrap().attributes[0], ("id", Value::string("7")));
         assert_eq!(reason(r#"{"id":"x","path":"a","props":[]}"#), "\"props\" must be an object, not an array.");
         let permissions = r#"{"id":"x","path":"a","permissions":{"allow":"read"}}"#;
         assert_eq!(reason(permissions), "\"permissions.allow\" must be an array of strings, not a string.");

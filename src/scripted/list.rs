@@ -88,9 +88,8 @@ fn listed(call: &ScriptCall<'_>, query: &ListQuery, index: usize, json: Json) ->
         |wanted, found: &Json, member: &str| call.wrong(&wrong(format!("objects[{index}]{member}"), wanted, found));
     let Json::Object(_) = &json else { return Err(refused("an object", &json, "")) };
     let item = Answer::read(json).map_err(|wrong| call.wrong(&wrong))?;
-    let id = match item.get("id") {
-        Some(Json::String(id)) if !id.is_empty() => id.clone(),
-        other => return Err(refused("a string that is not empty", other.unwrap_or(&Json::Null), ".id")),
+    let Ok(Some(id)) = item.id() else {
+        return Err(refused("a non-empty string or a number", item.get("id").unwrap_or(&Json::Null), ".id"));
     };
     let display_name = item.text("displayName").map_err(|wrong| call.wrong(&wrong))?.unwrap_or(&id).to_owned();
     let mut diagnostics = call.diagnostics(&item, &[]);

@@ -1,6 +1,7 @@
 //! The scripts of a configured provider: one pool, where its log goes, and what is remembered of each script.
 
 use std::collections::HashMap;
+use std::panic::RefUnwindSafe;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant, SystemTime};
@@ -12,16 +13,21 @@ use serde_json::Value as Json;
 
 use super::ephemeral::Leases;
 use super::settings::Settings;
+use super::write_only::Detection;
 use super::{configuration, traffic};
 use crate::children::Watcher;
 use crate::deno::command::Location;
+use crate::deno::object_id::ReportedId;
 use crate::deno::{
     self, CallOptions, Permissions, Pool, PoolOptions, ScriptError, ScriptErrorKind, ScriptSpec, Transport,
 };
 
 /// Keeps the pools of all providers made with it, so that whoever serves them can end their scripts in peace.
 #[derive(Clone, Default)]
-pub struct Runtime(Arc<Shared>);
+pub struct Runtime {
+    shared: Arc<Shared>,
+    owner: Option<Arc<dyn Owner>>,
+}
 
 #[derive(Default)]
 struct Shared {
@@ -33,13 +39,18 @@ impl Runtime {
     /// A runtime with a watcher of its own; the default uses the one that all of this process share.
     #[must_use]
     pub fn with_watcher(watcher: Arc<Watcher>) -> Self {
-        Self(Arc::new(Shared { pools: Mutex::default(), watcher: Some(watcher) }))
+        Self { shared: Arc::new(Shared { pools: Mutex::default(), watcher: Some(watcher) }), owner: None }
+    }
+
+    /// The same runtime, with `owner` supplying the hints for script errors.
+    pub(crate) fn advised_by(&self, owner: Arc<dyn Owner>) -> Self {
+        Self { shared: Arc::clone(&self.shared), owner: Some(owner) }
     }
 
     /// Asks every script to end, and kills those that do not. Scripts that are called afterwards fail.
     pub async fn shutdown(&self) {
         let pools: Vec<_> = {
-            let mut pools = self.0.pools.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut pools = self.shared.pools.lock().unwrap_or_else(PoisonError::into_inner);
             pools.drain(..).filter_map(|pool| pool.upgrade()).collect()
         };
         futures::future::join_all(pools.iter().map(|pool| pool.shutdown())).await;
@@ -47,25 +58,27 @@ impl Runtime {
 
     /// The scripts of a newly configured provider. Those of an earlier configuration end once nothing uses them.
     pub(crate) fn scripts(&self, settings: Settings, log: &Arc<dyn LogSink>) -> Scripts {
-        let (call_limit, stop_limit) = (settings.limits.call, settings.limits.stop);
+        let stop_limit = settings.limits.stop;
+        let config_is_unknown = configuration::is_unknown(&settings.configuration);
         let script =
             ScriptSpec { configuration_digest: configuration::digest(&settings.configuration), ..settings.script };
         let pool = Arc::new(Pool::new(PoolOptions {
             limits: settings.limits,
             log: Arc::new(ScriptLines(Arc::clone(log))),
-            watcher: self.0.watcher.clone().unwrap_or_else(Watcher::shared),
+            watcher: self.shared.watcher.clone().unwrap_or_else(Watcher::shared),
             configuration: Arc::new(settings.configuration),
         }));
-        let mut pools = self.0.pools.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pools = self.shared.pools.lock().unwrap_or_else(PoisonError::into_inner);
         pools.retain(|pool| pool.strong_count() > 0);
         pools.push(Arc::downgrade(&pool));
         Scripts {
             pool,
-            call_limit,
             stop_limit,
             script,
             is_unknown: settings.is_unknown,
-            owner: None,
+            config_is_unknown,
+            detect_write_only_changes: settings.detect_write_only_changes,
+            owner: self.owner.clone(),
             leases: Leases::default(),
             without_modify_plan: Mutex::default(),
         }
@@ -76,7 +89,7 @@ impl Runtime {
 const UNATTENDED_DEADLINE: Duration = Duration::from_secs(1);
 
 /// Who has scripts of their own that users do not name by themselves: a package.
-pub(crate) trait Owner: Send + Sync {
+pub(crate) trait Owner: Send + Sync + RefUnwindSafe {
     /// What to do about an error, where that is something else than for a script that the user has named.
     fn advice(&self, error: &ScriptError) -> Option<String>;
 }
@@ -84,11 +97,13 @@ pub(crate) trait Owner: Send + Sync {
 /// What a configured provider runs its scripts with.
 pub(crate) struct Scripts {
     pool: Arc<Pool>,
-    call_limit: Option<Duration>,
     stop_limit: Duration,
     /// How scripts are run; what is the same for all of them.
     script: ScriptSpec,
     is_unknown: bool,
+    config_is_unknown: bool,
+    /// The provider's setting, which a resource may override.
+    pub detect_write_only_changes: Detection,
     /// Who speaks for them, if not the generic components.
     pub owner: Option<Arc<dyn Owner>>,
     /// The ephemeral resources that are open.
@@ -119,6 +134,20 @@ impl Scripts {
         self.is_unknown
     }
 
+    /// Whether a provider setting that affects scripts is unknown: their configuration, permissions or Deno settings.
+    pub fn settings_are_unknown(&self) -> bool {
+        self.is_unknown || self.config_is_unknown
+    }
+
+    /// Whether an unknown setting affects this script. `config` only affects scripts that request it.
+    pub async fn needs_unknown_settings(&self, context: &Context, spec: &ScriptSpec) -> bool {
+        if self.is_unknown || !self.config_is_unknown {
+            return self.is_unknown;
+        }
+        let requests = self.pool.requests_configuration(spec);
+        context.call().cancellation().run_until_cancelled(requests).await.unwrap_or(true)
+    }
+
     /// How to run the script of a resource whose attributes are `object`: its path, configuration file and permissions,
     /// which must be known.
     pub fn spec(&self, object: &Value) -> Result<ScriptSpec, ScriptError> {
@@ -147,13 +176,13 @@ impl Scripts {
         method: &str,
         params: &Json,
         options: CallOptions,
+        reported_id: Option<ReportedId>,
     ) -> Result<Json, ScriptError> {
         let call = context.call();
-        // Whoever set a deadline cancels the call when it has passed, and then a change may still come to its end. This
-        // limit is for those who set one and do not look after it.
+        // A deadline replaces `call_timeout`. The host cancels the call at the deadline, and a change then has
+        // `stop_timeout` to finish. This limit only expires if the host does not cancel.
         let left = call.deadline().map(|deadline| deadline.saturating_duration_since(Instant::now()));
         let left = left.map(|left| left + self.stop_limit + UNATTENDED_DEADLINE);
-        let left = left.filter(|left| self.call_limit.is_none_or(|limit| *left < limit));
         let progress = options.progress.unwrap_or_else(|| {
             let watched = Arc::clone(call.progress_sink());
             Arc::new(move |message| watched.progress(&message))
@@ -177,7 +206,7 @@ impl Scripts {
         };
         let (log, began) = (call.log_sink(), Instant::now());
         traffic::log_call(&**log, &spec.script, method, params, &options.secrets);
-        let outcome = self.pool.call(spec, method, params, &options).await;
+        let outcome = self.pool.call_tracking_id(spec, method, params, &options, reported_id).await;
         traffic::log_outcome(&**log, &spec.script, method, &outcome, began.elapsed(), &options.secrets);
         outcome
     }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Attribute, Block, Description, DescriptionKind, Nesting, Schema};
 
+use super::write_only::DETECT_WRITE_ONLY_CHANGES;
 use crate::deno::limits::setting;
 use crate::integrations;
 
@@ -118,6 +119,10 @@ pub(crate) fn provider() -> Schema {
                 )
             },
             optional(
+                Attribute::new(DETECT_WRITE_ONLY_CHANGES, Type::Bool),
+                "Whether a changed write-only value causes an update. A resource can override this. Default true.",
+            ),
+            optional(
                 Attribute::nested("limits", Nesting::Single, limits),
                 "Bounds on what scripts may take, in time, memory and processes.",
             ),
@@ -191,6 +196,10 @@ pub(super) fn resource() -> Schema {
                  salted hash.",
             )
         },
+        optional(
+            Attribute::new(DETECT_WRITE_ONLY_CHANGES, Type::Bool),
+            "Whether a changed write-only value causes an update. Defaults to the provider's setting.",
+        ),
         computed(
             Attribute::new("write_only_props_version", Type::Number),
             "Goes up by one whenever `write_only_props` has changed.",

@@ -7,6 +7,7 @@ use denobridge_core::Diagnostic;
 use denobridge_core::cty::{self, Value};
 
 use super::configuration;
+use super::write_only::Detection;
 use crate::deno::install::Source;
 use crate::deno::limits::setting;
 use crate::deno::{
@@ -23,6 +24,8 @@ pub(crate) struct Settings {
     pub limits: Limits,
     /// What scripts are told.
     pub configuration: Configuration,
+    /// The default for resources that do not set it.
+    pub detect_write_only_changes: Detection,
 }
 
 /// Names a mirror of Deno's releases when the configuration does not.
@@ -58,7 +61,13 @@ impl Settings {
             remote: read_remote(config)?.map(Arc::new),
             ..ScriptSpec::new(deno, "")
         };
-        Ok(Self { script, is_unknown, limits, configuration: configuration::for_scripts(config) })
+        Ok(Self {
+            script,
+            is_unknown,
+            limits,
+            configuration: configuration::for_scripts(config),
+            detect_write_only_changes: Detection::of(config).unwrap_or(Detection::On),
+        })
     }
 }
 

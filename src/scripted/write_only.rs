@@ -6,14 +6,19 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use denobridge_core::cty::Value;
-use denobridge_framework::{PrivateData, PrivateDataError};
+use denobridge_framework::{Context, PlanEdit, PrivateData, PrivateDataError};
 use rand::RngCore as _;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
 
+use super::call::attribute;
+use super::runtime::Scripts;
 use super::values;
 use crate::files::hexadecimal;
+
+/// The attribute, of the provider and of a resource, that switches change detection on or off.
+pub(crate) const DETECT_WRITE_ONLY_CHANGES: &str = "detect_write_only_changes";
 
 const KEY: &str = "write_only_props_digest";
 const PLAIN_KEY: &str = "write_only_props_hash";
@@ -41,6 +46,38 @@ pub(super) enum Change {
     Some,
     /// They are not known yet.
     Unknown,
+}
+
+/// Whether a changed write-only value causes an update.
+#[derive(Clone, Copy)]
+pub(crate) enum Detection {
+    On,
+    Off,
+    Unknown,
+}
+
+impl Detection {
+    /// The setting in a provider's or resource's configuration, if it is set.
+    pub(super) fn of(config: &Value) -> Option<Self> {
+        let setting = attribute(config, DETECT_WRITE_ONLY_CHANGES);
+        if !setting.is_known() {
+            return Some(Self::Unknown);
+        }
+        setting.as_bool().map(|on| if on { Self::On } else { Self::Off })
+    }
+}
+
+/// The change to plan for an existing object.
+///
+/// The hash is stored even while detection is off, so switching it on only detects values that the script never received.
+pub(super) fn planned_change(context: &Context, plan: &PlanEdit) -> Result<Change, PrivateDataError> {
+    let inherited = context.provider_data::<Scripts>().map(|scripts| scripts.detect_write_only_changes);
+    let change = || compare(&plan.private, attribute(plan.config(), "write_only_props"));
+    match Detection::of(plan.config()).or(inherited).unwrap_or(Detection::On) {
+        Detection::On => change(),
+        Detection::Unknown if change()? != Change::None => Ok(Change::Unknown),
+        Detection::Off | Detection::Unknown => Ok(Change::None),
+    }
 }
 
 /// Compares with what was remembered.

@@ -9,8 +9,10 @@ import {
   type Diagnostics,
   hasError,
   isDiagnostics,
+  isRecord,
 } from "../diagnostics.ts";
 import { jsonValue, RpcError } from "../json_rpc.ts";
+import { storedId } from "../object_id.ts";
 import { dispatch, type Members, type Provider } from "../provider.ts";
 
 /** What comes with a call. */
@@ -19,6 +21,8 @@ export interface CallOptions {
   signal?: AbortSignal;
   /** Takes the call's progress. */
   progress?: (message: string) => void;
+  /** Receives each ID that `create` reports. */
+  reportId?: (id: string) => void;
 }
 
 /** The provider answered with error diagnostics. */
@@ -59,17 +63,29 @@ export async function call(
 ): Promise<Members> {
   const caller = {
     signal: options.signal ?? new AbortController().signal,
+    reportId: options.reportId,
     progress: (message: string) => {
       options.progress?.(message);
       return Promise.resolve();
     },
   };
   const answer = await provider[dispatch](method, transmitted(params), caller);
-  const received = transmitted(answer) as Members;
+  const received = transmitted(withExactIds(answer)) as Members;
   if (isDiagnostics(received) && hasError(received.diagnostics)) {
     throw new OperationFailed(method, received);
   }
   return received;
+}
+
+/** Converts `bigint` IDs to strings, because parsing JSON would round them. */
+function withExactIds(answer: unknown): unknown {
+  if (!isRecord(answer)) return answer;
+  const { id, objects } = answer;
+  return {
+    ...answer,
+    ...(typeof id === "bigint" && { id: storedId(id) }),
+    ...(Array.isArray(objects) && { objects: objects.map(withExactIds) }),
+  };
 }
 
 /** Calls a method that a provider need not have; `undefined` if it has not. */

@@ -5,16 +5,20 @@
  */
 
 import type { Diagnostic } from "../diagnostics.ts";
+import { storedId } from "../object_id.ts";
 import type { Members } from "../provider.ts";
 import type { ResourceProvider } from "../resource.ts";
 import { joinSensitive } from "../wire.ts";
 import {
   call,
   callOptional,
+  type CallOptions,
   OperationFailed,
   sameOnWire,
+  transmitted,
   warningsOf,
 } from "./call.ts";
+import { Rules, withDefaults } from "./rules.ts";
 
 /** What would be done. */
 export interface Plan {
@@ -53,6 +57,7 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
 
   readonly #provider: ResourceProvider<TProps, TState, TID>;
   #known: Known | undefined;
+  #tainted = false;
 
   /** No object yet. */
   constructor(provider: ResourceProvider<TProps, TState, TID>) {
@@ -85,10 +90,20 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
     props: TProps | null,
     unknownPaths?: (string | number)[][],
   ): Promise<Plan> {
+    return (await this.#plan(props, unknownPaths)).plan;
+  }
+
+  /** The plan, and the props with the defaults from `modifiedProps`. */
+  async #plan(
+    props: TProps | null,
+    unknownPaths?: (string | number)[][],
+  ): Promise<{ plan: Plan; filled: TProps | null }> {
     const known = this.#known;
     const next = withoutWriteOnly(props);
     const planType = !known ? "create" : next === null ? "delete" : "update";
-    if (!known && next === null) return { action: "none", warnings: [] };
+    if (!known && next === null) {
+      return { plan: { action: "none", warnings: [] }, filled: null };
+    }
     const answer = await callOptional(this.#provider, "modifyPlan", {
       id: known?.id ?? null,
       planType,
@@ -98,14 +113,24 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
         { unknownPaths: unknownPaths.map((path) => ["nextProps", ...path]) }),
     });
     const { modifiedProps, requiresReplacement, plannedState } = answer ?? {};
-    const unchanged = planType === "update" &&
-      sameOnWire(modifiedProps ?? next, known?.props);
-    const replace = planType === "update" && requiresReplacement === true;
-    return {
-      action: unchanged ? "none" : replace ? "replace" : planType,
-      plannedState,
-      warnings: warningsOf(answer ?? {}),
-    };
+    const filled = modifiedProps
+      ? withDefaults(props, modifiedProps) as TProps
+      : props;
+    let action: Plan["action"] = planType;
+    if (known && next !== null) {
+      const rules = Rules.ofProps(await this.#schema());
+      const [wanted, stored] = [withoutWriteOnly(filled), known.props].map(
+        transmitted,
+      );
+      const keepsProps = modifiedProps && sameOnWire(modifiedProps, stored);
+      if (this.#tainted) action = "replace";
+      else if (keepsProps || !rules.changed(wanted, stored)) action = "none";
+      else if (requiresReplacement === true || rules.replaces(wanted, stored)) {
+        action = "replace";
+      }
+    }
+    const warnings = warningsOf(answer ?? {});
+    return { plan: { action, plannedState, warnings }, filled };
   }
 
   /**
@@ -115,14 +140,18 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
    * would then see a change in every plan.
    */
   async apply(props: TProps): Promise<Plan> {
-    const plan = await this.plan(props);
-    if (plan.action === "replace") await this.destroy();
-    if (plan.action === "update") await this.#update(props);
-    if (plan.action === "create" || plan.action === "replace") {
-      await this.#create(props);
+    const { plan, filled } = await this.#plan(props);
+    if (plan.action === "replace") {
+      await this.destroy();
+      // Hosts plan the new object as a create.
+      await this.apply(props);
+      return plan;
     }
+    if (plan.action === "update") await this.#update(filled ?? props);
+    if (plan.action === "create") await this.#create(filled ?? props);
     const { plannedState } = plan;
-    if (plannedState != null && !sameOnWire(plannedState, this.#known?.state)) {
+    const state = this.#known?.state;
+    if (!sameOnWire(withDefaults(plannedState, state), state)) {
       throw new Error(
         `The state differs from the planned one: ${
           JSON.stringify(this.#known?.state)
@@ -143,7 +172,13 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
 
   /** Finds an object that somebody else made. */
   async import(id: TID, props: TProps | null = null): Promise<void> {
-    this.#known = { id, props, state: null, sensitiveState: null };
+    this.#tainted = false;
+    this.#known = {
+      id: storedId(id),
+      props,
+      state: null,
+      sensitiveState: null,
+    };
     if (!await this.refresh()) throw new Error(`There is no object ${id}`);
   }
 
@@ -163,27 +198,30 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
   }
 
   async #create(props: TProps): Promise<void> {
+    this.#tainted = false;
     const next = withoutWriteOnly(props);
     const params = {
       props: next,
       ...named("writeOnlyProps", writeOnlyOf(props)),
     };
-    const created = ({ id, state = null, sensitiveState = null }: Members) => {
-      this.#known = { id, props: next, state, sensitiveState };
+    const created = (answer: Members): void => {
+      const { state = null, sensitiveState = null } = answer;
+      const id = storedId(answer.id) ?? this.#known?.id;
+      if (id) this.#known = { id, props: next, state, sensitiveState };
     };
     try {
-      const answer = await this.#call("create", params);
-      if (typeof answer.id !== "string" || answer.id === "") {
+      const reportId = (id: string): void => created({ id });
+      const answer = await this.#call("create", params, { reportId });
+      created(answer);
+      if (storedId(answer.id ?? this.#known?.id) === undefined) {
         throw new Error(
-          `"create" must answer an id that is text, not ${answer.id}`,
+          `"create" must return an id that is a non-empty string or a number, not ${answer.id}`,
         );
       }
-      created(answer);
     } catch (error) {
-      // An object that was made only in part is there, and is to be removed.
-      if (error instanceof OperationFailed && error.answer.id) {
-        created(error.answer);
-      }
+      if (error instanceof OperationFailed) created(error.answer);
+      // The next `apply` replaces the object, as Terraform does.
+      this.#tainted = this.exists;
       throw error;
     }
   }
@@ -213,8 +251,12 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
     const known = this.#object();
     const found = await this.#read();
     if (!found) throw new Error('"read" does not find what was just made');
+    const schema = await this.#schema();
     for (const part of ["props", "state", "sensitiveState"] as const) {
-      if (!sameOnWire(found[part], known[part])) {
+      const rules = part === "props"
+        ? Rules.ofProps(schema)
+        : new Rules(schema[part]);
+      if (rules.drifted(transmitted(known[part]), found[part])) {
         throw new Error(
           `"read" finds other ${part} than there should be: ${
             JSON.stringify(found[part])
@@ -224,11 +266,23 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
     }
   }
 
-  async #call(method: string, params: Members): Promise<Members> {
+  async #call(
+    method: string,
+    params: Members,
+    options: CallOptions = {},
+  ): Promise<Members> {
     const progress = (message: string) => void this.progress.push(message);
-    const answer = await call(this.#provider, method, params, { progress });
+    const answer = await call(this.#provider, method, params, {
+      ...options,
+      progress,
+    });
     this.warnings.push(...warningsOf(answer));
     return answer;
+  }
+
+  async #schema(): Promise<Members> {
+    // A script whose schema cannot be exported still works outside a package.
+    return await call(this.#provider, "schema", {}).catch(() => ({}));
   }
 
   #current(): Members {

@@ -1,8 +1,11 @@
 //! Finds the id of an object in the beginning of an answer that cannot be read as a whole.
 
+use super::super::object_id;
 use super::excerpt::end_of_text;
 
-/// The text at `result.id` of a message of which only the beginning is there: the object that a `create` has made.
+const ID_PATH: [&[u8]; 2] = [br#""result""#, br#""id""#];
+
+/// The string or number at `result.id` of a message of which only the beginning is there: the object that a `create` has made.
 pub(crate) fn object_id(head: &[u8]) -> Option<String> {
     // The name of the member that is open at each level; empty in an array.
     let mut names: Vec<&[u8]> = Vec::new();
@@ -17,11 +20,15 @@ pub(crate) fn object_id(head: &[u8]) -> Option<String> {
                     Some(b':') => *names.last_mut()? = token,
                     // What has no end may have been longer.
                     None => return None,
-                    Some(_) if names == [br#""result""#.as_slice(), br#""id""#] => {
+                    Some(_) if names == ID_PATH => {
                         return serde_json::from_slice(token).ok();
                     }
                     Some(_) => {}
                 }
+            }
+            b'-' | b'0'..=b'9' if names == ID_PATH => {
+                let length = head[index..].iter().position(|byte| matches!(byte, b',' | b'}'))?;
+                return object_id::parse(&serde_json::from_slice(&head[index..index + length]).ok()?);
             }
             b'{' | b'[' => names.push(b""),
             b'}' | b']' => drop(names.pop()),
@@ -45,7 +52,8 @@ mod tests {
         assert_eq!(id(r#"{"id":"1","result":{"state":{"id":"no"},"#), None);
         assert_eq!(id(r#"{"id":"1","error":{"id":"no"},"#), None);
         assert_eq!(id(r#"{"result":[{"id":"no"},"#), None);
-        assert_eq!(id(r#"{"result":{"id":5,"#), None);
+        assert_eq!(id(r#"{"result":{"id":5,"#), Some("5".to_owned()));
+        assert_eq!(id(r#"{"result":{"id":5"#), None, "more digits may follow");
         assert_eq!(id(r#""loose": "text" ]]"#), None);
     }
 }

@@ -29,6 +29,7 @@ enum Kind {
         sensitive: Value,
     },
     ModifyPlan,
+    MigrateState,
     /// `private` is what JSON-RPC calls `privateData`.
     Lease {
         optional: bool,
@@ -68,6 +69,7 @@ impl Request {
             }
             "delete" => ("delete", Value::Object(members), Kind::Done { optional: false }),
             "modifyPlan" => ("modify-plan", Value::Object(modify_plan(members)), Kind::ModifyPlan),
+            "migrateState" => ("migrate-state", Value::Object(members), Kind::MigrateState),
             "open" => ("open", Value::Object(members), Kind::Lease { optional: false }),
             "renew" => ("renew", private, Kind::Lease { optional: true }),
             "close" => ("close", private, Kind::Done { optional: true }),
@@ -83,13 +85,16 @@ impl Request {
     }
 
     fn is_optional(&self) -> bool {
-        matches!(self.kind, Kind::ModifyPlan | Kind::Lease { optional: true } | Kind::Done { optional: true })
+        matches!(
+            self.kind,
+            Kind::ModifyPlan | Kind::MigrateState | Kind::Lease { optional: true } | Kind::Done { optional: true }
+        )
     }
 
     /// The result of a successful answer. `body` is null when there is none.
     pub(super) fn result(&self, status: u16, body: Value) -> Value {
         match &self.kind {
-            Kind::Plain => body,
+            Kind::Plain | Kind::MigrateState => body,
             Kind::Lookup => json!({ "result": body }),
             Kind::Done { .. } | Kind::Invoke => json!({ "done": true }),
             Kind::Update { state, sensitive } if status == NO_CONTENT => {

@@ -3,6 +3,7 @@
 use super::super::error::{Begun, Exit, Output, ScriptErrorKind};
 use super::super::log::LogLevel;
 use super::super::message::{self, METHOD_NOT_FOUND, Message, RpcError};
+use super::super::object_id::{self, ReportedId};
 use super::super::script_log::ScriptLog;
 use super::super::stderr::Tail;
 use super::ProgressSink;
@@ -42,9 +43,11 @@ struct State {
     unfinished: Option<Box<Begun>>,
 }
 
-struct Pending {
-    reply: Reply,
-    progress: Option<ProgressSink>,
+/// The receivers of a call's response and notifications.
+pub(super) struct Pending {
+    pub(super) reply: Reply,
+    pub(super) progress: Option<ProgressSink>,
+    pub(super) reported_id: Option<ReportedId>,
 }
 
 /// The notification that gives up the call whose `id` it names, as the Language Server Protocol calls it.
@@ -267,10 +270,13 @@ impl Shared {
         ScriptErrorKind::Refused { error: Box::new(self.log.masked_error(error)), uncaught: None }
     }
 
-    /// A call by the script. There is one that we know; an answer is sent when the script wants one.
+    /// Handles a notification from the script, and responds if it was sent as a request.
     fn called(&self, id: Option<&Value>, method: &str, params: &Value) {
         let outcome = if method == "invokeProgress" {
             self.progress(params);
+            Ok(Value::Null)
+        } else if method == "reportId" {
+            self.report_id(params);
             Ok(Value::Null)
         } else {
             self.log.write(LogLevel::Debug, &format!("ignored a call to {method}, which is not a method of ours"));
@@ -283,6 +289,27 @@ impl Shared {
         };
         if let (Some(id), Some(input)) = (id, &self.state().input) {
             input.send(message::answer(id, outcome));
+        }
+    }
+
+    /// Never guesses the call: a resource that stored another one's ID would later delete the wrong object.
+    fn report_id(&self, params: &Value) {
+        let Some(id) = params.get("id").and_then(object_id::parse) else {
+            return self.log.warn("ignored `reportId`: `id` must be a non-empty string or a number");
+        };
+        let state = self.state();
+        let call = match params.get("requestId").filter(|request| !request.is_null()) {
+            Some(request) => message::read_id(request).and_then(|request| state.calls.get(&request)),
+            // A process that is used up may still be running a call that timed out.
+            None => state.calls.values().next().filter(|_| state.calls.len() == 1 && !state.used_up),
+        };
+        let receiver = call.and_then(|call| call.reported_id.clone());
+        drop(state);
+        match receiver {
+            Some(receiver) => receiver.set(id),
+            None => self.log.warn(&self.log.masked(&format!(
+                "ignored `reportId` for {id:?}: `requestId` does not identify a running \"create\" call"
+            ))),
         }
     }
 
@@ -325,8 +352,7 @@ impl<'a> InFlight<'a> {
         shared: &'a Arc<Shared>,
         method: &str,
         params: &Value,
-        reply: Reply,
-        progress: Option<ProgressSink>,
+        pending: Pending,
         exclusive: bool,
     ) -> Result<Self, ScriptErrorKind> {
         let mut state = shared.state();
@@ -334,7 +360,7 @@ impl<'a> InFlight<'a> {
         let gone = || state.end.clone().unwrap_or(ScriptErrorKind::ShutDown);
         let input = state.input.clone().ok_or_else(gone)?;
         state.next_id += 1;
-        state.calls.insert(id, Pending { reply, progress });
+        state.calls.insert(id, pending);
         drop(state);
         input.send(message::request(id, method, params));
         Ok(Self { shared, id: Some(id), exclusive, done: false })

@@ -59,7 +59,7 @@ fn failed(diagnostics: Diagnostics) -> Opened {
 }
 
 async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Result<Opened, Diagnostic> {
-    let unknown = scripts(context, Operation::Open)?.deno_is_unknown();
+    let unknown = scripts(context, Operation::Open)?.settings_are_unknown();
     if unknown && context.client_capabilities().deferral_allowed {
         return Ok(Opened { deferred: Some(Deferred::ProviderConfigUnknown), ..Opened::default() });
     }

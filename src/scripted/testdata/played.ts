@@ -1,6 +1,7 @@
 // Plays a part: answers each method as `answers.json` beside it says, and writes down what it was asked in `calls.jsonl`.
 // An answer is { result } or { error } or { raw }, in which ID is the call's; without one, the least that the contract asks for.
 // An array of answers is for one call after the other. `progress` is told before the answer.
+// `reportId` holds the params of that notification, and `exit` ends the process instead of answering.
 // deno-lint-ignore-file no-explicit-any
 const here = (name: string) => `${import.meta.dirname}/${name}`;
 
@@ -61,6 +62,12 @@ for await (
       answers = JSON.parse(Deno.readTextFileSync(here("answers.json")));
     } catch { /* none were given */ }
     const answer = next(method, answers[method]) ?? usual(method, params);
+    if (answer.reportId) {
+      console.log(
+        JSON.stringify({ method: "reportId", params: answer.reportId }),
+      );
+    }
+    if (answer.exit) Deno.exit(answer.exit);
     for (const message of answer.progress ?? []) {
       const told = {
         jsonrpc: "2.0",

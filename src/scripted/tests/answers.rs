@@ -47,7 +47,7 @@ async fn no_object_is_recorded_without_an_id() {
     error at []: Failed to create resource
     Script FOLDER/played.ts answered "create" without an `id`, so the object cannot be managed. If the script has made it, remove it by hand.
 
-    Correct the script: `id` must be a string that is not empty.
+    hint: return a non-empty string or a number as `id`
     "#);
     let (_, state, text) = created(json!({ "result": null })).await;
     assert!(state.is_none());
@@ -55,15 +55,15 @@ async fn no_object_is_recorded_without_an_id() {
 }
 
 #[tokio::test]
-async fn a_number_as_id_is_an_error_that_does_not_lose_the_object() {
-    let (_, state, text) = created(json!({ "result": { "id": 42, "state": {} } })).await;
-    insta::assert_snapshot!(text, @r#"
-    error at []: Failed to create resource
-    Script FOLDER/played.ts answered "create" with something that the contract does not allow: `id` must be a string, not a number.
-
-    Correct the script.
-    "#);
-    assert_eq!(attribute(&state.unwrap(), "id"), &Value::string("42"));
+async fn numeric_ids_are_stored_with_every_digit() {
+    let stage = Stage::new().await;
+    for (number, id) in [("0", "0"), ("18446744073709551617", "18446744073709551617"), ("1e+3", "1000")] {
+        let answer = json!({ "raw": format!(r#"{{"id":ID,"result":{{"id":{number}}}}}"#) });
+        stage.answers(&json!({ "create": answer, "update": answer }));
+        let state = stage.good_apply(&stage.props(&json!({ "n": 1 })), None).await;
+        let state = stage.good_apply(&stage.props(&json!({ "n": 2 })), Some(&state)).await;
+        assert_eq!(attribute(&state, "id"), &Value::string(id));
+    }
 }
 
 #[tokio::test]

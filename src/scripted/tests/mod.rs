@@ -7,7 +7,9 @@ mod example;
 mod kinds;
 mod life;
 mod planning;
+mod reported_id;
 mod settings;
+mod unknown_settings;
 mod write_only;
 
 use std::path::PathBuf;

@@ -193,6 +193,14 @@ async fn what_a_creation_makes_after_an_interruption_is_recorded() {
 }
 
 #[tokio::test]
+async fn an_operation_deadline_replaces_a_shorter_call_timeout() {
+    let mut stage = Stage::configured(&json!({ "limits": { "call_timeout": 0.001 } })).await;
+    stage.slow_creation(100);
+    stage.host = stage.host.with_call(Call::new().with_deadline(Some(Instant::now() + Duration::from_secs(600))));
+    assert!(!stage.good_apply(&stage.props(&json!({})), None).await.tainted);
+}
+
+#[tokio::test]
 async fn a_call_that_is_cancelled_or_late_ends() {
     let mut stage = Stage::configured(&json!({ "limits": { "stop_timeout": 0.5 } })).await;
     stage.slow_creation(60_000);

@@ -95,3 +95,38 @@ async fn while_they_are_unknown_so_is_the_version() {
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
     assert_eq!(version(&step.value.unwrap()), &Value::number(1));
 }
+
+fn detecting(stage: &Stage, text: &str, detect: Option<bool>) -> Value {
+    secret(stage, text).with_attribute("detect_write_only_changes", detect.map_or(Value::null(Type::Bool), Value::bool))
+}
+
+#[tokio::test]
+async fn the_resource_overrides_the_providers_change_detection() {
+    for (provider, resource, action) in [
+        (None, Some(false), Action::NoOp),
+        (Some(false), None, Action::NoOp),
+        (Some(false), Some(true), Action::Update),
+    ] {
+        let stage = Stage::configured(&json!({ "detect_write_only_changes": provider })).await;
+        let state = stage.good_apply(&detecting(&stage, "one", resource), None).await;
+        let changed = detecting(&stage, "two", resource);
+        assert_eq!(stage.good_plan(&changed, Some(&state)).await.action, action);
+        let unknown = changed.clone().with_attribute("write_only_props", Value::unknown(Type::Dynamic));
+        assert_eq!(stage.good_plan(&unknown, Some(&state)).await.action, action);
+
+        stage.good_apply(&changed.with_attribute("props", value(&json!({ "n": 2 }))), Some(&state)).await;
+        assert!(stage.calls().last().unwrap().contains(r#""nextWriteOnlyProps":{"password":"two"}"#));
+    }
+}
+
+#[tokio::test]
+async fn toggling_change_detection_does_not_call_the_script() {
+    let stage = Stage::new().await;
+    stage.answers(&json!({ "modifyPlan": { "result": { "requiresReplacement": true } } }));
+    let mut state = stage.good_apply(&secret(&stage, "one"), None).await;
+    stage.calls();
+    for (text, detect) in [("two", Some(false)), ("one", Some(true)), ("one", None)] {
+        state = stage.good_apply(&detecting(&stage, text, detect), Some(&state)).await;
+        assert_eq!(stage.methods(), [""; 0]);
+    }
+}

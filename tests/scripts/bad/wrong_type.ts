@@ -1,4 +1,4 @@
-// An id must be text.
+// Diagnostics must be an array.
 import { serve } from "../rpc.ts";
 
-await serve({ create: () => ({ id: 42, state: {} }) });
+await serve({ create: () => ({ id: "42", diagnostics: 1 }) });

@@ -78,7 +78,10 @@ async fn answers_that_cannot_be_used_are_named_and_end_the_search() {
         (json!({}), "without `objects`"),
         (json!({ "objects": {} }), "`objects` must be an array, not an object"),
         (json!({ "objects": [object("a"), 1] }), "`objects[1]` must be an object, not a number"),
-        (json!({ "objects": [{ "id": 7 }] }), "`objects[0].id` must be a string that is not empty, not a number"),
+        (
+            json!({ "objects": [{ "id": true }] }),
+            "`objects[0].id` must be a non-empty string or a number, not a boolean",
+        ),
         (json!({ "objects": [], "cursor": 1 }), "which would never end"),
         (json!({ "objects": [], "diagnostics": error() }), "broken"),
     ] {

@@ -1,0 +1,48 @@
+//! The messages of the methods that only typed packages call.
+
+use schemars::JsonSchema;
+use serde_json::Value;
+
+use super::types::{Diagnostic, Members};
+
+/// An object that was stored with an older `stateVersion`.
+#[derive(JsonSchema)]
+#[schemars(rename_all = "camelCase")]
+pub struct MigrateStateParams {
+    /// The stored props and outputs, as one object.
+    pub attributes: Members,
+    /// The `stateVersion` that they were stored with.
+    pub from_version: u32,
+}
+
+/// The result of a migration.
+#[derive(JsonSchema)]
+pub struct Migrated {
+    /// The props and outputs for the current `stateVersion`. May only be omitted with an error diagnostic.
+    pub attributes: Option<Members>,
+    /// Errors and warnings.
+    pub diagnostics: Option<Vec<Diagnostic>>,
+}
+
+/// A batch of function calls.
+#[derive(JsonSchema)]
+pub struct EvaluateParams {
+    /// The calls to evaluate.
+    pub calls: Vec<SchemaFunctionCall>,
+}
+
+/// A call to a default or equality function.
+#[derive(JsonSchema)]
+pub struct SchemaFunctionCall {
+    /// The function's name in the schema.
+    pub function: String,
+    /// The function's arguments.
+    pub arguments: Vec<Value>,
+}
+
+/// The results of a batch of function calls.
+#[derive(JsonSchema)]
+pub struct Evaluated {
+    /// One result for each call, in order.
+    pub results: Vec<Value>,
+}

@@ -1,0 +1,44 @@
+//! Reads while provider settings are unknown.
+
+use denobridge_core::cty::{Type, Value};
+use serde_json::json;
+
+use super::super::values::to_json;
+use super::{DATA_SOURCE, Stage, deno, value};
+
+async fn make_unknown(stage: &Stage, setting: &str) {
+    let config = value(&json!({ "deno_binary_path": deno() })).with_attribute(setting, Value::unknown(Type::String));
+    assert!(!stage.host.configure(&config).await.report.failed());
+    stage.calls();
+}
+
+async fn data_source_diagnostics(stage: &Stage) -> String {
+    let source = stage.host.data_source(DATA_SOURCE, "d").unwrap();
+    stage.text(&source.read(&source.config(&stage.written(&[])).unwrap()).await.report.diagnostics)
+}
+
+#[tokio::test]
+async fn nothing_is_read() {
+    let stage = Stage::new().await;
+    stage.answers(&json!({ "health": { "result": { "ok": true, "configure": true } }, "configure": { "result": {} } }));
+    let state = stage.good_apply(&stage.props(&json!({})), None).await;
+    for setting in ["config", "sensitive_config", "deno_binary_path"] {
+        make_unknown(&stage, setting).await;
+        let (refreshed, diagnostics) = stage.refresh(&state).await;
+        assert_eq!(refreshed.unwrap().value, state.value);
+        assert!(stage.text(&diagnostics).starts_with("warning at []: Refresh skipped"));
+
+        let id = to_json(&stage.written(&[("id", Value::string("x"))])).to_string();
+        assert!(stage.text(&stage.resource().import(&id).await.report.diagnostics).contains("cannot be imported"));
+        assert!(data_source_diagnostics(&stage).await.contains("`depends_on`"));
+        assert!(stage.methods().iter().all(|method| method == "configure"), "{setting}");
+    }
+}
+
+#[tokio::test]
+async fn a_data_source_that_does_not_request_the_configuration_is_read() {
+    let stage = Stage::new().await;
+    make_unknown(&stage, "config").await;
+    assert_eq!(data_source_diagnostics(&stage).await, "");
+    assert_eq!(stage.methods(), ["read"]);
+}

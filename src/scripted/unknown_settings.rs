@@ -1,0 +1,27 @@
+//! Diagnostics for reads that cannot run because provider settings are unknown until apply.
+//!
+//! A script would receive `null` for an unknown URL or token. It might then query the wrong server, and report that an
+//! object no longer exists.
+
+use denobridge_core::Diagnostic;
+
+const CAUSE: &str = "The provider configuration depends on values that are unknown until apply";
+
+pub(super) fn refresh_skipped() -> Diagnostic {
+    Diagnostic::warning("Refresh skipped", format!("{CAUSE}, so this plan uses the stored state."))
+}
+
+pub(super) fn import_failed() -> Diagnostic {
+    error("the object cannot be imported", "first apply the resources that the provider depends on, with `-target`")
+}
+
+pub(super) fn data_source_failed() -> Diagnostic {
+    error(
+        "the data source cannot be read",
+        "to read it during apply, add the resources that the provider depends on to the data source's `depends_on`",
+    )
+}
+
+fn error(consequence: &str, hint: &str) -> Diagnostic {
+    Diagnostic::error("Unknown provider configuration", format!("{CAUSE}, so {consequence}.\n\nhint: {hint}"))
+}

@@ -1,117 +1,141 @@
-//! The authoring library, as it is in this program: scripts get it without a network, and in the version that fits.
+//! A project's copy of the script library, for tools that denobridge does not start: editors, `deno check`, `deno test`.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
 
-use super::NewError;
+use jsonc_parser::ParseOptions;
+use jsonc_parser::cst::{CstInputValue, CstRootNode};
+use reqwest::Url;
 
-/// The folder that it is put into, beside the scripts.
-pub const FOLDER: &str = "denobridge-sdk";
+use super::{NewError, shell_word, write_error};
+use crate::deno::command::{ConfigurationFile, Location};
+use crate::deno::imports::{Imports, relative_url};
+use crate::deno::library::{self, CONFIG_MODULE, EXPORTS, FOLDER, NAME};
+use crate::files::{without_dots, write_if_changed};
+use crate::typed::config_type;
+use crate::typed::folder::Manifest;
 
-macro_rules! library {
-    ($($file:literal),* $(,)?) => {
-        /// Its files, by their paths in the folder.
-        const FILES: &[(&str, &str)] = &[$(($file, include_str!(concat!("../../../script-sdk/", $file)))),*];
+/// `denobridge new sdk`: brings the copy in `folder` and the import map up to date. Returns the report.
+pub(super) fn update(folder: &Path) -> Result<String, NewError> {
+    let report = write(folder, &files(folder, config_module(folder)?))? + &map_name(folder)?;
+    Ok(if report.is_empty() { format!("{} is up to date\n", folder.join(FOLDER).display()) } else { report })
+}
+
+/// Writes the copy unless `folder` has one, which its scripts may rely on. Returns the report.
+pub(super) fn provide(folder: &Path) -> Result<String, NewError> {
+    // An invalid manifest must not prevent adding a script; it only leaves the config untyped.
+    let files = files(folder, config_module(folder).unwrap_or_default());
+    let copy = folder.join(FOLDER);
+    if !copy.exists() {
+        return write(folder, &files);
+    }
+    if files.iter().all(|(path, source)| fs::read(path).is_ok_and(|present| present == *source)) {
+        return Ok(String::new());
+    }
+    Ok(format!(
+        "warning: {} is outdated or modified, so the new script may not work with it\n\
+         hint: run `denobridge new sdk --dir {}` to overwrite it\n",
+        copy.display(),
+        shell_word(folder)
+    ))
+}
+
+fn config_module(folder: &Path) -> Result<Option<String>, NewError> {
+    Ok(config_type::module(&Manifest::of_folder(folder)?)?)
+}
+
+/// The paths and contents of an up-to-date copy.
+fn files(folder: &Path, config_module: Option<String>) -> Vec<(PathBuf, Vec<u8>)> {
+    let file = |(path, source): (PathBuf, &[u8])| {
+        let generated = config_module.as_ref().filter(|_| path == Path::new(CONFIG_MODULE));
+        (folder.join(FOLDER).join(path), generated.map_or(source, String::as_bytes).to_vec())
     };
+    library::files().into_iter().map(file).collect()
 }
 
-library![
-    "mod.ts",
-    "compat.ts",
-    "integration.ts",
-    "jsocket.ts",
-    "testing.ts",
-    "src/action.ts",
-    "src/console.ts",
-    "src/context.ts",
-    "src/datasource.ts",
-    "src/describe.ts",
-    "src/diagnostics.ts",
-    "src/ephemeral_resource.ts",
-    "src/function.ts",
-    "src/integration/hooks.ts",
-    "src/integration/integration.ts",
-    "src/integration/messages.ts",
-    "src/json_rpc.ts",
-    "src/json_schema.ts",
-    "src/lines.ts",
-    "src/provider.ts",
-    "src/resource.ts",
-    "src/schema.ts",
-    "src/server.ts",
-    "src/testing/action.ts",
-    "src/testing/call.ts",
-    "src/testing/configure.ts",
-    "src/testing/datasource.ts",
-    "src/testing/ephemeral_resource.ts",
-    "src/testing/function.ts",
-    "src/testing/integration.ts",
-    "src/testing/resource.ts",
-    "src/version.ts",
-    "src/wire.ts",
-    "src/zod.ts",
-];
-
-/// The file that says which version a folder holds.
-const VERSION: &str = "src/version.ts";
-
-/// What became of the folder.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Provided {
-    /// It was not there.
-    Written,
-    /// It was there, as it is in this program.
-    Same,
-    /// It was there, of another version, and is left alone: scripts rely on it.
-    Other,
-}
-
-/// Puts the library beside the scripts in `folder`, unless there is one.
-pub fn provide(folder: &Path) -> Result<Provided, NewError> {
-    let library = folder.join(FOLDER);
-    if library.exists() {
-        let ours = FILES.iter().find(|(name, _)| *name == VERSION).map(|(_, text)| *text);
-        let theirs = std::fs::read_to_string(library.join(VERSION)).ok();
-        return Ok(if theirs.as_deref() == ours { Provided::Same } else { Provided::Other });
+fn write(folder: &Path, files: &[(PathBuf, Vec<u8>)]) -> Result<String, NewError> {
+    let mut changed = false;
+    for (path, source) in files {
+        changed |= write_if_changed(path, source).map_err(write_error(path))?;
     }
-    let failed = |reason| NewError::Write { path: library.clone(), reason };
-    // Written aside: half a library, left by a full disk, would be taken for one of another version.
-    let mut builder = tempfile::Builder::new();
-    builder.prefix(".denobridge-sdk-");
-    // Temporary folders are their owner's alone; this one becomes part of a project, as the user has folders made.
-    #[cfg(unix)]
-    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o777));
-    let aside = builder.tempdir_in(folder).map_err(failed)?;
-    for (name, text) in FILES {
-        super::write(&aside.path().join(name), text)?;
-    }
-    std::fs::rename(aside.path(), &library).map_err(failed)?;
-    Ok(Provided::Written)
+    Ok(if changed {
+        format!("wrote {}: the authoring library\n", folder.join(FOLDER).display())
+    } else {
+        String::new()
+    })
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// Maps the library's name to the copy, in the import map that applies to `folder`. Returns the report.
+pub(super) fn map_name(folder: &Path) -> Result<String, NewError> {
+    let folder = without_dots(&std::path::absolute(folder).map_err(write_error(folder))?);
+    let imports = Imports::new(&ConfigurationFile::Discovered, Some(&folder), &modules(&folder));
+    let path = map_file(&imports, &folder)?;
+    let invalid = |reason: String| NewError::ImportMap { path: path.clone(), reason };
+    let before = match fs::read_to_string(&path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => "{}\n".to_owned(),
+        read => read.map_err(|error| invalid(error.to_string()))?,
+    };
+    let copy =
+        relative_path(&path, &folder.join(FOLDER)).ok_or_else(|| invalid("it is on another drive".to_owned()))?;
+    let names = EXPORTS.iter().map(|export| (format!("{NAME}{}", export.subpath), export.file));
+    let used = imports.library_imports().map(|(specifier, file)| (specifier.to_owned(), file));
+    let entries = names.chain(used).map(|(specifier, file)| (specifier, format!("{copy}/{file}")));
+    let after = with_imports(&before, entries).map_err(invalid)?;
+    if after == before {
+        return Ok(String::new());
+    }
+    write_if_changed(&path.canonicalize().unwrap_or(path.clone()), after.as_bytes()).map_err(write_error(&path))?;
+    Ok(format!("mapped {NAME} in {}\n", path.display()))
+}
 
-    fn collect(folder: &Path, below: &str, found: &mut Vec<String>) {
-        for entry in std::fs::read_dir(folder).unwrap().map(Result::unwrap) {
-            let name = format!("{below}{}", entry.file_name().to_string_lossy());
-            if entry.path().is_dir() {
-                collect(&entry.path(), &format!("{name}/"), found);
-            } else if name.ends_with(".ts") {
-                found.push(name);
-            }
+/// The existing import map, or the place for a new `deno.json`.
+fn map_file(imports: &Imports, folder: &Path) -> Result<PathBuf, NewError> {
+    let project = imports.project();
+    match (&project.config, &project.folder) {
+        (Some(config), _) => project.import_map_file().ok_or_else(|| NewError::ImportMap {
+            path: config.clone(),
+            reason: "`importMap` is not a local file".to_owned(),
+        }),
+        // A deno.json below package.json would hide node_modules from the scripts.
+        (None, Some(root)) if imports.uses_node_modules() => Ok(root.join("deno.json")),
+        (None, _) => Ok(folder.join("deno.json")),
+    }
+}
+
+/// The scripts and tests in a folder and its subfolders.
+fn modules(folder: &Path) -> Vec<Location> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if [".ts", ".mts", ".js", ".mjs"].iter().any(|extension| name.ends_with(extension)) {
+            found.push(Location::File(entry.path()));
+        } else if entry.file_type().is_ok_and(|kind| kind.is_dir()) && !name.starts_with('.') && name != "node_modules"
+        {
+            found.extend(modules(&entry.path()));
         }
     }
+    found
+}
 
-    #[test]
-    fn the_program_holds_the_whole_library() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("script-sdk");
-        let mut found = Vec::new();
-        collect(&root, "", &mut found);
-        found.retain(|name| !name.starts_with("tests/"));
-        let mut listed: Vec<&str> = FILES.iter().map(|(name, _)| *name).collect();
-        listed.sort_unstable();
-        found.sort_unstable();
-        assert_eq!(listed, found);
+fn relative_path(from: &Path, to: &Path) -> Option<String> {
+    relative_url(&Url::from_file_path(from).ok()?, &Url::from_file_path(to).ok()?)
+}
+
+/// Adds entries to `imports`, keeping comments and layout. Replaces only entries that point to a registry's library.
+fn with_imports(text: &str, entries: impl Iterator<Item = (String, String)>) -> Result<String, String> {
+    let root = CstRootNode::parse(text.trim_start_matches('\u{feff}'), &ParseOptions::default())
+        .map_err(|error| error.to_string())?;
+    let document = root.object_value_or_create().ok_or("expected a JSON object")?;
+    let imports = document.object_value_or_create("imports").ok_or("`imports` must be an object")?;
+    for (specifier, target) in entries {
+        let Some(entry) = imports.get(&specifier) else {
+            imports.append(&specifier, CstInputValue::String(target));
+            continue;
+        };
+        let present = entry.value().and_then(|value| value.as_string_lit()?.decoded_value().ok());
+        if present.as_deref().and_then(library::module_of).is_some() {
+            entry.set_value(CstInputValue::String(target));
+        }
     }
+    Ok(root.to_string())
 }

@@ -1,0 +1,67 @@
+//! `denobridge new resource` and the other single scripts.
+
+use std::path::Path;
+
+use super::{NewError, check_absent, library, shell_word, write};
+use crate::deno::library::{EXPORTS, FOLDER, NAME};
+
+/// Templates, in which NAME stands for the script's name, SCRIPT for its path and LIBRARY for the library's folder.
+pub(super) struct Starter {
+    script: &'static str,
+    test: &'static str,
+    usage: &'static str,
+}
+
+macro_rules! starter {
+    ($kind:literal) => {
+        Starter {
+            script: include_str!(concat!("starters/", $kind, ".ts.txt")),
+            test: include_str!(concat!("starters/", $kind, "_test.ts.txt")),
+            usage: include_str!(concat!("starters/", $kind, "_usage.txt")),
+        }
+    };
+}
+
+pub(super) const RESOURCE: Starter = starter!("resource");
+pub(super) const DATA_SOURCE: Starter = starter!("datasource");
+pub(super) const EPHEMERAL: Starter = starter!("ephemeral");
+pub(super) const ACTION: Starter = starter!("action");
+pub(super) const FUNCTION: Starter = starter!("function");
+
+impl Starter {
+    /// Writes the script and its test. Returns the report and the next steps.
+    ///
+    /// The library is imported by path, which needs no `deno.json`, unless `by_name` is set.
+    pub(super) fn create(&self, name: &str, folder: &Path, by_name: bool) -> Result<String, NewError> {
+        check_name(name)?;
+        let (script, test) = (folder.join(format!("{name}.ts")), folder.join(format!("{name}_test.ts")));
+        check_absent([script.clone(), test.clone()])?;
+        let mut report = library::provide(folder)?;
+        if by_name {
+            report += &library::map_name(folder)?;
+        }
+        for (path, template) in [(&script, self.script), (&test, self.test)] {
+            let text = EXPORTS.iter().fold(template.replace("NAME", name), |text, export| {
+                let import =
+                    if by_name { format!("{NAME}{}", export.subpath) } else { format!("./{FOLDER}/{}", export.file) };
+                text.replace(&format!("LIBRARY/{}", export.file), &import)
+            });
+            report += &write(path, &text)?;
+        }
+        let path = script.display().to_string().replace('\\', "/");
+        let path = if folder.is_absolute() || path.starts_with('.') { path } else { format!("./{path}") };
+        let usage = self.usage.replace("NAME", name).replace("SCRIPT", &path);
+        let command = match by_name {
+            // `deno test` looks for the import map in the working directory.
+            true => format!("cd {} && deno test {name}_test.ts", shell_word(folder)),
+            false => format!("deno test {}", shell_word(&test)),
+        };
+        Ok(format!("{report}\nTest it:\n  {command}\n\n{usage}"))
+    }
+}
+
+fn check_name(name: &str) -> Result<(), NewError> {
+    let is_valid = name.starts_with(|first: char| first.is_ascii_alphabetic())
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_'));
+    if is_valid { Ok(()) } else { Err(NewError::ScriptName(name.to_owned())) }
+}

@@ -1,0 +1,124 @@
+use std::process::Command;
+
+use clap::Parser;
+use serde_json::json;
+
+use super::*;
+use crate::deno::testing::deno;
+
+fn new(folder: &Path, words: &[&str]) -> Result<String, NewError> {
+    #[derive(Parser)]
+    struct CommandLine {
+        #[command(flatten)]
+        arguments: Arguments,
+    }
+    create(
+        &CommandLine::try_parse_from([&["new", "--dir", folder.to_str().unwrap()], words].concat()).unwrap().arguments,
+    )
+}
+
+fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    for (name, text) in files {
+        write(&folder.path().join(name), text).unwrap();
+    }
+    folder
+}
+
+fn run_deno(folder: &Path, words: &[&str]) {
+    let cache = tempfile::tempdir().unwrap();
+    let mut command = Command::new(deno());
+    let output =
+        command.args(words).current_dir(folder).env("DENO_DIR", cache.path()).env("NO_COLOR", "1").output().unwrap();
+    let printed = [output.stdout, output.stderr].concat();
+    assert!(output.status.success(), "deno {words:?}\n{}", String::from_utf8_lossy(&printed));
+}
+
+#[test]
+fn every_starter_is_formatted_and_passes_its_test() {
+    let parent = folder(&[]);
+    let folder = parent.path().join("not yet created");
+    for kind in ["resource", "datasource", "ephemeral", "action", "function"] {
+        new(&folder, &[kind, &format!("my-{kind}")]).unwrap();
+    }
+    new(&folder, &["action", "by_name", "--jsr"]).unwrap();
+    run_deno(&folder, &["fmt", "--check"]);
+    run_deno(&folder, &["lint"]);
+    run_deno(&folder, &["test", "--no-remote"]);
+}
+
+#[test]
+fn nothing_is_written_if_a_file_exists() {
+    for (kind, existing, other) in [("resource", "a_test.ts", "a.ts"), ("package", "a/note.ts", "a/README.md")] {
+        let folder = folder(&[(existing, "mine")]);
+        assert!(matches!(new(folder.path(), &[kind, "a"]), Err(NewError::Exists(_))));
+        assert!(!folder.path().join(other).exists());
+        assert_eq!(fs::read_to_string(folder.path().join(existing)).unwrap(), "mine");
+    }
+}
+
+#[test]
+fn invalid_names_are_rejected() {
+    let folder = folder(&[]);
+    for name in ["", "1st", "a/b", "../a", "a.b", "a b", "é"] {
+        assert!(matches!(new(folder.path(), &["action", name]), Err(NewError::ScriptName(_))), "{name}");
+        assert!(matches!(new(folder.path(), &["package", name]), Err(NewError::PackageName(_))), "{name}");
+    }
+    assert!(matches!(new(folder.path(), &["package", "pulumi"]), Err(NewError::ReservedName(_))));
+}
+
+#[test]
+fn an_outdated_copy_is_updated_only_on_request() {
+    let folder = folder(&[("denobridge-sdk/src/zod.ts", "older")]);
+    let module = || fs::read_to_string(folder.path().join("denobridge-sdk/src/zod.ts")).unwrap();
+    assert!(new(folder.path(), &["action", "one"]).unwrap().contains("hint: run `denobridge new sdk"));
+    assert_eq!(module(), "older");
+    new(folder.path(), &["sdk"]).unwrap();
+    assert!(module().contains("ZodResourceProvider"));
+    assert!(new(folder.path(), &["sdk"]).unwrap().ends_with("is up to date\n"));
+    assert!(!new(folder.path(), &["action", "two"]).unwrap().contains("warning"));
+}
+
+#[test]
+fn an_existing_import_map_keeps_its_entries_and_comments() {
+    let config = r#"{ /* Mine. */ "imports": { "own": "./own.ts", "sdk": "jsr:@denobridge/script-sdk@^0.1" } }"#;
+    let script = "import 'own'; import 'sdk'; import 'sdk/testing'; import 'jsr:@denobridge/script-sdk';";
+    let folder = folder(&[("deno.jsonc", config), ("own.ts", ""), ("my pkg/a.ts", script)]);
+    new(&folder.path().join("my pkg"), &["sdk"]).unwrap();
+    run_deno(folder.path(), &["run", "--no-remote", "my pkg/a.ts"]);
+    assert!(fs::read_to_string(folder.path().join("deno.jsonc")).unwrap().contains("/* Mine. */"));
+}
+
+#[test]
+fn an_invalid_import_map_is_left_unchanged() {
+    for config in ["{", "[]", r#"{ "imports": 1 }"#] {
+        let folder = folder(&[("deno.json", config)]);
+        assert!(matches!(new(folder.path(), &["sdk"]), Err(NewError::ImportMap { .. })), "{config}");
+        assert_eq!(fs::read_to_string(folder.path().join("deno.json")).unwrap(), config);
+    }
+}
+
+#[test]
+fn scripts_see_the_type_of_the_provider_config() {
+    let manifest = json!({ "config": { "required": ["apiUrl", "token"], "properties": {
+        "apiUrl": { "type": "string", "description": "Matches */v1." },
+        "region": { "enum": ["eu", "us"], "default": "eu" },
+        "proxies": { "type": "array", "items": { "type": "object", "properties": { "port": { "type": "integer" } } } },
+        "token": { "type": "string", "x-sensitive": true },
+    } } });
+    let script = r#"
+        import { DatasourceProvider } from "@denobridge/script-sdk";
+        new DatasourceProvider<null, string>({ read: (_, { config }) => config.apiUrl + config.sensitive.token }, {
+          configure(config) {
+            config.region satisfies "eu" | "us";
+            config.proxies?.[0].port?.toFixed();
+            // @ts-expect-error: optional
+            config.proxies.length;
+            // @ts-expect-error: secrets are under `sensitive`
+            config.token;
+          },
+        });"#;
+    let folder = folder(&[("denobridge.json", &manifest.to_string()), ("a.ts", script)]);
+    new(folder.path(), &["sdk"]).unwrap();
+    run_deno(folder.path(), &["check", "--no-remote", "a.ts"]);
+}

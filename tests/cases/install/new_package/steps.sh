@@ -1,0 +1,19 @@
+# shellcheck shell=bash
+# The next steps of `denobridge new package` work as printed.
+# shellcheck source=tests/support/new_user.sh
+. "$SUPPORT/new_user.sh"
+denobridge new package my-notes --dir "new folder" | tee printed
+sed -n 's/^    //p' printed > next.sh
+quiet bash -eux next.sh
+cd "new folder/my-notes" || exit
+
+step "the notes"
+grep -ho 'Hello from [A-Za-z]*' examples/*/data/*.json
+quiet terraform -chdir=examples/terraform plan -detailed-exitcode
+quiet deno fmt --check ./*.ts ./*.json README.md denobridge-sdk
+quiet deno lint
+
+step "an outdated config type is reported"
+sed -i 's/"default": "data"/"minLength": 1/' denobridge.json
+denobridge dev . 2>&1 | grep -A1 context.config
+denobridge new sdk

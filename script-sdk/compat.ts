@@ -7,7 +7,7 @@
  * Map the old name to this module in the script's `deno.json`:
  *
  * ```json
- * { "imports": { "@brad-jones/terraform-provider-denobridge": "jsr:@denobridge/script-sdk@^0.1/compat" } }
+ * { "imports": { "@brad-jones/terraform-provider-denobridge": "./denobridge-sdk/compat.ts" } }
  * ```
  *
  * @module

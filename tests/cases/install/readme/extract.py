@@ -1,0 +1,26 @@
+"""Turn the code blocks of a Markdown file into one shell script.
+
+Shell blocks run as written. Every other block must start with a comment that names its file.
+"""
+
+import re
+import shlex
+import sys
+from pathlib import Path
+
+BLOCK = re.compile(r"^(<!-- runs in the checkout -->\n)?```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+
+
+def commands(language: str, code: str) -> str:
+    if language == "sh":
+        return code
+    header = re.match(r"(?://|#) ([\w./-]+)\n", code)
+    if header is None:
+        sys.exit(f"this example does not name its file:\n{code}")
+    path = Path(header[1])
+    return f"mkdir -p {path.parent}\nprintf %s {shlex.quote(code)} > {path}\n"
+
+
+for in_checkout, language, code in BLOCK.findall(Path(sys.argv[1]).read_text()):
+    if not in_checkout:
+        print(commands(language, code))

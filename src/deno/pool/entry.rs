@@ -1,8 +1,9 @@
 //! The processes of one script, and the calls that wait for one.
 
-use super::super::command::{self, ConfigurationFile, Location, Mode};
+use super::super::command::{ConfigurationFile, Location, Mode};
 use super::super::error::ScriptErrorKind;
 use super::super::http::Transport;
+use super::super::imports::script_arguments;
 use super::super::log::{LogLevel, LogSink};
 use super::super::process::{Launch, Process};
 use super::super::script_log::ScriptLog;
@@ -278,14 +279,12 @@ impl Entry {
     }
 
     async fn launch_of(&self, mode: Mode, log: &Arc<dyn LogSink>) -> Result<Launch, ScriptErrorKind> {
+        let program = self.program(log).await?;
+        let arguments = script_arguments(mode, &self.location, &self.configuration, &self.spec.permissions)
+            .map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
         Ok(Launch {
-            program: self.program(log).await?,
-            arguments: command::arguments(
-                mode,
-                &self.location,
-                &self.configuration.in_mode(mode, &self.location),
-                &self.spec.permissions,
-            ),
+            program,
+            arguments,
             working_directory: self.working_directory.clone(),
             inherited: self.spec.inherited.clone(),
             environment: self.spec.environment.clone(),

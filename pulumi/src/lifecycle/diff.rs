@@ -94,7 +94,8 @@ impl Operation {
         };
         let response = self.diff_from(prior, edit).await?;
         // Only an update can remove a mark, or store the state under the resource's new type.
-        if response.changes() == DiffChanges::DiffNone && (status != Status::Ready || self.needs_rewrite(edit.outputs))
+        if response.changes() == DiffChanges::DiffNone
+            && (status != Status::Ready || self.needs_rewrite(edit.outputs, &stored.value))
         {
             let has_detailed_diff = status != Status::Ready;
             return Ok(DiffResponse { changes: DiffChanges::DiffSome.into(), has_detailed_diff, ..Default::default() });

@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
-use denobridge_core::planning::rules;
+use denobridge_core::planning::{rules, same_value};
 use denobridge_core::provider::{MoveResourceStateRequest, RawState};
 
 use super::Operation;
@@ -29,9 +29,17 @@ impl Operation {
         others.find(|other| !is_of(self.fields()) && is_of(&other.names.fields))
     }
 
-    /// Whether the outputs were stored under another type or old property names, so that an update must rewrite them.
-    pub(super) fn needs_rewrite(&self, outputs: &PropertyMap) -> bool {
-        self.former_type(outputs).is_some() || self.has_old_names(outputs)
+    /// Whether an update must rewrite the outputs: they have another type or old property names, or a native provider has
+    /// migrated them to `upgraded`. Until then, the engine passes the old outputs to dependent resources.
+    pub(super) fn needs_rewrite(&self, outputs: &PropertyMap, upgraded: &Value) -> bool {
+        let was_migrated = || {
+            let stored = state::read(Conventions::Own, outputs, self.fields());
+            stored.is_ok_and(|stored| {
+                let is_older = self.schema().is_ok_and(|schema| stored.kept.schema_version < schema.version);
+                (is_older || !stored.problems.is_empty()) && !same_value(&stored.value, upgraded)
+            })
+        };
+        self.former_type(outputs).is_some() || self.has_old_names(outputs) || (!self.is_bridged() && was_migrated())
     }
 
     /// The state that the provider makes of what `former` has stored.

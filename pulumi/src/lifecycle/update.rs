@@ -43,8 +43,8 @@ impl Operation {
         if self.is_preview() {
             return Ok(self.previewed(&plan));
         }
-        let only_state_changes =
-            plan.action == Action::NoOp && ((refreshed && self.is_bridged()) || self.needs_rewrite(edit.outputs));
+        let only_state_changes = plan.action == Action::NoOp
+            && ((refreshed && self.is_bridged()) || self.needs_rewrite(edit.outputs, &stored.value));
         let outputs = if only_state_changes {
             self.written_anew(&plan.prior, &plan.config)?
         } else {

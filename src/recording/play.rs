@@ -143,7 +143,16 @@ fn compared(recorded: &Result<Json, Json>, now: &Result<Json, Json>) -> Vec<Diff
         Ok(response) => json!({"response": response}),
         Err(error) => json!({"error": error}),
     };
-    differences(&as_one(recorded), &as_one(now))
+    let mut found = differences(&as_one(recorded), &as_one(now));
+    found.retain(|difference| !is_schema_addition(difference));
+    found
+}
+
+/// A later version may add properties and types to a schema without breaking programs.
+fn is_schema_addition(difference: &Difference) -> bool {
+    difference.path.contains("response.schema.")
+        && difference.recorded.is_none()
+        && difference.now.as_ref().is_some_and(Json::is_object)
 }
 
 fn this_plugin() -> PluginIdentity {

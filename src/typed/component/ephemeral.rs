@@ -3,7 +3,6 @@
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
 use denobridge_core::cty::Value;
-use denobridge_core::planning::computed_unknown;
 use denobridge_core::schema::Schema;
 use denobridge_framework::erased::{ErasedEphemeralResource, Opened, Renewed};
 use denobridge_framework::{Context, PrivateData};
@@ -40,10 +39,6 @@ impl ErasedEphemeralResource for TypedEphemeral {
         let opened = ScriptEphemeral.open(&context, asked, private).await;
         let mut diagnostics = component.layout.diagnostics(opened.diagnostics);
         let Some(result) = opened.result else { return Opened { diagnostics, result: None, ..opened } };
-        if !result.is_wholly_known() {
-            // With unknown provider settings, it is not opened until the apply.
-            return Opened { diagnostics, result: Some(computed_unknown(&self.schema.block, &config)), ..opened };
-        }
         let (result, problem) = component.with_result(config, &result, "open");
         let Some(problem) = problem else { return Opened { diagnostics, result: Some(result), ..opened } };
         // It is open, and nobody will close what was never handed out.

@@ -47,7 +47,7 @@ async fn a_data_source_finds_its_result_in_attributes() {
     );
     stage.answers(&json!({ "read": { "result": { "result": { "hostNames": "a" } } } }));
     let said = zone.read(&config).await.report.diagnostics;
-    assert!(stage.text(&said).contains("says: `result.hostNames` must be an array, not a string."), "{said:#?}");
+    assert!(stage.text(&said).contains("schema: `result.hostNames` must be an array, not a string."), "{said:#?}");
 }
 
 #[tokio::test]

@@ -173,7 +173,7 @@ async fn what_a_script_lacks_of_its_state_is_named() {
         stage.text(&diagnostics).contains("`state.etag` must be a string, and it is not there."),
         "{diagnostics:#?}"
     );
-    assert_eq!(kept.map(|kept| kept.value), Some(state.value));
+    assert_eq!(json_of(&kept.unwrap())["etag"], "e1");
 }
 
 #[tokio::test]

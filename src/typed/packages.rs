@@ -25,7 +25,7 @@ use super::offer::{Changes, Offer};
 use super::parameter::{Kept, Pin, ScriptParameter};
 use super::remote::Remote;
 use super::sdk::{self, Target};
-use super::{RecordedScripts, ScriptPackage, TypedError, component_names, provider, type_prefix};
+use super::{RecordedScripts, ScriptPackage, TypedError, component_names, provider, schema_warnings, type_prefix};
 use crate::bridged::{PluginIdentity, kept_path};
 use crate::layers::Layers;
 use crate::packages::{generic_resource, schema_of};
@@ -72,6 +72,9 @@ impl ScriptPackages {
         let opened = self.open(call, &wanted.location, &wishes, None).await;
         let Loaded { opened, pin, .. } = opened.map_err(PackageError::Unavailable)?;
         self.plugin.refuse_own_name(&opened.package.name)?;
+        for warning in schema_warnings(&opened.package) {
+            call.log(LogLevel::Warn, MODULE, &warning);
+        }
         if let Some(permissions) = told_permissions(&opened.package) {
             call.log(LogLevel::Info, MODULE, &permissions);
         }

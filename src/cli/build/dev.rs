@@ -56,7 +56,8 @@ async fn install(Arguments { package, mirror }: &Arguments) -> Result<String, Bu
     for folder in folders {
         let folder = folder.join(version).join(&platform);
         let provider = folder.join(format!("terraform-provider-{name}_v{version}{EXE_SUFFIX}"));
-        place(&executable, &provider, false).map_err(writing(&provider))?;
+        // With a link, upgrading denobridge would invalidate the checksum in the lock file.
+        place(&executable, &provider, true).map_err(writing(&provider))?;
         let sidecar = folder.join(Sidecar::file_name(name));
         live.sidecar().and_then(|content| std::fs::write(&sidecar, content)).map_err(writing(&sidecar))?;
     }

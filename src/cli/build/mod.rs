@@ -166,6 +166,9 @@ async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -
     }
     let wishes = Wishes { allow: arguments.allow.clone(), ..Wishes::default() };
     let mut opened = folder::open(call, &arguments.path, &wishes, &collector).await?;
+    for warning in typed::schema_warnings(&opened.package) {
+        eprintln!("warning: {warning}");
+    }
     if let Some(version) = &arguments.version {
         let parsed = semver::Version::parse(version);
         parsed.map_err(|error| wrong("version", version, format!("it is no version, such as 1.2.0: {error}")))?;

@@ -7,12 +7,15 @@ export TF_CLI_CONFIG_FILE=$PWD/mirror.rc
 # Releases what the script says now, and has Terraform take it.
 release() {
   rm -rf dist
-  quiet denobridge build ./notes --version "$1" --address acme/notes --mirror mirror
+  quiet denobridge build ./notes ${1:+--version "$1"} --address acme/notes --mirror mirror
   terraform init -upgrade -no-color | grep "^- Installed"
 }
 plan() { tf plan "$@" | grep -v ": Refreshing state"; }
 note "$title, $size" '"title"'
-release 1.0.0
+release ""
+mkdir opentofu
+cp main.tf opentofu
+tofu -chdir=opentofu init -no-color | grep "^- Installed"
 quiet terraform apply -auto-approve
 
 step "an edit, and another property that need not be given"
@@ -44,7 +47,7 @@ step "another type"
 note "$title, length: { type: \"boolean\" }, $tags, $owner" '"title", "owner"'
 release 3.0.0
 sed -i 's/length = 1/length = true/' main.tf
-refused tf plan
+run plan
 
 step "with another version of the state it is left out"
 note "$title, length: { type: \"boolean\" }, $tags, $owner" '"title", "owner"' "stateVersion: 1,"

@@ -1,0 +1,6 @@
+name: broken
+runtime: yaml
+resources:
+  note:
+    type: notes:Note
+    properties: { title: First, size: 1 }

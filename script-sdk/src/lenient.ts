@@ -7,13 +7,8 @@
 
 import { isRecord } from "./diagnostics.ts";
 import { parse, type Schema } from "./schema.ts";
-import {
-  canonicalJson,
-  childOf,
-  isContainer,
-  mapChildren,
-  sameJson,
-} from "./values.ts";
+import { elementFinder, fieldOf, type Translation } from "./translation.ts";
+import { childOf, isContainer, mapChildren, sameJson } from "./values.ts";
 import {
   childSchema,
   definitionOf,
@@ -75,12 +70,6 @@ export async function parseOutput(
   return choose(stored, await parseLeniently(schema, stored));
 }
 
-/** A value before and after parsing. */
-export interface Translation {
-  input: unknown;
-  output: unknown;
-}
-
 /**
  * Converts props that a method returned to the format that users write.
  * Transforms cannot be inverted, so each part that equals its counterpart in
@@ -97,18 +86,23 @@ export async function toInput(
   if (value === undefined || value === null) return value;
   const resolved = schema && await resolve(schema, value);
   const def = definitionOf(resolved);
+  const structure = def && describesContainer(def, value) ? def : undefined;
+  const other = schema && !structure &&
+    await findAlternative(schema, value, known);
+  if (other) return other.input;
   if (def?.reverseTransform) return encode(resolved as unknown as Codec, value);
   if (def?.in && isContainer(value)) {
     const isPreprocess = definitionOf(def.in)?.type === "transform";
     return toInput(isPreprocess ? def.out : def.in, value, known);
   }
-  const structure = def && describesContainer(def, value) ? def : undefined;
   if (!structure && !isContainer(value)) {
     // Normalisation such as `trim` is safe to apply; other transforms are not.
     const twice = parsed && await tryParse(schema, parsed.value);
     return twice && sameJson(twice.value, parsed.value) ? parsed.value : value;
   }
-  const counterpart = counterparts(known);
+  const counterpart = Array.isArray(value) && def?.type !== "tuple"
+    ? elementFinder(known)
+    : (_: unknown, key: string) => fieldOf(known, key);
   return mapChildren(value, (child, key) => {
     const inner = structure && childSchema(structure, key);
     const isDropped = structure
@@ -120,20 +114,18 @@ export async function toInput(
   }, Object.keys(structure?.shape ?? {}));
 }
 
-/** Finds the known child by key or, in a reordered array, by value. */
-function counterparts(
-  known: Translation,
-): (child: unknown, key: string) => Translation {
-  const items = Array.isArray(known.output) ? known.output : [];
-  const positions = new Map(items.map((item, at) => [canonicalJson(item), at]));
-  return (child, key) => {
-    const stayed = items.length === 0 || sameJson(child, items[Number(key)]);
-    const at = stayed ? key : positions.get(canonicalJson(child)) ?? key;
-    return {
-      input: childOf(known.input, at),
-      output: childOf(known.output, at),
-    };
-  };
+/** An alternative that `schema` parses to `value`. */
+async function findAlternative(
+  schema: Schema,
+  value: unknown,
+  { alternatives = [] }: Translation,
+): Promise<Translation | undefined> {
+  for (const other of alternatives) {
+    // The other element may belong to a different branch of a union.
+    const parsed = sameJson(value, other.output) &&
+      await tryParse(schema, other.input);
+    if (parsed && sameJson(value, parsed.value)) return other;
+  }
 }
 
 interface Codec {

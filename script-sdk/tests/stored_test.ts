@@ -113,3 +113,29 @@ Deno.test("a plan rejects new invalid values but not those that the object has",
   await call(provider, "update", change("legacy", 2));
   equal(received.length, 1);
 });
+
+Deno.test("read restores inputs in elements that the server reordered and modified", async () => {
+  const read = async (element: z.ZodType, rules: unknown, remote: unknown) => {
+    const schema = z.object({ rules: z.array(element) });
+    const { provider } = thing(schema, z.any(), { rules: remote });
+    return (await call(provider, "read", { id: "1", props: { rules } })).props;
+  };
+  // Two inputs have the same output, so only the sibling identifies the element.
+  deepEqual(
+    await read(
+      z.object({ name: z.string(), via: z.string().toLowerCase() }),
+      [{ name: "A", via: "TCP" }, { name: "B", via: "Tcp" }],
+      [{ name: "b", via: "tcp" }, { name: "a", via: "tcp" }],
+    ),
+    { rules: [{ name: "b", via: "Tcp" }, { name: "a", via: "TCP" }] },
+  );
+  // The siblings point to the wrong element.
+  deepEqual(
+    await read(
+      z.object({ a: z.int(), b: z.int(), wait: milliseconds }),
+      [{ a: 1, b: 1, wait: 1 }, { a: 2, b: 2, wait: 2 }],
+      [{ a: 1, b: 1, wait: 2000 }],
+    ),
+    { rules: [{ a: 1, b: 1, wait: 2 }] },
+  );
+});

@@ -8,6 +8,7 @@
 import { isRecord } from "./diagnostics.ts";
 import type { Schema } from "./schema.ts";
 import { SchemaFunctions } from "./schema_functions.ts";
+import { impliedKeywords } from "./zod_keywords.ts";
 
 /** The types of JSON Schema. */
 export type JsonType =
@@ -157,10 +158,14 @@ function converter(
   };
   const convert = standard?.jsonSchema?.[direction];
   if (convert) {
-    // Zod would drop functions from the metadata of a schema.
-    const override = ({ jsonSchema }: { jsonSchema: JsonObject }) => {
-      if ("x-equality" in jsonSchema) {
-        jsonSchema["x-equality"] = functions.name(jsonSchema["x-equality"]);
+    const override = (node: { zodSchema: Schema; jsonSchema: JsonObject }) => {
+      const { zodSchema, jsonSchema: keywords } = node;
+      for (const [name, value] of impliedKeywords(zodSchema, direction)) {
+        keywords[name] ??= value;
+      }
+      // Zod would drop functions from the metadata of a schema.
+      if ("x-equality" in keywords) {
+        keywords["x-equality"] = functions.name(keywords["x-equality"]);
       }
     };
     return () =>

@@ -25,6 +25,9 @@ export interface Definition {
   in?: Schema;
   out?: Schema;
   reverseTransform?: unknown;
+  checks?: unknown[];
+  /** In the definition of a check, its kind. */
+  check?: string;
 }
 
 interface Internals {

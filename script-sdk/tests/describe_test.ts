@@ -109,7 +109,7 @@ Deno.test("what JSON Schema cannot say is anything, where it is", async () => {
     new ZodResourceProvider(odd, odd, nothing),
   );
   deepEqual(props.properties.when, {});
-  deepEqual(props.properties.name, { type: "string" });
+  deepEqual(props.properties.name.type, "string");
   deepEqual(state.properties.name, {});
   deepEqual(state.properties.plain, { type: "boolean" });
   match(JSON.stringify(state.properties.large), /^\{("default":1)?\}$/);

@@ -76,3 +76,26 @@ Deno.test("an equality function that throws reports a difference", async () => {
   equal(await evaluate(name, "http://a.test", "http://a.test:80/"), true);
   equal(await evaluate(name, "http://a.test", "malformed"), false);
 });
+
+Deno.test("strings that the schema normalises alike are equal", async () => {
+  for (
+    const name of [
+      z.string().toLowerCase(),
+      z.string().transform((text) => text.toLowerCase()),
+    ]
+  ) {
+    const { value, evaluate } = await described(
+      z.object({ value: name.optional() }),
+    );
+    equal(await evaluate(value["x-equality"].function, "AB", "ab"), true);
+    equal(await evaluate(value["x-equality"].function, "AB", "ac"), false);
+  }
+});
+
+Deno.test("a mark on the target of a pipe counts", async () => {
+  const secret = z.string().pipe(z.string().meta({ "x-sensitive": true }));
+  equal(
+    (await described(z.object({ value: secret }))).value["x-sensitive"],
+    true,
+  );
+});

@@ -218,9 +218,12 @@ fn require_replacement(plan: &mut PlanEdit) {
 
 /// Applies `modifiedProps`, which may repeat the current props or add defaults. Returns whether it repeats them.
 fn modify_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &Json) -> Result<bool, Diagnostic> {
-    let props = attribute(plan.planned(), "props");
+    let props = attribute(plan.planned(), "props").clone();
     let given = if props.is_null() { Value::object::<&str>([]) } else { props.clone() };
     let (added, changed) = Additions::between(&given, modified);
+    if changed.is_none() {
+        defaults::plan(&mut plan.private, &added)?;
+    }
     let current = defaults::completed(plan.prior(), &plan.private);
     let is_current = |props: &Json| values::says_the_same(attribute(&current, "props"), props);
     let can_keep = props.is_wholly_known() && !props.is_null() && !attribute(plan.prior(), "props").is_null();
@@ -230,7 +233,7 @@ fn modify_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &Json) -> 
         keep_props(plan);
         return Ok(true);
     }
-    let Some(path) = changed else { return defaults::plan(&mut plan.private, &added).map(|()| false) };
+    let Some(path) = changed else { return Ok(false) };
     let message = call.failed(format_args!(
         "changes `{}` in `modifiedProps`. Terraform and Pulumi do not let a provider change a configured value.\n\nhint: \
          only add props that the configuration omits, or return the current props to plan no change",

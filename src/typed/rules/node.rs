@@ -165,6 +165,12 @@ impl<'s> Node<'s> {
         (self.is_output || self.flag(COMPUTED) || self.flag(STABLE)) && !is_mandatory && !has_default()
     }
 
+    /// Whether this is an optional prop for which the schema declares no kind of default.
+    pub(super) fn is_plain_option(&self) -> bool {
+        let is_optional = self.is_prop && (!self.is_required || self.allows_null());
+        is_optional && !self.is_chosen_later() && self.default_value().is_none()
+    }
+
     /// Whether every response must contain this output. If one does not, the stored value is the best there is.
     pub fn is_required_output(&self) -> bool {
         !self.is_prop && self.attribute.is_some_and(Property::must_be_given)

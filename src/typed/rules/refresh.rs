@@ -35,10 +35,13 @@ pub(in crate::typed) fn refreshed(comparer: Comparer<'_>, node: &Node<'_>, prior
     let counterpart = comparer.counterparts(node, prior, remote);
     let merged = map_children(remote, node.for_value(remote).keys(&[remote]), |key, child| {
         let node = node.for_value(remote).child_with(key, &[counterpart(key), child]);
-        match prior.is_null() && child.is_null() {
-            true => imported(&node),
-            false if prior.is_null() && node.treats_as_absent(child) => child.clone(),
-            false => refreshed(comparer, &node, counterpart(key), child),
+        let is_omitted = counterpart(key).is_null() && node.is_plain_option();
+        match prior.is_null() {
+            true if child.is_null() => imported(&node),
+            true if node.treats_as_absent(child) => child.clone(),
+            // A value that cannot change cannot have drifted, so it is the server's default.
+            false if is_omitted && comparer.replaces(&node, child, &ABSENT) => ABSENT.clone(),
+            _ => refreshed(comparer, &node, counterpart(key), child),
         }
     });
     // An attribute shows its default, so there null and the default are not interchangeable.
@@ -49,16 +52,16 @@ pub(in crate::typed) fn refreshed(comparer: Comparer<'_>, node: &Node<'_>, prior
 
 /// The value for a field that `read` omitted or returned with the wrong type.
 fn unreported(comparer: Comparer<'_>, node: &Node<'_>, prior: &Value, remote: &Value) -> Value {
+    let was_chosen_once = node.survives_updates() && node.is_chosen_later();
     // Many APIs never return a value that can only be set once. Forgetting it would replace the object.
-    let cannot_change = node.replaces || node.survives_updates() || comparer.replaces(node, prior, &ABSENT);
+    let cannot_change = node.replaces || was_chosen_once || comparer.replaces(node, prior, &ABSENT);
     let is_equal = remote.is_null() && (comparer.equal(node, prior, remote) || node.treats_as_absent(prior));
-    match (
-        !prior.is_null() && (cannot_change || is_equal || node.is_required_output()),
-        remote.is_null() && node.attribute.is_some(),
-    ) {
-        (true, _) => prior.clone(),
-        (false, true) => with_static_defaults(node, &ABSENT),
-        (false, false) => ABSENT.clone(),
+    if !prior.is_null() && (cannot_change || is_equal || node.is_required_output()) {
+        prior.clone()
+    } else if remote.is_null() && node.attribute.is_some() {
+        with_static_defaults(node, &ABSENT)
+    } else {
+        ABSENT.clone()
     }
 }
 
@@ -94,7 +97,8 @@ pub(in crate::typed) fn visible(node: &Node<'_>, shown: &Value, full: &Value) ->
     let value = map_children(full, keys(&[shown, full]), |key, child| {
         let node = node.child(key, &[full]);
         let is_hidden = node.shape.is_none() && key.of(shown).is_null() && node.is_chosen_later();
-        if is_hidden { ABSENT.clone() } else { visible(&node, key.of(shown), child) }
+        // Terraform compares the type of a null too.
+        if is_hidden { key.of(shown).clone() } else { visible(&node, key.of(shown), child) }
     });
     let nulls = keys(&[shown]).into_iter().filter(|key| key.of(shown).is_null());
     let value = nulls.fold(value, |value, key| with_missing(value, &key, key.of(shown)));

@@ -46,3 +46,15 @@ async fn modified_props_fill_in_defaults_and_computed_attributes_show_them() {
     stage.good_apply(&json!({}), Some(&stage.good_refresh(&state).await)).await;
     assert_eq!(stage.sent("update")["nextProps"]["note"], "hello");
 }
+
+#[tokio::test]
+async fn a_marked_value_may_move_between_the_configuration_and_modified_props() {
+    let stage = resource_with(json!({ "type": "string", "x-replaces": true }), json!({})).await;
+    stage.answers(&json!({ "modifyPlan": { "result": { "modifiedProps": { "value": "a" } } } }));
+    let mut state = stage.good_apply(&json!({ "value": "a" }), None).await;
+    for config in [json!({}), json!({ "value": "a", "note": "1" }), json!({ "note": "2" })] {
+        assert_eq!(stage.action(&config, &state).await, Action::Update, "{config}");
+        state = stage.good_apply(&config, Some(&state)).await;
+        assert_eq!(stage.sent("update")["nextProps"]["value"], "a", "{config}");
+    }
+}

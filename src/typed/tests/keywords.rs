@@ -89,6 +89,20 @@ async fn a_server_chosen_value_replaces_only_when_the_configuration_changes_it()
 }
 
 #[tokio::test]
+async fn a_value_that_the_state_lacks_is_read_before_it_replaces() {
+    for (nest_schema, nest) in NESTINGS {
+        let schema = nest_schema(object(json!({ "zone": { "type": "string", "x-replaces": true } })));
+        let stage = resource_with(schema.clone(), json!({})).await;
+        let props = |value| json!({ "value": nest(value) });
+        stage.serves(&props(json!({ "zone": "a" })), &json!({}));
+        let state = stage.good_refresh(&stage.good_apply(&props(json!({})), None).await).await;
+        assert_eq!(stage.action(&props(json!({})), &state).await, Action::NoOp, "{schema}");
+        assert_eq!(stage.action(&props(json!({ "zone": "a" })), &state).await, Action::Update, "{schema}");
+        assert_eq!(stage.action(&props(json!({ "zone": "b" })), &state).await, Action::Replace, "{schema}");
+    }
+}
+
+#[tokio::test]
 async fn a_mark_applies_to_its_own_union_branch_and_through_recursion() {
     let branch = |kind: &str, replaces: bool| {
         let child = json!({ "$ref": "#/properties/value" });

@@ -6,6 +6,7 @@ mod moved;
 mod plan;
 mod private;
 mod read;
+mod replacement;
 mod upgrade;
 
 use std::sync::LazyLock;

@@ -1,8 +1,7 @@
 //! Planning: the schema's rules first, then write-only props and the script's `modifyPlan` through the generic resource.
 
 use denobridge_core::Diagnostics;
-use denobridge_core::cty::{Path, Type, Value};
-use denobridge_core::planning::same_value;
+use denobridge_core::cty::{Type, Value};
 use denobridge_framework::{Context, ErasedResource, PlanEdit, PlanKind};
 
 use super::super::layout::SECRETS_VERSION;
@@ -20,7 +19,6 @@ struct Draft {
     applied: Value,
     /// `applied` with the values that dynamic attributes cannot show.
     full: Value,
-    replacements: Vec<Path>,
 }
 
 impl TypedResource {
@@ -42,7 +40,7 @@ impl TypedResource {
         let proposed =
             if prior.is_null() { &change.config } else { &change.prior }.clone().with_attribute("props", props.clone());
         let (generic, response) = self.ask(context, plan, [change.config, change.prior, proposed]).await?;
-        plan.private = generic.private.clone();
+        let stored = std::mem::replace(&mut plan.private, generic.private.clone());
         if response.keeps_props {
             // The script considers the configured props equal to the current ones.
             let kept = layout.props.iter().filter(|property| !part(&config, &property.terraform).is_null());
@@ -71,7 +69,11 @@ impl TypedResource {
             // Discard the framework's plan, which knows neither equality rules nor stable values.
             plan.keep_prior();
             let requested = self.requested_replacements(&generic, &prior, &object(&draft.unchanged));
-            draft.replacements.into_iter().chain(requested).for_each(|path| plan.require_replace(path));
+            let marked = match props_change && !response.keeps_props {
+                true => self.marked_replacements(context, plan, &config, &stored).await?,
+                false => Vec::new(),
+            };
+            marked.into_iter().chain(requested).for_each(|path| plan.require_replace(path));
         }
         planned.as_entries().into_iter().flatten().for_each(|(name, value)| plan.set(name, value.clone()));
         Ok(response.diagnostics)
@@ -94,7 +96,6 @@ impl TypedResource {
                 unchanged: Planner { applies: false, ..planner }.plan(root, &stored, &prior, &fields),
                 full: with_surviving(comparer, root, &prior, &applied),
                 applied,
-                replacements: planner.replacements(root, &prior, &fields),
             }
         };
         self.component.evaluate(context, (&self.schema, &[config, plan.prior()]), draft).await
@@ -142,19 +143,5 @@ impl TypedResource {
             visible(root, planned, &known)
         };
         self.component.evaluate(context, (&self.schema, &[config]), predict).await
-    }
-
-    /// The attributes to name when the script requires a replacement: those that change.
-    fn requested_replacements(&self, generic: &PlanEdit, prior: &Value, planned: &Value) -> Vec<Path> {
-        let layout = &self.component.layout;
-        let paths = generic.requires_replace().iter().flat_map(|path| match path.first_attribute() {
-            Some("props") => {
-                let names = layout.props.iter().map(|property| &property.terraform);
-                let changed = names.filter(|name| !same_value(part(prior, name), part(planned, name)));
-                changed.map(|name| Path::root().attribute(name.clone())).collect()
-            }
-            _ => vec![layout.attribute_path(path)],
-        });
-        paths.filter(|path| !path.is_root()).collect()
     }
 }

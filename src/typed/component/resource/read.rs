@@ -6,7 +6,7 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::{empty_block, same_value};
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
 use denobridge_framework::erased::Read;
-use denobridge_framework::{Context, ErasedResource, Outcome};
+use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
 
 use super::super::layout::LeftOut;
 use super::super::{PackageData, messages};
@@ -52,6 +52,22 @@ impl TypedResource {
         private::store_hidden(private, &shown, &full)?;
         let object = self.with_own_attributes(layout.with_fields(&state, &shown), &found);
         Ok(Outcome { state: Some(with_marks_of(&state, object)), diagnostics })
+    }
+
+    /// The object as the server has it, without merging it into the stored one.
+    pub(super) async fn fetch(
+        &self,
+        context: &Context,
+        object: &Value,
+        private: &PrivateData,
+    ) -> Result<Option<Value>, Diagnostics> {
+        let state = self.generic_stored(context, object, private, &private::left_out(private));
+        let read = Read { state, private: &mut private.clone() };
+        let outcome = ScriptResource.read(&self.component.script.context(context), read).await;
+        match outcome.diagnostics.has_errors() {
+            true => Err(self.component.layout.diagnostics(outcome.diagnostics)),
+            false => Ok(outcome.state.map(|found| self.converted(&found))),
+        }
     }
 
     /// The props and outputs of a generic object. The state decides the props that the server chose.

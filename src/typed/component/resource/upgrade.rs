@@ -5,7 +5,7 @@ use std::sync::Arc;
 use denobridge_core::cty::{Type, Value, json};
 use denobridge_core::planning::empty_block;
 use denobridge_core::{Diagnostic, Diagnostics};
-use denobridge_framework::erased::{Read, Upgrade};
+use denobridge_framework::erased::Upgrade;
 use denobridge_framework::{Context, Outcome, PrivateData};
 use serde_json::Value as Json;
 
@@ -39,10 +39,11 @@ impl TypedResource {
         }
         let retyped = lost.iter().filter(|(name, _)| self.schema.block.attribute(name).is_some());
         let diagnostics = retyped.map(|(name, _)| self.unconvertible(name)).collect();
-        // Pulumi does not refresh before it plans, and a missing value could force a replacement.
-        let read = Read { state: object.clone(), private: &mut PrivateData::default() };
-        let found =
-            if lost.is_empty() { None } else { self.refresh(context, read).await.ok().and_then(|read| read.state) };
+        // The host may plan without a refresh. A failed read must not block a destroy.
+        let found = match lost.is_empty() {
+            true => None,
+            false => self.fetch(context, &object, &PrivateData::default()).await.ok().flatten(),
+        };
         let found = found.iter().filter_map(Value::as_entries).flatten();
         let missing: Vec<_> = found.filter(|(name, _)| part(&object, name).is_null()).collect();
         let object = missing

@@ -163,8 +163,12 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn scripts_get_the_permissions_that_are_written_in_any_form() {
-        let line =
-            |permissions| words(&script(Path::new("deno"), "s.ts", &permissions, Path::new("/d")).unwrap()).join(" ");
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("s.ts"), "").unwrap();
+        let line = |permissions| {
+            let command = script(Path::new("deno"), "s.ts", &permissions, folder.path()).unwrap();
+            words(&command).join(" ").replace(folder.path().to_str().unwrap(), "/d")
+        };
         assert_eq!(line(json!("none")), "deno run -q --no-prompt /d/s.ts");
         assert_eq!(line(json!("all")), "deno run -q --no-prompt --allow-all /d/s.ts");
         assert_eq!(line(json!(["read", "net=a:1"])), "deno run -q --no-prompt --allow-read --allow-net=a:1 /d/s.ts");

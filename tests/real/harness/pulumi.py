@@ -62,10 +62,14 @@ class Pulumi:
     def up(self, config: Config, fault: Fault | None = None, *, preview: bool = True, **sections: Any) -> Outcome:
         resources = {name: self._packages[provider_of(item.type)].resource(item) for name, item in config.items()}
         self.write(resources=resources, **sections)
+        return self.deploy(fault, preview=preview)
+
+    def deploy(self, fault: Fault | None = None, *, preview: bool = True) -> Outcome:
+        """Run the program that was last written."""
         return self._run("up", "--yes", f"--skip-preview={not preview}", fault=fault, previews=preview)
 
-    def preview(self) -> Outcome:
-        return self._run("preview", previews=True)
+    def preview(self, *flags: str) -> Outcome:
+        return self._run("preview", *flags, previews=True)
 
     def refresh(self) -> Outcome:
         return self._run("refresh", "--yes", "--skip-preview")

@@ -36,15 +36,19 @@ class Terraform:
 
     def _run(self, command: str, fault: Fault | None = None) -> Outcome:
         flags = ["-auto-approve", "-json", "-parallelism=40"]
-        ok, events, stderr = self.workspace.run([tool("bin/terraform"), command, *flags], fault)
+        return outcome(*self.workspace.run([tool("bin/terraform"), command, *flags], fault))
 
-        def changes(kind: str, field: str) -> list[tuple[str, str]]:
-            return [(e[field]["resource"]["resource_name"], e[field]["action"]) for e in events if e["type"] == kind]
 
-        errors = [e["diagnostic"] for e in events if e["type"] == "diagnostic" and e["@level"] == "error"]
-        return Outcome(
-            ok,
-            "".join(f"{error['summary']} {error['detail']}\n" for error in errors) + stderr,
-            planned=dict(changes("planned_change", "change")),
-            completed=changes("apply_complete", "hook"),
-        )
+def outcome(ok: bool, events: list[Any], stderr: str) -> Outcome:
+    """Summarise the JSON output of Terraform or OpenTofu."""
+
+    def changes(kind: str, field: str) -> list[tuple[str, str]]:
+        return [(e[field]["resource"]["resource_name"], e[field]["action"]) for e in events if e["type"] == kind]
+
+    errors = [e["diagnostic"] for e in events if e["type"] == "diagnostic" and e["@level"] == "error"]
+    return Outcome(
+        ok,
+        "".join(f"{error['summary']} {error['detail']} {error.get('address', '')}\n" for error in errors) + stderr,
+        planned=dict(changes("planned_change", "change")),
+        completed=changes("apply_complete", "hook"),
+    )

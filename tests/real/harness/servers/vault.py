@@ -7,13 +7,13 @@ from harness.sandbox import Sandbox, free_port, tool
 from harness.servers.http_api import HttpApi
 from harness.servers.relay import Admit
 
-_TOKEN = "test-root"
+TOKEN = "test-root"
 
 
 class Vault(HttpApi):
     def __init__(self, sandbox: Sandbox) -> None:
-        super().__init__(free_port(), {"X-Vault-Token": _TOKEN})
-        flags = ["-dev-no-store-token", f"-dev-root-token-id={_TOKEN}", f"-dev-listen-address=127.0.0.1:{self.port}"]
+        super().__init__(free_port(), {"X-Vault-Token": TOKEN})
+        flags = ["-dev-no-store-token", f"-dev-root-token-id={TOKEN}", f"-dev-listen-address=127.0.0.1:{self.port}"]
         sandbox.serve(
             [tool("conda/bin/vault"), "server", "-dev", *flags], lambda: self.call("GET", "/v1/secret/config")
         )
@@ -21,4 +21,4 @@ class Vault(HttpApi):
     @contextmanager
     def relay(self, admit: Admit) -> Iterator[dict[str, str]]:
         with self.relay_url(admit) as url:
-            yield {"VAULT_ADDR": url, "VAULT_TOKEN": _TOKEN}
+            yield {"VAULT_ADDR": url, "VAULT_TOKEN": TOKEN}

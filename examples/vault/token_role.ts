@@ -1,0 +1,75 @@
+import { type CallContext, ZodResourceProvider } from "@denobridge/script-sdk";
+import { z } from "zod";
+import { vault } from "./_client.ts";
+
+// Vault converts policy names to lower case and sorts them.
+const Policy = z.string().meta({ "x-equality": "case-insensitive" });
+
+// Vault stores 192.0.2.1/32 as 192.0.2.1.
+const shorten = (cidr: string) => cidr.replace(/\/32$/, "");
+const Cidr = z.union([z.cidrv4(), z.ipv4()]).meta({
+  "x-equality": (a: string, b: string) => shorten(a) === shorten(b),
+});
+
+const Props = z.object({
+  name: z.string().default(() => `role-${crypto.randomUUID()}`).meta({
+    "x-replaces": true,
+  }),
+  policies: z.array(Policy).optional().meta({
+    "x-equality": ["unordered", "empty-is-absent"],
+  }),
+  boundCidrs: z.array(Cidr).optional().meta({
+    "x-equality": "empty-is-absent",
+  }),
+  maxUses: z.int().min(0).max(100).default(0).meta({
+    description: "How often a token can be used; 0 is unlimited.",
+  }),
+}).meta({
+  examples: [{ policies: ["Web", "audit"] }, { boundCidrs: ["192.0.2.1/32"] }],
+});
+
+interface Role {
+  allowed_policies?: string[];
+  token_bound_cidrs?: string[];
+  token_num_uses?: number;
+}
+
+const path = (name: string) => `auth/token/roles/${name}`;
+
+async function write(props: z.infer<typeof Props>, context: CallContext) {
+  await vault(context, "POST", path(props.name), {
+    allowed_policies: props.policies ?? [],
+    token_bound_cidrs: props.boundCidrs ?? [],
+    token_num_uses: props.maxUses,
+  });
+}
+
+export default new ZodResourceProvider(Props, {
+  async create(props, context) {
+    const id = props.name;
+    if (await vault(context, "GET", path(id))) {
+      throw new Error(`The role ${id} already exists. Import it instead.`);
+    }
+    await write(props, context);
+    return { id };
+  },
+
+  async read(name, _props, context) {
+    const role = await vault<Role>(context, "GET", path(name));
+    if (!role) return { exists: false };
+    return {
+      props: {
+        name,
+        policies: role.allowed_policies,
+        boundCidrs: role.token_bound_cidrs,
+        maxUses: role.token_num_uses ?? 0,
+      },
+    };
+  },
+
+  update: (_name, props, _current, _state, context) => write(props, context),
+
+  async delete(name, _props, _state, context) {
+    await vault(context, "DELETE", path(name));
+  },
+}, { description: "A template for tokens." });

@@ -1,0 +1,1 @@
+"""Runs typed script packages under Terraform, OpenTofu and Pulumi."""

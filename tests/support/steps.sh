@@ -3,6 +3,7 @@
 # $SCRIPTS   a copy of tests/scripts, shared by all cases
 # $SANDBOX   a folder of this run's own, removed afterwards
 # $PROJECT   the project's own folder, to be read only
+# $NPM_CACHE the npm packages in the developer's Deno cache, to be read only
 # $PROGRAMS  the folder first on PATH: denobridge, terraform-provider-denobridge, pulumi-resource-denobridge, the tools
 #            and pulumi-resource-kinds, a provider with a component of every kind that notes down in the file
 #            $KINDS_JOURNAL what it does; in cases under framework/NAME also terraform-provider-NAME and
@@ -38,11 +39,15 @@ refused() {
   [ "$code" -ne 0 ] || fail "\`$*\` succeeded"
 }
 
-# Ends the case.
+# Fails the case. In a pipeline or subshell, `exit` does not end the case, so the harness also checks $FAILED_ASSERTIONS.
 fail() {
+  printf '%s\n' "$*" >> "${FAILED_ASSERTIONS:-/dev/null}"
   printf 'FAILED: %s\n' "$*" >&2
   exit 1
 }
+
+# Bash calls this function. Without it, a misspelt assertion would pass.
+command_not_found_handle() { fail "command not found: $1"; }
 
 # Waits until a file is there, for a minute: machines may be busy.
 await() {
@@ -56,12 +61,8 @@ await() {
 # Fails unless the two texts are the same.
 same() { [ "$1" = "$2" ] || fail "expected «$2», got «$1»${3:+ ($3)}"; }
 
-# Fails if the text occurs in any of the files or folders.
-nowhere() {
-  local text=$1
-  shift
-  if grep -rlF -- "$text" "$@" >&2; then fail "«$text» is in the files named above"; fi
-}
+# nowhere TEXT PATH...: fails if the text occurs in a file, directory or archive, or if a path cannot be searched.
+nowhere() { python3 "${BASH_SOURCE[0]%/*}/nowhere.py" "$@" || fail "leak check for «$1»"; }
 
 # A file's content, mode and digest, as found on disk.
 on_disk() {

@@ -6,7 +6,11 @@ terraform {
 }
 
 variable "host" {}
-variable "token" { sensitive = true }
+# Terraform stores every variable in a saved plan unless it is ephemeral.
+variable "token" {
+  sensitive = true
+  ephemeral = true
+}
 variable "content" { default = "one" }
 variable "path" { default = "a.txt" }
 

@@ -13,6 +13,8 @@
 mod compat_case;
 #[path = "support/json_schema.rs"]
 mod json_schema;
+#[path = "support/shell.rs"]
+mod shell;
 #[path = "support/tools.rs"]
 mod tools;
 #[path = "support/traffic.rs"]

@@ -5,8 +5,9 @@
 //! form without times, ports and folders and compared line by line. `UPDATE_EXPECT=1` writes what was seen instead; read
 //! the difference before you commit it.
 //!
-//! Every case runs a second time with each value at the seam encoded and decoded again (`re-encoded`), which shows that
-//! nothing relies on what the wire does not carry. A few cases also run on the oldest supported Terraform (`Terraform 1.11`).
+//! The `re-encoded` variant of a case encodes and decodes each value at the `Provider` trait, to check that nothing relies on
+//! data that the protocol does not carry. Most of these variants need `--include-ignored`. A few cases also run on the oldest
+//! supported Terraform (`Terraform 1.11`).
 //!
 //! What cases record of the traffic with scripts is held against the contracts' documents, and what integrations are told
 //! against the schema of their protocol.
@@ -30,6 +31,10 @@ mod integrations_report;
 mod json_schema;
 #[path = "support/kinds_plugin.rs"]
 mod kinds_plugin;
+#[path = "support/shell.rs"]
+mod shell;
+#[path = "support/shell/tests.rs"]
+mod shell_tests;
 #[path = "support/tools.rs"]
 mod tools;
 #[path = "support/traffic.rs"]
@@ -39,7 +44,7 @@ use std::process::ExitCode;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use libtest_mimic::{Arguments, Trial};
+use libtest_mimic::{Arguments, Completion, Trial};
 
 /// How many of the slowest cases are named after a run.
 const SLOWEST: usize = 20;
@@ -58,17 +63,22 @@ fn main() -> ExitCode {
         }
     };
     let took = Arc::new(Mutex::new(Vec::new()));
-    let mut trials = Vec::new();
+    let mut trials = shell_tests::trials();
     for case in harness.cases() {
         for mode in case.modes() {
             let (harness, case, took) = (Arc::clone(&harness), case.clone(), Arc::clone(&took));
             let name = format!("{}{}", case.name, mode.suffix());
-            trials.push(Trial::test(name.clone(), move || {
+            let is_ignored = !case.runs_by_default(mode);
+            let trial = Trial::ignorable_test(name.clone(), move || {
+                if let Some(reason) = harness.missing_tool(&case) {
+                    return Ok(Completion::ignored_with(reason));
+                }
                 let began = Instant::now();
                 let outcome = harness.run(&case, mode).map_err(|error| format!("{error:#}").into());
                 took.lock().unwrap_or_else(PoisonError::into_inner).push((began.elapsed(), name));
-                outcome
-            }));
+                outcome.map(|()| Completion::Completed)
+            });
+            trials.push(trial.with_ignored_flag(is_ignored));
         }
     }
     let conclusion = libtest_mimic::run(&arguments, trials);

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 use std::{env, fs};
 
 use anyhow::{Context as _, Result, bail};
 
+use crate::shell;
 use crate::tools::{copy, link, tool};
 use crate::traffic::{Answers, Documents};
 use crate::transcript::{self, Order, Reading, Step};
@@ -93,36 +93,24 @@ impl Runner {
         let sandbox = sandbox.path().canonicalize()?;
         copy(&self.folder.join("lib"), &sandbox.join("lib"))?;
         copy(&self.folder.join(case), &sandbox.join(case))?;
-        let output = Command::new("bash")
-            .args(["-c", "set -u; . ../lib/prelude.sh; . ./steps.sh"])
+        let mut command = shell::command("set -u; . ../lib/prelude.sh; . ./steps.sh", &sandbox, &[])?;
+        command
             .current_dir(sandbox.join(case))
-            .stdin(Stdio::null())
-            .env("SANDBOX", &sandbox)
             .env("TERRAFORM", &self.terraform)
             .env("DENO", &self.deno)
             .env("TF_VAR_deno", &self.deno)
             .env("TF_CLI_CONFIG_FILE", self.programs.path().join("terraform.rc"))
-            .env("TF_IN_AUTOMATION", "1")
-            .env("CHECKPOINT_DISABLE", "1")
-            .env("NO_COLOR", "1")
-            .env("DENO_NO_UPDATE_CHECK", "1")
-            .env("DENO_DIR", sandbox.join("deno-cache"))
             .env("BRIDGE_TRACE", sandbox.join("trace.log"))
             // The traffic with scripts, for the contract's documents to be held against.
             .env("TF_LOG", "JSON")
-            .env("TF_LOG_PATH", sandbox.join("log"))
-            .output()
-            .context("could not start bash")?;
-        let errors = String::from_utf8_lossy(&output.stderr);
-        if !output.status.success() {
-            bail!("steps.sh ended with {}\n{errors}", output.status);
-        }
+            .env("TF_LOG_PATH", sandbox.join("log"));
+        let output = shell::run(&mut command, &sandbox, shell::timeout()?)?;
         let answers = if WRONG_ANSWERS.contains(&case) { Answers::WrongOnPurpose } else { Answers::Checked };
         let log = fs::read_to_string(sandbox.join("log")).context("Terraform has written no log")?;
         if self.documents.check(&log, answers)? == 0 {
             bail!("the log has no traffic with scripts in it");
         }
-        let printed = String::from_utf8_lossy(&output.stdout).replace(&*sandbox.to_string_lossy(), "[DIR]");
+        let printed = output.stdout.replace(&*sandbox.to_string_lossy(), "[DIR]");
         Ok(printed.replace(&*self.deno.to_string_lossy(), "[DENO]"))
     }
 }

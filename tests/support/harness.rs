@@ -12,6 +12,7 @@ use regex::Regex;
 
 use denobridge::plugins::GO_PLUGIN_NAMES;
 
+use crate::shell;
 use crate::tools::{copy, link, tool};
 use crate::traffic::{Answers, Documents};
 
@@ -27,6 +28,21 @@ const OLDEST_TERRAFORM_CASES: [&str; 7] = [
     "terraform/function",
     "terraform/import",
     "terraform/life_cycle",
+    "terraform/write_only",
+];
+
+/// The cases whose re-encoded variant runs by default. `cargo xtask test --all` runs the others.
+const DEFAULT_REENCODED_CASES: [&str; 11] = [
+    "pulumi/kinds",
+    "pulumi/life_cycle",
+    "pulumi/nested_secrets",
+    "terraform/actions",
+    "terraform/data_source",
+    "terraform/function",
+    "terraform/import_identity",
+    "terraform/life_cycle",
+    "terraform/odd_values",
+    "terraform/query",
     "terraform/write_only",
 ];
 
@@ -67,6 +83,11 @@ impl Case {
         [Mode::Plain].into_iter().chain(reencoded).chain(oldest)
     }
 
+    /// Whether a variant runs without `--include-ignored`.
+    pub fn runs_by_default(&self, mode: Mode) -> bool {
+        mode != Mode::Reencoded || DEFAULT_REENCODED_CASES.contains(&self.name.as_str())
+    }
+
     /// The provider of `framework/examples/` that the case is about: `sqlite` for `framework/sqlite/life_cycle`.
     pub fn example(&self) -> Option<&str> {
         self.name.strip_prefix("framework/")?.split('/').next()
@@ -78,6 +99,7 @@ impl Case {
             || self.is_bridged()
             || self.is_report()
             || self.is_about_peers()
+            || self.name.starts_with("browser/")
             || self.name.starts_with("harness/")
             || self.name.starts_with("try/")
             || self.name.starts_with("examples/try")
@@ -109,6 +131,7 @@ pub struct Harness {
     /// What is linked already.
     linked: Mutex<BTreeSet<String>>,
     programs: tempfile::TempDir,
+    npm_cache: PathBuf,
     /// Where the peers' plugins are; none: their cases do not run.
     peers: Option<PathBuf>,
     filters: Vec<(Regex, &'static str)>,
@@ -118,7 +141,7 @@ impl Harness {
     pub fn prepare() -> Result<Self> {
         let project = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
         let programs = tempfile::tempdir()?;
-        let binary = Path::new(env!("CARGO_BIN_EXE_denobridge"));
+        let binary = &stripped_binary(&programs.path().join("stripped"))?;
         for name in ["denobridge", "terraform-provider-denobridge", "pulumi-resource-denobridge"] {
             link(binary, &programs.path().join(name))?;
         }
@@ -142,16 +165,28 @@ impl Harness {
         );
         fs::write(programs.path().join("terraform.rc"), terraform_configuration)?;
         let peers = env::var_os("DENOBRIDGE_TEST_PEERS").map(PathBuf::from);
-        Ok(Self { project, is_built: Mutex::default(), linked: Mutex::default(), programs, peers, filters: filters()? })
+        let npm_cache = npm_cache(&programs.path().join("deno"))?;
+        Ok(Self {
+            project,
+            is_built: Mutex::default(),
+            linked: Mutex::default(),
+            programs,
+            npm_cache,
+            peers,
+            filters: filters()?,
+        })
     }
 
     /// All cases in order of name.
     pub fn cases(&self) -> Vec<Case> {
         let mut cases = Vec::new();
-        let peers = self.peers.is_some().then_some(("tests/peers", "peers/"));
-        let browser = env::var_os("DENOBRIDGE_TEST_CHROMIUM").map(|_| ("tests/browser", "browser/"));
-        let always = [("tests/cases", ""), ("tests/reports", "reports/"), ("tests/opentofu", "opentofu/")];
-        for (root, prefix) in always.into_iter().chain(peers).chain(browser) {
+        for (root, prefix) in [
+            ("tests/cases", ""),
+            ("tests/reports", "reports/"),
+            ("tests/opentofu", "opentofu/"),
+            ("tests/peers", "peers/"),
+            ("tests/browser", "browser/"),
+        ] {
             let root = self.project.join(root);
             let mut open = vec![root.clone()];
             while let Some(folder) = open.pop() {
@@ -167,6 +202,17 @@ impl Harness {
         }
         cases.sort_by(|left, right| left.name.cmp(&right.name));
         cases
+    }
+
+    /// The reason to report a case as ignored, if it needs an optional tool that was not specified.
+    pub fn missing_tool(&self, case: &Case) -> Option<&'static str> {
+        if case.is_about_peers() && self.peers.is_none() {
+            Some("needs the Go bridge: run `cargo xtask peers`")
+        } else if case.name.starts_with("browser/") && env::var_os("DENOBRIDGE_TEST_CHROMIUM").is_none() {
+            Some("needs Chromium: run `cargo xtask browser`")
+        } else {
+            None
+        }
     }
 
     /// Makes the example provider of that name a plugin for both tools, once.
@@ -253,12 +299,9 @@ impl Harness {
         if let Some(peers) = &self.peers {
             command.env("PEERS", peers);
         }
-        let output = command.output().context("could not start bash")?;
-        let seen = self.normalise(&String::from_utf8_lossy(&output.stdout), &sandbox_path);
-        let errors = self.normalise(&String::from_utf8_lossy(&output.stderr), &sandbox_path);
-        if !output.status.success() {
-            bail!("steps.sh ended with {}\n--- printed\n{seen}\n--- further output\n{errors}", output.status);
-        }
+        let output = shell::run(&mut command, &sandbox_path, shell::timeout()?)?;
+        let seen = self.normalise(&output.stdout, &sandbox_path);
+        let errors = self.normalise(&output.stderr, &sandbox_path);
         self.check_traffic(&sandbox_path)?;
         if reports_integrations(&work) && crate::integrations_report::check(&self.project, &work)? == 0 {
             bail!("nothing has been reported of integrations");
@@ -301,43 +344,29 @@ impl Harness {
     }
 
     fn command(&self, work: &Path, sandbox: &Path, mode: Mode) -> Result<Command> {
-        let mut path = vec![self.programs.path().to_path_buf()];
+        let mut path = vec![self.programs.path()];
+        let oldest = self.project.join(".tools/terraform-1.11");
         if mode == Mode::OldestTerraform {
-            let folder = self.project.join(".tools/terraform-1.11");
-            ensure!(folder.join("terraform").is_file(), "Terraform 1.11 is not installed: run `cargo xtask tools`");
-            path.insert(0, folder);
+            ensure!(oldest.join("terraform").is_file(), "Terraform 1.11 is not installed: run `cargo xtask tools`");
+            path.insert(0, &oldest);
         }
-        path.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
         let backend = sandbox.join("backend");
         fs::create_dir_all(&backend)?;
-        let mut command = Command::new("bash");
+        let mut command = shell::command(r#"set -uo pipefail; . "$SUPPORT/steps.sh"; . ./steps.sh"#, sandbox, &path)?;
         command
-            .arg("-c")
-            .arg("set -uo pipefail; . \"$SUPPORT/steps.sh\"; . ./steps.sh")
             .current_dir(work)
-            .stdin(Stdio::null())
-            .env("PATH", env::join_paths(path)?)
             .env("PROJECT", &self.project)
             .env("SUPPORT", self.project.join("tests/support"))
-            .env("SANDBOX", sandbox)
+            .env("NPM_CACHE", &self.npm_cache)
             .env("SCRIPTS", sandbox.join("scripts"))
             .env("PROGRAMS", self.programs.path())
             .env("TF_CLI_CONFIG_FILE", self.programs.path().join("terraform.rc"))
-            .env("TF_IN_AUTOMATION", "1")
-            .env("CHECKPOINT_DISABLE", "1")
-            .env("AWS_EC2_METADATA_DISABLED", "true")
             .env("PULUMI_HOME", sandbox.join("pulumi-home"))
             .env("PULUMI_BACKEND_URL", format!("file://{}", backend.display()))
             .env("PULUMI_CONFIG_PASSPHRASE", "correct horse battery staple")
             .env("PULUMI_SKIP_UPDATE_CHECK", "1")
             .env("PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION", "1")
-            .env("PULUMI_DISABLE_REGISTRY_RESOLVE", "1")
-            .env("NO_COLOR", "1")
-            .env_remove("RUST_BACKTRACE")
-            .env("DENO_DIR", sandbox.join("deno-cache"))
-            .env("DENO_NO_UPDATE_CHECK", "1")
-            .env_remove("TF_LOG")
-            .env_remove("DENOBRIDGE_REENCODE");
+            .env("PULUMI_DISABLE_REGISTRY_RESOLVE", "1");
         if mode == Mode::Reencoded {
             command.env("DENOBRIDGE_REENCODE", "1");
         }
@@ -362,6 +391,22 @@ impl Harness {
 fn reports_integrations(work: &Path) -> bool {
     let configuration = fs::read_to_string(work.join("integrations.toml"));
     configuration.is_ok_and(|text| text.starts_with("report = "))
+}
+
+/// Copies denobridge into `folder` without symbols. They are more than half of the file, which many cases compress and hash.
+fn stripped_binary(folder: &Path) -> Result<PathBuf> {
+    fs::create_dir(folder)?;
+    let binary = folder.join("denobridge");
+    let status = Command::new("strip").arg("-o").arg(&binary).arg(env!("CARGO_BIN_EXE_denobridge")).status();
+    ensure!(status.context("could not run strip")?.success(), "could not strip the denobridge binary");
+    Ok(binary)
+}
+
+/// The directory in which Deno caches npm packages outside the cases.
+fn npm_cache(deno: &Path) -> Result<PathBuf> {
+    let output = Command::new(deno).args(["info", "--json"]).output().context("could not run deno")?;
+    let info: serde_json::Value = serde_json::from_slice(&output.stdout).context("`deno info` failed")?;
+    info["npmCache"].as_str().map(PathBuf::from).context("`deno info` reported no npm cache")
 }
 
 /// Where the programs of this build are.

@@ -2,9 +2,8 @@
 # already, so that nothing is downloaded. The package is ./infra, beside the case's own files.
 cp -R "$PROJECT/script-sdk" "$SANDBOX"
 cp -R "$PROJECT/examples/infra" "$PROJECT/examples/deno.json" .
-npm=$(env -u DENO_DIR deno info --json | pick 'it["npmCache"]' | tr -d '"')
 # One folder for each registry.
-for zod in "$npm"/*/zod; do
+for zod in "$NPM_CACHE"/*/zod; do
   [ -d "$zod" ] || continue
   registry=$DENO_DIR/npm/$(basename "$(dirname "$zod")")
   mkdir -p "$registry"

@@ -1,6 +1,8 @@
 # Where nothing is secret there is no secret: 500 resources leave not one in the exported state.
 python3 "$SUPPORT/generate_records.py" 500 > Pulumi.yaml
 mkdir records
+# Otherwise Pulumi rewrites the whole state for every resource, which takes minutes.
+export PULUMI_SKIP_CHECKPOINTS=true
 stack
 quiet pulumi up --yes --skip-preview --non-interactive --parallel 50
 same "$(find records -name '*.json' | wc -l)" 500

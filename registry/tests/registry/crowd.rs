@@ -12,11 +12,9 @@ use super::machine::{Machine, world};
 /// What a process of its own is to install.
 const ADDRESS: &str = "DENOBRIDGE_TEST_INSTALL";
 
-/// Nothing, unless this is a process that [`start`] has started.
-#[tokio::test]
-async fn installs_what_its_variables_say() {
+/// Runs in each child process that [`start`] creates.
+async fn install_in_child(address: &str) {
     let environment = Environment::of_process();
-    let Some(address) = environment.variable(ADDRESS) else { return };
     let requirement = Requirement::parse(address, "1.0.0").unwrap();
     let installed = Installer::from_environment(&environment).unwrap().install(&requirement).await.unwrap();
     let content = std::fs::read(&installed.path).unwrap();
@@ -28,13 +26,16 @@ const SIZE: usize = 8 << 20;
 
 fn start(machine: &Machine, address: &str) -> Child {
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", "crowd::installs_what_its_variables_say"]).env_clear();
+    command.args(["--exact", "crowd::sixteen_processes_download_once_and_survive_the_death_of_the_first"]).env_clear();
     command.envs(&machine.variables).env(ADDRESS, address);
     command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
 }
 
 #[tokio::test]
 async fn sixteen_processes_download_once_and_survive_the_death_of_the_first() {
+    if let Ok(address) = std::env::var(ADDRESS) {
+        return install_in_child(&address).await;
+    }
     let (_authority, registry, machine) = world().await;
     let content: Vec<u8> = (0..SIZE).map(|index| u8::try_from(index * 7 % 251).unwrap()).collect();
     registry.publish(&Package::new("acme/random", "1.0.0").executable(&content), &[&SigningKey::new()]);

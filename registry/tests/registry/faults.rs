@@ -230,14 +230,11 @@ async fn archives_that_would_do_harm_are_not_unpacked() {
     "#);
 }
 
-/// Where a small disk is to be, of a process that [`a_full_disk_is_told_and_leaves_nothing`] has started.
+/// Passes the provider address to the child process of [`a_full_disk_is_told_and_leaves_nothing`].
 const SMALL_DISK: &str = "DENOBRIDGE_TEST_SMALL_DISK";
 
-/// Nothing, unless this is such a process.
-#[tokio::test]
-async fn installs_on_a_small_disk() {
+async fn install_on_small_disk(address: &str) {
     let environment = denobridge_registry::Environment::of_process();
-    let Some(address) = environment.variable(SMALL_DISK) else { return };
     let requirement = denobridge_registry::Requirement::parse(address, "1.0.0").unwrap();
     let installer = denobridge_registry::Installer::from_environment(&environment).unwrap();
     println!("told: {}", installer.install(&requirement).await.unwrap_err().report());
@@ -248,11 +245,12 @@ async fn installs_on_a_small_disk() {
     assert!(left.is_empty(), "{left:?}");
 }
 
-/// Where an unprivileged user may mount something in a name space of his own, which few containers allow.
-#[cfg(target_os = "linux")]
 #[tokio::test]
+#[ignore = "needs a mount namespace: `cargo xtask test` runs it separately where one is available"]
 async fn a_full_disk_is_told_and_leaves_nothing() {
-    use std::process::Command;
+    if let Ok(address) = std::env::var(SMALL_DISK) {
+        return install_on_small_disk(&address).await;
+    }
     let mount = "mount -t tmpfs -o size=256k none \"$PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR\"";
     let (_authority, registry, mut machine, address) = published().await;
     let noise: Vec<u8> = (0..1u32 << 20).map(|n| n.wrapping_mul(2_654_435_761).to_le_bytes()[3]).collect();
@@ -260,23 +258,11 @@ async fn a_full_disk_is_told_and_leaves_nothing() {
     std::fs::create_dir(machine.path("small")).unwrap();
     machine.set("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR", machine.path("small").to_str().unwrap());
     machine.set(SMALL_DISK, &address);
-    let shell = |script: String| {
-        let mut command = Command::new("unshare");
-        command.args(["-rm", "sh", "-c", &script]).env_clear().env("PATH", std::env::var_os("PATH").unwrap());
-        command.envs(&machine.variables);
-        command
-    };
-    if !shell(mount.to_owned()).output().is_ok_and(|output| output.status.success()) {
-        eprintln!("not shown here: no small disk can be mounted");
-        return;
-    }
-    let test = std::env::current_exe().unwrap();
-    let run = format!("{mount} && '{}' --exact faults::installs_on_a_small_disk --nocapture", test.display());
-    let output = tokio::task::spawn_blocking({
-        let mut command = shell(run);
-        move || command.output().unwrap()
-    });
-    let output = output.await.unwrap();
+    let script = format!("{mount} && \"$0\" --ignored --nocapture faults::a_full_disk_is_told_and_leaves_nothing");
+    let mut command = tokio::process::Command::new("unshare");
+    command.args(["-rm", "sh", "-c", &script]).arg(std::env::current_exe().unwrap());
+    command.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).envs(&machine.variables);
+    let output = command.output().await.unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(output.status.success(), "{text}{}", String::from_utf8_lossy(&output.stderr));
     let told = text.lines().find_map(|line| line.split_once("told: ")).unwrap().1;

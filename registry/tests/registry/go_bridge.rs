@@ -4,21 +4,22 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use denobridge_registry::Environment;
 use denobridge_registry_testing::{Package, SigningKey};
 
 use super::machine::{Machine, world};
 
-/// The Pulumi CLI, the Go bridge and a provider. `None`: some of them are not there.
-fn tools() -> Option<[PathBuf; 3]> {
-    let environment = Environment::of_process();
+/// The Pulumi CLI, the Go bridge and a provider.
+fn tools() -> [PathBuf; 3] {
     let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("../.tools");
     let tools = [
-        environment.variable("DENOBRIDGE_TEST_PULUMI")?.into(),
+        std::env::var_os("DENOBRIDGE_TEST_PULUMI").map_or_else(|| tools.join("bin/pulumi"), PathBuf::from),
         tools.join("peers/pulumi-resource-terraform-provider"),
         tools.join("bin/terraform-provider-time"),
     ];
-    tools.iter().all(|tool| tool.is_file()).then_some(tools)
+    for tool in &tools {
+        assert!(tool.is_file(), "{} is not installed: run `cargo xtask tools --peers`", tool.display());
+    }
+    tools
 }
 
 /// Has the Go bridge find and run a provider, and returns the schema that it makes of it, or what it says instead.
@@ -34,11 +35,9 @@ async fn schema(machine: &Machine, [pulumi, bridge, _]: &[PathBuf; 3], address: 
 }
 
 #[tokio::test]
+#[ignore = "needs the Go bridge: run `cargo xtask test --all`"]
 async fn either_runs_what_the_other_has_installed() {
-    let Some(tools) = tools() else {
-        eprintln!("not compared: the Go bridge is not there");
-        return;
-    };
+    let tools = tools();
     let (_authority, registry, machine) = world().await;
     let package = Package::new("hashicorp/time", "0.14.2").executable_from(&tools[2]);
     registry.publish(&package, &[&SigningKey::new()]);

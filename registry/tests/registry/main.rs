@@ -11,4 +11,5 @@ mod go_bridge;
 mod machine;
 mod signatures;
 mod terraform;
+mod url_credentials;
 mod versions;

@@ -62,6 +62,32 @@ pub struct PulumiStep {
     pub verb: &'static str,
 }
 
+/// An extension of a [`Call`] that identifies the Pulumi request being served. Calls from Terraform have none.
+///
+/// Layers branch on this type. [`PulumiStep::verb`] is for display only.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum PulumiMethod {
+    /// Validates the provider's configuration.
+    CheckConfig,
+    /// Configures the provider.
+    Configure,
+    /// Validates a resource's inputs.
+    Check,
+    /// Compares a resource's inputs with its state.
+    Diff,
+    /// Creates a resource, or previews its creation.
+    Create,
+    /// Refreshes or imports a resource.
+    Read,
+    /// Updates a resource, or previews the update.
+    Update,
+    /// Deletes a resource.
+    Delete,
+    /// Calls a function.
+    Invoke,
+}
+
 /// An extension of a [`Call`] that marks a hypothetical request, such as a plan of candidate inputs during an import. Its
 /// result is never applied, so policies and reports skip it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,49 +1,48 @@
-//! Keeping secrets out of what people read: wherever the text of a secret value stands in a message or a log line, the
-//! reader sees [`MASK`], also where the text is escaped in JSON, in a printed object or in an address.
+//! The redaction engine for logs, diagnostics, integrations and recordings.
+//!
+//! Values are redacted by their marks ([`shown`], [`carry_marks`]). Free text is searched for the [`Secrets`] collected
+//! from those values: escaped, URL-encoded, in base64, line by line or truncated. Redact text before truncating or
+//! reformatting it, and share only [`Secrets::long`] between resources.
 
+pub(crate) mod index;
+mod marks;
+pub(crate) mod rules;
 pub(crate) mod spellings;
 
 use std::borrow::Cow;
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::ops::Range;
+use std::sync::{Arc, OnceLock};
 
-use serde_json::Value as Json;
+use serde_json::{Map, Value as Json};
 
+pub use marks::carry_marks;
+pub use rules::{SHORTEST, is_long};
+
+use self::index::{Index, Mode};
 use crate::call::{LogLevel, LogSink};
-use crate::cty::{Marks, Value, ValueKind};
-use crate::planning::{is_sensitive, mark_sensitive};
-use crate::schema::Block;
+use crate::cty::{Marks, Type, Value, ValueKind};
+use crate::planning::is_sensitive;
+use crate::schema::{Attribute, AttributeType, Block, Nesting};
 use crate::{Call, Diagnostic, Diagnostics};
 
-/// What stands where a secret would.
+/// The replacement for a secret.
 pub const MASK: &str = "(sensitive)";
 
-/// Shorter secrets are masked only where they stand as a word of their own: a secret "a" must not make text unreadable.
-pub(crate) const SHORT: usize = 4;
+/// A set of strings to redact. Clones share their storage until one of them changes.
+#[derive(Clone, Default)]
+pub struct Secrets(Arc<Storage>);
 
-/// The texts that must not be shown, the longest first: so of two secrets one inside the other nothing is left over. They are
-/// kept in the order in which they are looked for, since that is done for every line that is written.
-#[derive(Clone, Default, PartialEq, Eq)]
-pub struct Secrets(BTreeSet<Secret>);
-
-/// A text that must not be shown.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Secret {
-    length: Reverse<usize>,
-    text: String,
-    /// Masked only where it stands as a word of its own, because the secret, which may be escaped here, is [`SHORT`].
-    is_short: bool,
-}
-
-impl Secret {
-    fn new(text: String, is_short: bool) -> Self {
-        Self { length: Reverse(text.len()), text, is_short }
-    }
+#[derive(Clone, Default)]
+struct Storage {
+    texts: BTreeSet<Arc<str>>,
+    bytes: usize,
+    /// Built by the first search, because most sets belong to a call that logs nothing. Updated in place afterwards.
+    index: OnceLock<Index<()>>,
 }
 
 impl Secrets {
-    /// The texts of everything in a value that its schema calls sensitive or write-only.
+    /// The secrets in a value: its marked parts, and the attributes that are sensitive or write-only.
     #[must_use]
     pub fn of(block: &Block, value: &Value) -> Self {
         let mut secrets = Self::default();
@@ -53,98 +52,166 @@ impl Secrets {
 
     /// Adds the secrets of another value.
     pub fn add(&mut self, block: &Block, value: &Value) {
-        self.collect(&mark_sensitive(block, value), false);
+        self.add_marked(value);
+        self.add_block(block, value);
     }
 
-    /// Adds a text.
+    /// Adds a string.
     pub fn add_text(&mut self, text: &str) {
-        pieces(text).for_each(|piece| self.insert_text(piece));
+        // Short lines are separate entries, so that `long` drops them.
+        rules::pieces(text).filter(|piece| !is_long(piece)).for_each(|piece| self.insert(piece));
+        self.insert(text.trim());
     }
 
-    /// Those that are masked wherever they stand. Who remembers secrets beyond a call keeps these only: a short one, such as
-    /// the number 2, would be missing from what is said of everything else.
-    #[must_use]
-    pub fn long(&self) -> Self {
-        Self(self.0.iter().filter(|secret| !secret.is_short).cloned().collect())
-    }
-
-    /// Whether there are none.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// Adds the texts of a value, all of which is secret.
+    /// Adds every string and number in a value.
     pub fn add_all(&mut self, value: &Value) {
-        self.collect(value, true);
+        match value.kind() {
+            ValueKind::String(text) => self.add_text(text),
+            ValueKind::Number(number) => self.insert(&number.to_string()),
+            _ => value.children().for_each(|child| self.add_all(child)),
+        }
     }
 
-    /// Adds the texts of the parts of a value that have a mark.
+    /// Adds the marked parts of a value.
     pub fn add_marked(&mut self, value: &Value) {
-        self.collect(value, false);
+        if value.marks().is_empty() {
+            value.children().for_each(|child| self.add_marked(child));
+        } else {
+            self.add_all(value);
+        }
+    }
+
+    /// Adds every string and number in a JSON value, but not its keys.
+    pub fn add_json(&mut self, json: &Json) {
+        match json {
+            Json::String(text) => self.add_text(text),
+            Json::Number(number) => self.insert(number.as_str()),
+            Json::Array(items) => items.iter().for_each(|item| self.add_json(item)),
+            Json::Object(fields) => fields.values().for_each(|field| self.add_json(field)),
+            Json::Null | Json::Bool(_) => {}
+        }
+    }
+
+    /// Adds the sensitive attributes of a stored object, which may have another schema version.
+    pub fn add_stored(&mut self, block: &Block, stored: &Json) {
+        for attribute in block.attributes.iter().filter(|attribute| is_sensitive(attribute)) {
+            let value = &stored[&*attribute.name];
+            // A dynamic value is stored beside its type, and words such as "object" are not secrets.
+            let is_wrapped = attribute.implied_type() == Type::Dynamic && value.get("type").is_some();
+            self.add_json(value.get("value").filter(|_| is_wrapped).unwrap_or(value));
+        }
+        for nested in &block.blocks {
+            let mut add = |object| self.add_stored(&nested.block, object);
+            match (&stored[&*nested.name], nested.nesting) {
+                (Json::Null, _) => {}
+                (Json::Array(items), _) => items.iter().for_each(add),
+                (Json::Object(entries), Nesting::Map) => entries.values().for_each(add),
+                (object, _) => add(object),
+            }
+        }
     }
 
     /// Adds other secrets.
     pub fn extend(&mut self, other: &Self) {
-        self.0.extend(other.0.iter().cloned());
+        other.0.texts.iter().for_each(|text| self.insert(text));
     }
 
-    /// The text without secrets.
+    /// The secrets of at least [`SHORTEST`] bytes, which may be redacted from any resource's messages.
+    #[must_use]
+    pub fn long(&self) -> Self {
+        self.filtered(is_long)
+    }
+
+    /// The secrets that [`long`](Self::long) omits.
+    #[must_use]
+    pub fn short(&self) -> Self {
+        self.filtered(|text| !is_long(text))
+    }
+
+    /// Whether there are no secrets.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.texts.is_empty()
+    }
+
+    /// The number of secrets.
+    #[must_use]
+    pub fn len(&self) -> usize {
+        self.0.texts.len()
+    }
+
+    /// The total length of the secrets, without their other spellings.
+    #[must_use]
+    pub fn bytes(&self) -> usize {
+        self.0.bytes
+    }
+
+    /// Whether exactly this string was added, ignoring surrounding whitespace.
+    #[must_use]
+    pub fn is_secret(&self, text: &str) -> bool {
+        self.0.texts.contains(text.trim())
+    }
+
+    /// Whether [`mask`](Self::mask) would redact any part of `text`.
+    #[must_use]
+    pub fn contains(&self, text: &str) -> bool {
+        !find(&[self.index()], text).is_empty()
+    }
+
+    /// Replaces the secrets in `text` with [`MASK`].
     #[must_use]
     pub fn mask<'t>(&self, text: &'t str) -> Cow<'t, str> {
-        let mut masked = Cow::Borrowed(text);
-        for secret in &self.0 {
-            if masked.contains(secret.text.as_str()) {
-                masked = Cow::Owned(without(&masked, secret));
-            }
-        }
-        masked
+        replace(text, find(&[self.index()], text))
     }
 
-    /// JSON without secrets: they are taken out of its texts, names and numbers, and it stays JSON.
+    /// Redacts the secrets of both sets. Two separate passes would leave fragments of secrets that overlap.
+    #[must_use]
+    pub fn mask_with<'t>(&self, other: &Self, text: &'t str) -> Cow<'t, str> {
+        replace(text, find(&[self.index(), other.index()], text))
+    }
+
+    /// Redacts a key that may be an attribute name. Short secrets, and plain words in an identifier, are left in place.
+    #[must_use]
+    pub fn mask_key<'t>(&self, key: &'t str) -> Cow<'t, str> {
+        let mut found = find(&[self.index()], key);
+        found.retain(|range| !rules::coincides_with_name(key, &key[range.clone()]));
+        replace(key, found)
+    }
+
+    /// Redacts the strings, numbers and [keys](Self::mask_key) of a JSON value. No field is lost.
     #[must_use]
     pub fn mask_json(&self, json: Json) -> Json {
         match json {
             Json::String(text) => Json::String(self.mask(&text).into_owned()),
-            Json::Number(number) => match self.mask(&number.to_string()) {
+            Json::Number(number) => match self.mask(number.as_str()) {
                 Cow::Borrowed(_) => Json::Number(number),
                 Cow::Owned(masked) => Json::String(masked),
             },
             Json::Array(items) => items.into_iter().map(|item| self.mask_json(item)).collect(),
-            Json::Object(members) => {
-                let members = members.into_iter();
-                Json::Object(
-                    members.map(|(name, value)| (self.mask(&name).into_owned(), self.mask_json(value))).collect(),
-                )
+            Json::Object(fields) => {
+                let mut masked = Map::new();
+                for (key, value) in fields {
+                    rules::insert_distinct(&mut masked, self.mask_key(&key).into_owned(), self.mask_json(value));
+                }
+                Json::Object(masked)
             }
             other => other,
         }
     }
 
-    /// Adds whatever stands under the name of a sensitive attribute in a stored object, which may be of another version of
-    /// the schema.
-    pub fn add_stored(&mut self, block: &Block, stored: &Json) {
-        for attribute in block.attributes.iter().filter(|attribute| is_sensitive(attribute)) {
-            self.collect_stored(&stored[&*attribute.name]);
-        }
-    }
-
-    /// A call whose log shows no secrets, whatever is written to it.
+    /// Wraps the call's log so that every line is redacted.
     #[must_use]
     pub fn out_of_log(&self, call: Call) -> Call {
-        if self.0.is_empty() {
+        if self.is_empty() {
             return call;
         }
         let log = MaskedLog { log: Arc::clone(call.log_sink()), secrets: self.clone() };
         call.with_log(Arc::new(log))
     }
 
-    /// The messages without secrets.
+    /// Redacts the summary and detail of each diagnostic.
     #[must_use]
     pub fn mask_diagnostics(&self, diagnostics: Diagnostics) -> Diagnostics {
-        if self.0.is_empty() {
-            return diagnostics;
-        }
         let masked = diagnostics.into_iter().map(|diagnostic| Diagnostic {
             summary: self.mask(&diagnostic.summary).into_owned(),
             detail: self.mask(&diagnostic.detail).into_owned(),
@@ -153,35 +220,92 @@ impl Secrets {
         masked.collect()
     }
 
-    fn insert_text(&mut self, text: &str) {
-        let is_short = text.len() < SHORT;
-        self.0.extend(spellings::spellings(text).into_iter().map(|spelling| Secret::new(spelling, is_short)));
-        self.0.insert(Secret::new(text.to_owned(), is_short));
-    }
-
-    fn insert_number(&mut self, number: String) {
-        let is_short = number.len() < SHORT;
-        self.0.insert(Secret::new(number, is_short));
-    }
-
-    fn collect_stored(&mut self, stored: &Json) {
-        match stored {
-            Json::String(text) => self.add_text(text),
-            Json::Number(number) => self.insert_number(number.to_string()),
-            Json::Array(items) => items.iter().for_each(|item| self.collect_stored(item)),
-            Json::Object(entries) => entries.values().for_each(|entry| self.collect_stored(entry)),
-            _ => {}
+    /// Does not use `mark_sensitive`, which marks a whole set and would make secrets of its public attributes.
+    fn add_block(&mut self, block: &Block, object: &Value) {
+        self.add_attributes(&block.attributes, object);
+        for nested in &block.blocks {
+            let Some(value) = object.attribute(&nested.name) else { continue };
+            objects(nested.nesting, value).for_each(|object| self.add_block(&nested.block, object));
         }
     }
 
-    fn collect(&mut self, value: &Value, sensitive: bool) {
-        let sensitive = sensitive || !value.marks().is_empty();
-        match value.kind() {
-            ValueKind::String(text) if sensitive => self.add_text(text),
-            ValueKind::Number(number) if sensitive => self.insert_number(number.to_string()),
-            _ => value.children().for_each(|child| self.collect(child, sensitive)),
+    fn add_attributes(&mut self, attributes: &[Attribute], object: &Value) {
+        for attribute in attributes {
+            let Some(value) = object.attribute(&attribute.name) else { continue };
+            if attribute.sensitive || attribute.write_only {
+                self.add_all(value);
+            } else if let AttributeType::Nested(nested) = &attribute.ty {
+                objects(nested.nesting, value).for_each(|object| self.add_attributes(&nested.attributes, object));
+            }
         }
     }
+
+    fn insert(&mut self, text: &str) {
+        if text.is_empty() || self.0.texts.contains(text) {
+            return;
+        }
+        let storage = Arc::make_mut(&mut self.0);
+        storage.texts.insert(text.into());
+        storage.bytes += text.len();
+        if let Some(index) = storage.index.get_mut() {
+            add_patterns(index, text);
+        }
+    }
+
+    fn filtered(&self, keep: fn(&str) -> bool) -> Self {
+        let mut kept = Self::default();
+        self.0.texts.iter().filter(|text| keep(text)).for_each(|text| kept.insert(text));
+        kept
+    }
+
+    fn index(&self) -> &Index<()> {
+        self.0.index.get_or_init(|| {
+            let mut index = Index::default();
+            self.0.texts.iter().for_each(|text| add_patterns(&mut index, text));
+            index
+        })
+    }
+}
+
+impl PartialEq for Secrets {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.texts == other.0.texts
+    }
+}
+
+impl Eq for Secrets {}
+
+/// The objects in a nested block or attribute.
+fn objects(nesting: Nesting, value: &Value) -> Box<dyn Iterator<Item = &Value> + '_> {
+    match nesting {
+        Nesting::Single | Nesting::Group => Box::new(std::iter::once(value)),
+        Nesting::List | Nesting::Set | Nesting::Map => value.children(),
+    }
+}
+
+fn add_patterns(index: &mut Index<()>, secret: &str) {
+    let pieces = rules::pieces(secret).filter(|piece| *piece == secret || is_long(piece));
+    let escaped = pieces.flat_map(|piece| spellings::escaped(piece, ""));
+    for (pattern, _) in escaped.chain(spellings::in_base64(secret.as_bytes(), "")) {
+        index.insert(&pattern, Mode::of(secret), ());
+    }
+    if let Some(document) = rules::document(secret) {
+        let mut inner = Secrets::default();
+        inner.add_json(&document);
+        inner.long().0.texts.iter().for_each(|text| add_patterns(index, text));
+    }
+}
+
+fn find(indexes: &[&Index<()>], text: &str) -> Vec<Range<usize>> {
+    let found = index::find(indexes, text, |rest| rest.starts_with(MASK).then_some(MASK.len()));
+    found.into_iter().map(|(range, ())| range).collect()
+}
+
+fn replace(text: &str, ranges: Vec<Range<usize>>) -> Cow<'_, str> {
+    if ranges.is_empty() {
+        return Cow::Borrowed(text);
+    }
+    Cow::Owned(index::splice(text, ranges.into_iter().map(|range| (range, MASK))))
 }
 
 /// A log without secrets.
@@ -190,13 +314,27 @@ struct MaskedLog {
     secrets: Secrets,
 }
 
+impl MaskedLog {
+    /// A field that holds a JSON object stays valid JSON and keeps its attribute names.
+    fn mask_field<'t>(&self, value: &'t str) -> Cow<'t, str> {
+        let masked = self.secrets.mask(value);
+        if masked != value
+            && masked != MASK
+            && let Some(object @ Json::Object(_)) = rules::document(value)
+        {
+            return Cow::Owned(self.secrets.mask_json(object).to_string());
+        }
+        masked
+    }
+}
+
 impl LogSink for MaskedLog {
     fn enabled(&self, level: LogLevel) -> bool {
         self.log.enabled(level)
     }
 
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
-        let fields: Vec<_> = fields.iter().map(|(name, value)| (*name, self.secrets.mask(value))).collect();
+        let fields: Vec<_> = fields.iter().map(|(name, value)| (*name, self.mask_field(value))).collect();
         let fields: Vec<(&str, &str)> = fields.iter().map(|(name, value)| (*name, &**value)).collect();
         self.log.log(level, module, &self.secrets.mask(message), &fields);
     }
@@ -204,50 +342,14 @@ impl LogSink for MaskedLog {
 
 impl std::fmt::Debug for Secrets {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{} secrets", self.0.len())
+        write!(f, "{} secrets", self.len())
     }
 }
 
-/// Every text by which a secret is recognised: as messages quote it, and escaped as it stands in JSON, in a printed object or
-/// in an address.
+/// The plain, escaped and URL-encoded spellings of a secret and its lines.
 #[must_use]
 pub fn forms(secret: &str) -> BTreeSet<String> {
-    let forms = pieces(secret).flat_map(|piece| {
-        let mut forms = spellings::spellings(piece);
-        forms.insert(piece.to_owned());
-        forms
-    });
-    forms.collect()
-}
-
-/// How messages quote a secret: without the white space around it, and one of several lines by the line. Short lines are
-/// those of the form (braces, separators), and no secrets by themselves.
-pub(crate) fn pieces(secret: &str) -> impl Iterator<Item = &str> {
-    let lines = secret.lines().map(str::trim).filter(|line| line.len() >= SHORT);
-    std::iter::once(secret.trim()).filter(|whole| !whole.is_empty()).chain(lines)
-}
-
-/// Whether what stands between these is no part of a word.
-pub(crate) fn stands_alone(previous: Option<char>, after: &str) -> bool {
-    let part_of_word = |neighbour: Option<char>| neighbour.is_some_and(char::is_alphanumeric);
-    !part_of_word(previous) && !part_of_word(after.chars().next())
-}
-
-fn without(text: &str, Secret { text: secret, is_short, .. }: &Secret) -> String {
-    if !is_short {
-        return text.replace(secret, MASK);
-    }
-    let mut masked = String::with_capacity(text.len());
-    let mut rest = text;
-    while let Some(at) = rest.find(secret.as_str()) {
-        let (before, after) = (&rest[..at], &rest[at + secret.len()..]);
-        let previous = before.chars().next_back().or_else(|| masked.chars().next_back());
-        masked.push_str(before);
-        masked.push_str(if stands_alone(previous, after) { MASK } else { secret });
-        rest = after;
-    }
-    masked.push_str(rest);
-    masked
+    rules::pieces(secret).flat_map(|piece| spellings::escaped(piece, "").into_keys()).collect()
 }
 
 /// A value as it may be logged: every marked part is [`MASK`] as a whole, whatever is in it; unknown values say so.
@@ -272,115 +374,4 @@ pub fn shown(value: &Value) -> Json {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::cty::Type;
-    use crate::schema::Attribute;
-
-    fn block() -> Block {
-        let mut keys = Attribute::new("keys", Type::map(Type::list(Type::String)));
-        (keys.optional, keys.sensitive) = (true, true);
-        let mut name = Attribute::new("name", Type::String);
-        name.required = true;
-        Block { attributes: vec![keys, name], ..Block::default() }
-    }
-
-    fn value() -> Value {
-        let texts = Value::list(Type::String, ["canary-1", "x"].map(Value::string));
-        Value::object([
-            ("keys", Value::map(Type::list(Type::String), [("k", texts)])),
-            ("name", Value::string("visible")),
-        ])
-    }
-
-    #[test]
-    fn f61_whole_sensitive_values_are_masked_however_deep() {
-        let marked = mark_sensitive(&block(), &value());
-        assert_eq!(shown(&marked), serde_json::json!({"keys": MASK, "name": "visible"}));
-    }
-
-    #[test]
-    fn f61_texts_lose_their_secrets_and_nothing_else() {
-        let secrets = Secrets::of(&block(), &value());
-        for (text, masked) in [
-            ("the key canary-1 of visible", "the key (sensitive) of visible"),
-            ("canary-1canary-1", "(sensitive)(sensitive)"),
-            ("x of xylophone, box (x)", "(sensitive) of xylophone, box ((sensitive))"),
-        ] {
-            assert_eq!(secrets.mask(text), masked);
-        }
-        assert_eq!(format!("{secrets:?}"), "2 secrets");
-        assert_eq!(secrets.long().mask("x and canary-1"), "x and (sensitive)");
-    }
-
-    #[test]
-    fn secrets_of_several_lines_are_masked_line_by_line_and_the_longest_first() {
-        let mut secrets = Secrets::default();
-        for secret in ["hunter2", "hunter2-and-more", "KEY START\n  abcdef\n}\n"] {
-            secrets.add_text(secret);
-        }
-        let text = "a: hunter2, hunter2-and-more, abcdef }";
-        assert_eq!(secrets.mask(text), "a: (sensitive), (sensitive), (sensitive) }");
-    }
-
-    #[test]
-    fn secrets_are_masked_however_they_are_escaped() {
-        let mut secrets = Secrets::default();
-        for secret in ["PASS\"word", "back\\slash\tab", "two\nlines \"a\"\n", "a\"b"] {
-            secrets.add_text(secret);
-        }
-        let props =
-            serde_json::json!({"p": "PASS\"word", "b": "back\\slash\tab", "l": "two\nlines \"a\"\n", "s": "a\"b"});
-        let masked = r#"{"p":"(sensitive)","b":"(sensitive)","l":"(sensitive)\n","s":"(sensitive)"}"#;
-        assert_eq!(secrets.mask(&props.to_string()), masked);
-        let body = serde_json::json!({"body": props.to_string()}).to_string();
-        let masked = r#"{"body":"{\"p\":\"(sensitive)\",\"b\":\"(sensitive)\",\"l\":\"(sensitive)\\n\",\"s\":\"(sensitive)\"}"}"#;
-        assert_eq!(secrets.mask(&body), masked);
-        let printed = r#"{ p: 'PASS"word', b: "back\\slash\tab", s: 'a"b', x: 'xa"bx' } ?p=PASS%22word"#;
-        let masked = r#"{ p: '(sensitive)', b: "(sensitive)", s: '(sensitive)', x: 'xa"bx' } ?p=(sensitive)"#;
-        assert_eq!(secrets.mask(printed), masked);
-        assert_eq!(
-            secrets.long().mask(r#"PASS\"word a\"b"#),
-            r#"(sensitive) a\"b"#,
-            "short ones are short escaped, too"
-        );
-    }
-
-    #[test]
-    fn json_stays_json_without_its_secrets() {
-        let mut secrets = Secrets::default();
-        secrets.add_text("hunter2");
-        secrets.add_text("12345");
-        let json = serde_json::json!({"a": ["my hunter2", 12345, 1, null], "hunter2": true});
-        let masked = serde_json::json!({"a": ["my (sensitive)", "(sensitive)", 1, null], "(sensitive)": true});
-        assert_eq!(secrets.mask_json(json), masked);
-    }
-
-    #[test]
-    fn f61_stored_secrets_of_another_version_are_secrets() {
-        let mut secrets = Secrets::default();
-        secrets.add_stored(&block(), &serde_json::json!({"keys": {"k": ["canary-1", 12345]}, "name": "visible"}));
-        assert_eq!(secrets.mask("canary-1 and 12345 of visible"), "(sensitive) and (sensitive) of visible");
-    }
-
-    #[test]
-    fn f61_secrets_stay_out_of_the_log() {
-        #[derive(Default)]
-        struct Lines(std::sync::Mutex<Vec<String>>);
-        impl LogSink for Lines {
-            fn enabled(&self, level: LogLevel) -> bool {
-                level > LogLevel::Debug
-            }
-
-            fn log(&self, _: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
-                self.0.lock().unwrap().push(format!("{module}: {message} {fields:?}"));
-            }
-        }
-        let lines = Arc::new(Lines::default());
-        let call = Secrets::of(&block(), &value()).out_of_log(Call::new().with_log(Arc::clone(&lines) as _));
-        call.log(LogLevel::Debug, "test", "not even asked");
-        call.log_sink().log(LogLevel::Info, "test", "got canary-1", &[("key", "canary-1"), ("name", "visible")]);
-        let expected = r#"test: got (sensitive) [("key", "(sensitive)"), ("name", "visible")]"#;
-        assert_eq!(*lines.0.lock().unwrap(), [expected]);
-    }
-}
+mod tests;

@@ -1,36 +1,105 @@
-//! The ways in which a text is written where it does not stand by itself: as a text of JSON, as JavaScript shows it in a
-//! printed object, in an address.
+//! The spellings of a secret: escaped in JSON or a printed object, URL-encoded, and in base64.
+//!
+//! Each spelling is paired with the same spelling of a replacement, so that a recording can substitute a placeholder
+//! without breaking the surrounding syntax.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
+use base64::Engine as _;
+use base64::engine::GeneralPurpose;
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE, URL_SAFE_NO_PAD};
 use serde_json::Value as Json;
+use unicode_normalization::UnicodeNormalization as _;
 
-/// The spellings of a text that differ from it. Most secrets are letters and digits and have none.
-pub(super) fn spellings(text: &str) -> BTreeSet<String> {
-    let quoted = quoted(text);
-    // Once more: JSON in a text of JSON, such as a request's body in an error's data, and JSON in a printed object.
-    let mut spellings: BTreeSet<String> = quoted.iter().flat_map(|once| self::quoted(once)).collect();
-    spellings.extend(quoted);
-    spellings.extend([percent_encoded(text, b"-_.!~*'()"), percent_encoded(text, b"-_.*").replace("%20", "+")]);
-    spellings.remove(text);
+use super::rules::{SHORTEST, SHORTEST_IN_WORD};
+
+type Encoder = fn(&str) -> String;
+
+const STRING_ESCAPES: [Encoder; 7] = [
+    in_json,
+    // Go's and Python's JSON encoders.
+    |text| unicode_escaped(text, |character| matches!(character, '<' | '>' | '&' | '\u{2028}' | '\u{2029}')),
+    |text| unicode_escaped(text, |character| !character.is_ascii()),
+    |text| printed(text, None),
+    |text| printed(text, Some('"')),
+    |text| printed(text, Some('\'')),
+    |text| printed(text, Some('`')),
+];
+
+/// `encodeURIComponent`, `URLSearchParams`, RFC 3986 and Go's `url.QueryEscape`.
+const URL_ESCAPES: [Encoder; 4] = [
+    |text| percent_encoded(text, b"-_.!~*'()"),
+    |text| percent_encoded(text, b"-_.*").replace("%20", "+"),
+    |text| percent_encoded(text, b"-_.~"),
+    |text| percent_encoded(text, b"-_.~").replace("%20", "+"),
+];
+
+/// The secret itself and its escaped spellings, each with its replacement.
+pub(crate) fn escaped(secret: &str, replacement: &str) -> BTreeMap<String, String> {
+    let mut spellings = BTreeMap::from([(secret.to_owned(), replacement.to_owned())]);
+    if !secret.is_ascii() {
+        // Providers receive strings in normalisation form C.
+        spellings.insert(secret.nfc().collect(), replacement.to_owned());
+    }
+    if secret.contains(|character| !matches!(character, ' '..='~') || "\"'`\\<>&".contains(character)) {
+        // Twice, for JSON inside a string, such as a request body in an error.
+        for _ in 0..2 {
+            for (secret, replacement) in spellings.clone() {
+                add_encoded(&mut spellings, &STRING_ESCAPES, &secret, &replacement);
+            }
+        }
+    }
+    add_encoded(&mut spellings, &URL_ESCAPES, secret, replacement);
     spellings
 }
 
-/// The text between the quotes that it gets in JSON (`JSON.stringify` and serde_json write the same) and in an object that
-/// is printed (`console.log`), where the quotes depend on the text.
-fn quoted(text: &str) -> BTreeSet<String> {
-    let is_escaped = |character: char| character.is_control() || matches!(character, '"' | '\'' | '`' | '\\');
-    if !text.contains(is_escaped) {
-        return BTreeSet::new();
+fn add_encoded(spellings: &mut BTreeMap<String, String>, encoders: &[Encoder], secret: &str, replacement: &str) {
+    for encode in encoders {
+        spellings.entry(encode(secret)).or_insert_with(|| encode(replacement));
     }
-    let printed = [None, Some('"'), Some('\''), Some('`')].map(|quote| printed(text, quote));
-    printed.into_iter().chain([in_json(text)]).collect()
 }
 
-/// The text as it stands inside of JSON text.
-pub(crate) fn in_json(text: &str) -> String {
+/// The base64 spellings of a secret, on its own and inside other data, each with its replacement.
+pub(crate) fn in_base64(secret: &[u8], replacement: &str) -> BTreeMap<String, String> {
+    let mut spellings = BTreeMap::new();
+    for engine in [STANDARD, STANDARD_NO_PAD, URL_SAFE, URL_SAFE_NO_PAD] {
+        spellings.entry(engine.encode(secret)).or_insert_with(|| engine.encode(replacement));
+    }
+    if secret.len() >= SHORTEST {
+        for engine in [STANDARD_NO_PAD, URL_SAFE_NO_PAD] {
+            for offset in 0..3 {
+                let encode = |bytes| embedded(&engine, offset, bytes);
+                spellings.entry(encode(secret)).or_insert_with(|| encode(replacement.as_bytes()));
+            }
+        }
+    }
+    spellings.retain(|spelling, _| spelling.len() >= SHORTEST_IN_WORD);
+    spellings
+}
+
+/// The base64 characters that depend only on `bytes` when `offset` other bytes precede them.
+fn embedded(engine: &GeneralPurpose, offset: usize, bytes: &[u8]) -> String {
+    let shifted = [&[0; 2][..offset], bytes].concat();
+    let own = (offset * 8).div_ceil(6)..shifted.len() * 8 / 6;
+    engine.encode(shifted).get(own).unwrap_or_default().to_owned()
+}
+
+fn in_json(text: &str) -> String {
     let quoted = Json::from(text).to_string();
     quoted[1..quoted.len() - 1].to_owned()
+}
+
+/// JSON escaping, with `\uXXXX` for the selected characters as well.
+fn unicode_escaped(text: &str, is_selected: fn(char) -> bool) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for character in in_json(text).chars() {
+        if is_selected(character) {
+            escaped.extend(character.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")));
+        } else {
+            escaped.push(character);
+        }
+    }
+    escaped
 }
 
 /// The text as Deno's `console.log` and Node's `util.inspect` write it between quotes. They choose quotes that the text
@@ -76,7 +145,7 @@ mod tests {
     use super::*;
 
     fn of(text: &str) -> Vec<String> {
-        spellings(text).into_iter().collect()
+        escaped(text, "").into_keys().filter(|spelling| spelling != text).collect()
     }
 
     #[test]
@@ -103,7 +172,7 @@ mod tests {
 
     #[test]
     fn addresses_and_forms() {
-        assert_eq!(of("a b&ü"), ["a%20b%26%C3%BC", "a+b%26%C3%BC"]);
+        assert_eq!(of("a b=c"), ["a%20b%3Dc", "a+b%3Dc"]);
         assert_eq!(of("a!b"), ["a%21b"]);
     }
 }

@@ -5,6 +5,7 @@
 
 mod compare;
 mod placeholders;
+mod substitution;
 mod values;
 
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,9 +15,11 @@ use serde_json::{Map, Value as Json};
 
 pub use compare::{Difference, differences};
 pub use placeholders::Placeholders;
-pub use values::{carry_marks, from_json, to_json};
+pub use values::{from_json, to_json};
 
 use crate::CallError;
+use crate::cty::Value;
+pub use crate::mask::carry_marks;
 
 /// Version of the form. One that a reader does not know is refused.
 pub const FORMAT: u64 = 1;
@@ -44,6 +47,10 @@ impl Side {
         }
     }
 }
+
+/// A call extension with the marked value behind a request's raw state, which cannot carry marks itself.
+#[derive(Clone, Debug)]
+pub struct MarkedState(pub Value);
 
 /// A call that has begun.
 #[derive(Clone, Copy, Debug)]
@@ -115,7 +122,7 @@ impl Recorder {
         let mut line = self.line(exchange.side.name());
         line.insert("call".to_owned(), begun.number.into());
         line.insert("procedure".to_owned(), exchange.procedure.into());
-        for (name, text) in [("resource", exchange.resource), ("subject", exchange.subject)] {
+        for (name, text) in [("resource", exchange.resource), ("subject", exchange.subject.clone())] {
             if let Some(text) = text {
                 line.insert(name.to_owned(), text.into());
             }
@@ -123,14 +130,13 @@ impl Recorder {
         let micros = |at: Instant| u64::try_from(at.saturating_duration_since(self.began).as_micros());
         line.insert("started_us".to_owned(), micros(begun.at).unwrap_or(u64::MAX).into());
         line.insert("ended_us".to_owned(), micros(Instant::now()).unwrap_or(u64::MAX).into());
-        let (name, answer) = match exchange.answer {
+        let (name, mut answer) = match exchange.answer {
             Ok(answer) => ("response", answer),
             Err(error) => ("error", error),
         };
-        for (name, mut said) in [("request", exchange.request), (name, answer)] {
-            self.placeholders.mask(&mut said, &STRUCTURAL);
-            line.insert(name.to_owned(), said);
-        }
+        let mut request = exchange.request;
+        self.placeholders.mask_call(exchange.subject.as_deref(), &mut [&mut request, &mut answer]);
+        line.extend([("request".to_owned(), request), (name.to_owned(), answer)]);
         self.put(line);
     }
 
@@ -138,7 +144,7 @@ impl Recorder {
     pub fn note(&self, kind: &str, facts: Map<String, Json>) {
         let mut line = self.line(kind);
         let mut facts = Json::Object(facts);
-        self.placeholders.mask(&mut facts, &STRUCTURAL);
+        self.placeholders.mask_call(None, &mut [&mut facts]);
         if let Json::Object(facts) = facts {
             line.extend(facts);
         }

@@ -5,27 +5,19 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value as Json, json};
 
-use crate::cty::Number;
-use crate::mask::spellings::in_json;
-use crate::mask::{self, SHORT};
-
-/// What the placeholders of texts begin with; a number follows.
-const TEXT: &str = "denobridge-secret-";
+use super::STRUCTURAL;
+use super::substitution::{PREFIX, Substitutions, placeholder_length};
+use crate::cty::{Number, Type, Value};
+use crate::mask::rules::{self, SHORTEST_IN_WORD, is_long};
 
 /// Placeholders of numbers count from here: integers that every number type holds, and that rarely mean anything.
 const FIRST_NUMBER: u64 = 900_000_001;
-
-/// Names of members are replaced for secrets of this length only: a name is far more often the name of a property.
-const LONG_TEXT: usize = 8;
-
-/// Shorter numbers are secrets only at their own place: there are too many others that are the same by chance.
-const LONG_NUMBER: usize = 5;
 
 /// Members that say what kind of value an object is, and hold none. The last is Pulumi's signature of special objects.
 const OF_THE_FORM: [&str; 3] = ["$unknown", "$type", "4dabf18193072939515e22adb298388d"];
@@ -41,8 +33,16 @@ pub struct Placeholders(Mutex<Known>);
 struct Known {
     count: u64,
     texts: BTreeMap<String, String>,
-    /// The texts and their other forms by first byte, the longest first.
-    by_start: HashMap<u8, Vec<(String, String)>>,
+    /// The secrets that are replaced in every call.
+    long: Substitutions,
+    /// The other secrets, by placeholder.
+    short: HashMap<String, String>,
+    /// The short secrets of each resource, by URN.
+    resources: HashMap<String, Substitutions>,
+    /// Keys that a schema declares as attribute names. They are never replaced.
+    attribute_names: HashSet<Arc<str>>,
+    /// Keys of maps, which are data even if they look like attribute names.
+    map_keys: HashSet<Arc<str>>,
     /// What stands for numbers, and for the doubles that are nearest to them.
     numbers: HashMap<Number, u64>,
     /// How many placeholders of numbers there are.
@@ -77,13 +77,28 @@ impl Placeholders {
     /// and in base64. Members of these names are left as they are, at the top.
     pub fn mask(&self, json: &mut Json, except: &[&str]) {
         let mut known = self.known();
-        match json {
-            Json::Object(members) => {
-                let members = members.iter_mut().filter(|(name, _)| !except.contains(&name.as_str()));
-                members.for_each(|(_, member)| known.mask(member));
-            }
-            other => known.mask(other),
-        }
+        let short = known.all_short();
+        known.mask_message(json, except, &short);
+    }
+
+    /// Replaces copies of secrets in the messages of one call, whose marked values are already placeholders.
+    ///
+    /// A short secret is replaced only if its placeholder occurs in this call or an earlier one for the same `subject`.
+    pub fn mask_call(&self, subject: Option<&str>, messages: &mut [&mut Json]) {
+        self.known().in_scope(subject, |known, short| {
+            messages.iter().for_each(|message| known.collect_short(message, short));
+            messages.iter_mut().for_each(|message| known.mask_message(message, &STRUCTURAL, short));
+        });
+    }
+
+    /// Assigns the short secrets whose placeholders occur in `message` to `subject`; see [`Self::mask_call`].
+    pub fn assign(&self, subject: Option<&str>, message: &Json) {
+        self.known().in_scope(subject, |known, short| known.collect_short(message, short));
+    }
+
+    /// Notes which keys of a value are attribute names and which are map keys.
+    pub(super) fn classify_keys(&self, value: &Value, ty: &Type) {
+        self.known().classify_keys(value, ty);
     }
 
     /// Replaces a part of an answer that is called secret as a whole because something in it is. What is known to be secret
@@ -103,7 +118,8 @@ impl Placeholders {
     /// A text without the secrets that are known.
     #[must_use]
     pub fn masked(&self, text: &str) -> String {
-        self.known().masked(text, 0)
+        let known = self.known();
+        known.long.apply(&known.all_short(), text, |_| false)
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
@@ -114,7 +130,9 @@ impl Placeholders {
 
 impl Known {
     fn is_secret_text(&self, text: &str) -> bool {
-        self.texts.contains_key(text) || placeholder_at(text) == Some(text.len()) || !self.clear.contains(&hash(text))
+        self.texts.contains_key(text)
+            || placeholder_length(text) == Some(text.len())
+            || !self.clear.contains(&hash(text))
     }
 
     fn is_secret_number(&self, number: &serde_json::Number) -> bool {
@@ -122,32 +140,34 @@ impl Known {
     }
 
     fn text(&mut self, secret: &str) -> String {
-        if secret.is_empty() || placeholder_at(secret) == Some(secret.len()) {
+        if secret.is_empty() || placeholder_length(secret) == Some(secret.len()) {
             return secret.to_owned();
         }
         if let Some(placeholder) = self.texts.get(secret) {
             return placeholder.clone();
         }
-        let placeholder = self.json_text(secret).unwrap_or_else(|| {
-            self.count += 1;
-            format!("{TEXT}{}", self.count)
-        });
+        let placeholder = self.json_text(secret).unwrap_or_else(|| self.next_placeholder());
         self.texts.insert(secret.to_owned(), placeholder.clone());
-        if is_short_number(secret) {
-            return placeholder;
-        }
-        self.insert(secret.to_owned(), placeholder.clone());
-        let escaped = (in_json(secret), in_json(&placeholder));
-        for (form, of_placeholder) in [(in_json(&escaped.0), in_json(&escaped.1)), escaped] {
-            self.insert(form, of_placeholder);
-        }
-        self.insert_encoded(secret.as_bytes(), &placeholder);
+        self.replace_copies(secret, &placeholder);
         placeholder
+    }
+
+    fn next_placeholder(&mut self) -> String {
+        self.count += 1;
+        format!("{PREFIX}{}", self.count)
+    }
+
+    fn replace_copies(&mut self, secret: &str, placeholder: &str) {
+        if is_long(secret) {
+            self.long.add(secret, placeholder);
+        } else if !is_short_number(secret) {
+            self.short.insert(placeholder.to_owned(), secret.to_owned());
+        }
     }
 
     /// The placeholder of JSON text is JSON with placeholders in it: whoever gets it may read what is in it.
     fn json_text(&mut self, secret: &str) -> Option<String> {
-        let mut json = secret.starts_with(['{', '[']).then(|| serde_json::from_str::<Json>(secret).ok())??;
+        let mut json = rules::document(secret)?;
         self.replace(&mut json);
         Some(json.to_string())
     }
@@ -173,35 +193,17 @@ impl Known {
     /// The placeholder of a text, and those of the pieces by which messages quote it.
     fn secret_text(&mut self, secret: &str) -> String {
         let placeholder = self.text(secret);
-        mask::pieces(secret).for_each(|piece| drop(self.text(piece)));
+        rules::pieces(secret).for_each(|piece| drop(self.text(piece)));
         placeholder
     }
 
     /// What is no text stands in texts in base64 only.
     fn bytes(&mut self, secret: &[u8]) -> String {
-        let placeholder = self.text(&STANDARD.encode(secret));
-        self.by_start.values_mut().for_each(|known| known.retain(|(_, stands_for_it)| *stands_for_it != placeholder));
-        self.insert_encoded(secret, &placeholder);
+        let encoded = STANDARD.encode(secret);
+        let placeholder = self.texts.get(&encoded).cloned().unwrap_or_else(|| self.next_placeholder());
+        self.texts.insert(encoded, placeholder.clone());
+        self.long.add_bytes(secret, &placeholder);
         placeholder
-    }
-
-    fn insert_encoded(&mut self, secret: &[u8], placeholder: &str) {
-        for engine in [STANDARD, STANDARD_NO_PAD, URL_SAFE, URL_SAFE_NO_PAD] {
-            let form = engine.encode(secret);
-            if form.len() >= SHORT {
-                self.insert(form, engine.encode(placeholder));
-            }
-        }
-    }
-
-    fn insert(&mut self, secret: String, placeholder: String) {
-        let Some(start) = secret.bytes().next() else { return };
-        let same_start = self.by_start.entry(start).or_default();
-        if same_start.iter().any(|(known, _)| *known == secret) {
-            return;
-        }
-        let at = same_start.partition_point(|(known, _)| known.len() >= secret.len());
-        same_start.insert(at, (secret, placeholder));
     }
 
     fn number(&mut self, secret: Number) -> u64 {
@@ -222,86 +224,127 @@ impl Known {
         let known = double.as_ref().and_then(|double| self.numbers.get(double)).copied();
         let placeholder = known.unwrap_or(next);
         self.number_count += u64::from(known.is_none());
-        let text = secret.to_string();
-        if text.len() >= LONG_NUMBER {
-            self.insert(text, placeholder.to_string());
-        }
+        self.replace_copies(&secret.to_string(), &placeholder.to_string());
         self.numbers.extend(double.map(|double| (double, placeholder)));
         self.numbers.insert(secret, placeholder);
         placeholder
     }
 
-    fn mask(&mut self, json: &mut Json) {
+    /// Runs `action` with the short secrets of `subject`. A call without a subject starts with none.
+    fn in_scope(&mut self, subject: Option<&str>, action: impl FnOnce(&mut Self, &mut Substitutions)) {
+        let subject = subject.filter(|subject| !subject.is_empty());
+        let mut short = subject.and_then(|subject| self.resources.remove(subject)).unwrap_or_default();
+        action(self, &mut short);
+        self.resources.extend(subject.map(|subject| (subject.to_owned(), short)));
+    }
+
+    fn all_short(&self) -> Substitutions {
+        let mut all = Substitutions::default();
+        self.short.iter().for_each(|(placeholder, secret)| all.add(secret, placeholder));
+        all
+    }
+
+    /// Adds the short secrets whose placeholders occur in `json`.
+    fn collect_short(&self, json: &Json, found: &mut Substitutions) {
+        let mut add = |placeholder: &str| {
+            if let Some(secret) = self.short.get(placeholder) {
+                found.add(secret, placeholder);
+            }
+        };
+        match json {
+            Json::String(text) => {
+                let candidates = text.match_indices(PREFIX).map(|(start, _)| &text[start..]);
+                candidates.filter_map(|rest| rest.get(..placeholder_length(rest)?)).for_each(add);
+            }
+            Json::Number(number) => add(number.as_str()),
+            Json::Array(items) => items.iter().for_each(|item| self.collect_short(item, found)),
+            Json::Object(fields) => fields.values().for_each(|field| self.collect_short(field, found)),
+            Json::Null | Json::Bool(_) => {}
+        }
+    }
+
+    fn classify_keys(&mut self, value: &Value, ty: &Type) {
+        if let Some(object) = ty.as_object() {
+            for (name, ty) in &object.attributes {
+                self.attribute_names.insert(Arc::clone(name));
+                value.attribute(name).into_iter().for_each(|value| self.classify_keys(value, ty));
+            }
+        } else if let Some(element) = ty.element() {
+            self.map_keys.extend(value.as_entries().into_iter().flat_map(BTreeMap::keys).cloned());
+            value.children().for_each(|child| self.classify_keys(child, element));
+        }
+    }
+
+    fn mask_message(&mut self, json: &mut Json, except: &[&str], short: &Substitutions) {
+        match json {
+            Json::Object(fields) => {
+                let fields = fields.iter_mut().filter(|(name, _)| !except.contains(&name.as_str()));
+                fields.for_each(|(_, field)| self.mask(field, short));
+            }
+            other => self.mask(other, short),
+        }
+    }
+
+    fn mask(&mut self, json: &mut Json, short: &Substitutions) {
         match json {
             Json::String(text) => {
                 self.clear.insert(hash(text));
-                *text = self.masked(text, 0);
+                *text = self.long.apply(short, text, |_| false);
             }
-            Json::Number(number) if number.as_str().trim_end_matches(".0").len() >= LONG_NUMBER => {
-                let known = number.as_str().parse().ok().and_then(|number| self.numbers.get(&number));
-                if let Some(placeholder) = known {
+            Json::Number(number) => {
+                let digits = number.as_str().trim_end_matches(".0");
+                if (is_long(digits) || short.has(digits))
+                    && let Some(placeholder) = digits.parse().ok().and_then(|number| self.numbers.get(&number))
+                {
                     *json = (*placeholder).into();
                 }
             }
-            Json::Array(items) => items.iter_mut().for_each(|item| self.mask(item)),
-            Json::Object(members) => {
-                let named = std::mem::take(members).into_iter().map(|(name, mut member)| {
-                    self.mask(&mut member);
-                    (self.masked(&name, LONG_TEXT), member)
-                });
-                *members = named.collect();
+            Json::Array(items) => items.iter_mut().for_each(|item| self.mask(item, short)),
+            Json::Object(fields) => {
+                for (key, mut field) in std::mem::take(fields) {
+                    if OF_THE_FORM.contains(&key.as_str()) {
+                        self.mask_syntax(&mut field);
+                        fields.insert(key, field);
+                    } else {
+                        self.mask(&mut field, short);
+                        rules::insert_distinct(fields, self.masked_key(&key), field);
+                    }
+                }
+            }
+            Json::Null | Json::Bool(_) => {}
+        }
+    }
+
+    /// Redacts a type or a signature. Its strings are keywords, and its keys must match those of the value.
+    fn mask_syntax(&self, json: &mut Json) {
+        match json {
+            Json::String(text) => *text = self.masked_key(text),
+            Json::Array(items) => items.iter_mut().for_each(|item| self.mask_syntax(item)),
+            Json::Object(fields) => {
+                for (key, mut field) in std::mem::take(fields) {
+                    self.mask_syntax(&mut field);
+                    rules::insert_distinct(fields, self.masked_key(&key), field);
+                }
             }
             _ => {}
         }
     }
 
-    /// The text without secrets of at least `least` bytes. One pass, so that no placeholder is looked into.
-    fn masked(&self, text: &str, least: usize) -> String {
-        let mut masked = String::with_capacity(text.len());
-        let mut rest = text;
-        while let Some(first) = rest.bytes().next() {
-            if let Some(length) = placeholder_at(rest) {
-                masked.push_str(&rest[..length]);
-                rest = &rest[length..];
-                continue;
-            }
-            let same_start = self.by_start.get(&first).into_iter().flatten();
-            let previous = text[..text.len() - rest.len()].chars().next_back();
-            let found = same_start.filter(|(secret, _)| secret.len() >= least).find(|(secret, _)| {
-                rest.starts_with(secret.as_str())
-                    && (secret.len() >= SHORT || mask::stands_alone(previous, &rest[secret.len()..]))
-            });
-            match found {
-                Some((secret, placeholder)) => {
-                    masked.push_str(placeholder);
-                    rest = &rest[secret.len()..];
-                }
-                None => {
-                    let next = rest.chars().next().map_or(1, char::len_utf8);
-                    masked.push_str(&rest[..next]);
-                    rest = &rest[next..];
-                }
-            }
-        }
-        masked
+    fn masked_key(&self, key: &str) -> String {
+        self.long.apply(&Substitutions::default(), key, |found| {
+            self.attribute_names.contains(key) || !self.map_keys.contains(key) && rules::coincides_with_name(key, found)
+        })
     }
 }
 
 /// Whether a text is a number that stands in too many other places by chance, such as the version of a schema, to be looked
 /// for there.
 fn is_short_number(text: &str) -> bool {
-    text.len() < SHORT && text.bytes().all(|byte| byte.is_ascii_digit())
+    text.len() < SHORTEST_IN_WORD && text.parse::<Number>().is_ok()
 }
 
 fn hash(text: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     text.hash(&mut hasher);
     hasher.finish()
-}
-
-/// The length of the placeholder that the text begins with.
-fn placeholder_at(text: &str) -> Option<usize> {
-    let number = text.strip_prefix(TEXT)?;
-    let digits = number.bytes().take_while(u8::is_ascii_digit).count();
-    (digits > 0).then_some(TEXT.len() + digits)
 }

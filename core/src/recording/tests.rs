@@ -207,3 +207,25 @@ fn a_line_is_a_call() {
     assert_eq!(json, expected);
     assert_eq!(error_from_json(&error_to_json(&error)), error);
 }
+
+#[test]
+fn a_short_secret_is_replaced_only_for_its_own_resource() {
+    let placeholders = Placeholders::default();
+    placeholders.assign(Some("a"), &json!({"password": placeholders.text("admin")}));
+    for (subject, expected) in [(Some("a"), "no denobridge-secret-1"), (Some("b"), "no admin"), (None, "no admin")] {
+        let mut message = json!("no admin");
+        placeholders.mask_call(subject, &mut [&mut message]);
+        assert_eq!(message, expected);
+    }
+}
+
+#[test]
+fn map_keys_are_replaced_but_attribute_names_and_types_are_not() {
+    let placeholders = Placeholders::default();
+    placeholders.replace(&mut json!(["swordfish", "sha256sum", "string"]));
+    let ty = Type::object([("sha256sum", Type::map(Type::Dynamic))]);
+    let value = Value::object([("sha256sum", Value::map(Type::Dynamic, [("swordfish", Value::string("x"))]))]);
+    let mut message = json!({"config": to_json(&value, &ty, &placeholders)});
+    placeholders.mask_call(None, &mut [&mut message]);
+    assert_eq!(message["config"], json!({"sha256sum": {"denobridge-secret-1": {"$type": "string", "$value": "x"}}}));
+}

@@ -15,12 +15,17 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value as Json, json};
 
 use super::Placeholders;
-use crate::cty::{self, Marks, Type, Value, ValueKind, type_json};
+use crate::cty::{self, Type, Value, ValueKind, type_json};
 use crate::limits::MAX_DEPTH;
 
 /// The value as it is recorded, as type `ty`. Where it has a mark, placeholders stand for all of it.
 #[must_use]
 pub fn to_json(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
+    placeholders.classify_keys(value, ty);
+    masked(value, ty, placeholders)
+}
+
+fn masked(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
     let mut json = unmasked(value, ty, placeholders);
     if !value.marks().is_empty() {
         placeholders.replace(&mut json);
@@ -34,7 +39,7 @@ fn unmasked(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
         let named: Json = serde_json::from_slice(&type_json::encode(&own)).unwrap_or(Json::Null);
         return json!({"$type": named, "$value": unmasked(value, &own, placeholders)});
     }
-    let part = |value: &Value, ty: Option<&Type>| to_json(value, ty.unwrap_or(&Type::Dynamic), placeholders);
+    let part = |value: &Value, ty: Option<&Type>| masked(value, ty.unwrap_or(&Type::Dynamic), placeholders);
     match value.kind() {
         ValueKind::Null(_) => Json::Null,
         ValueKind::Unknown(_, None) => json!({"$unknown": true}),
@@ -130,33 +135,4 @@ fn guarded(name: &str) -> String {
 
 fn unguarded(name: &str) -> &str {
     if name.starts_with("$$") { &name[1..] } else { name }
-}
-
-/// The value with the marks that `from` has at the same places, as Terraform puts them back on a provider's answer.
-#[must_use]
-pub fn carry_marks(from: &Value, value: Value) -> Value {
-    if from.marks_deep().is_empty() || value.is_null() {
-        return value;
-    }
-    let marks = value.marks().union(from.marks());
-    let items = |items: &[Value]| -> Vec<Value> {
-        let from = from.as_elements().unwrap_or_default();
-        let carried = items.iter().enumerate().map(|(index, item)| match from.get(index) {
-            Some(from) => carry_marks(from, item.clone()),
-            None => item.clone(),
-        });
-        carried.collect()
-    };
-    let entry = |key: &Arc<str>, value: &Value| {
-        let from = from.as_entries().and_then(|entries| entries.get(key));
-        (Arc::clone(key), from.map_or_else(|| value.clone(), |from| carry_marks(from, value.clone())))
-    };
-    let carried = match value.kind() {
-        ValueKind::List(ty, list) => Value::list(ty.clone(), items(list)),
-        ValueKind::Tuple(tuple) => Value::tuple(items(tuple)),
-        ValueKind::Map(ty, map) => Value::map(ty.clone(), map.iter().map(|(key, value)| entry(key, value))),
-        ValueKind::Object(object) => Value::object(object.iter().map(|(key, value)| entry(key, value))),
-        _ => value,
-    };
-    if marks == Marks::NONE { carried } else { carried.with_marks(marks) }
 }

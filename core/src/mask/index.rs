@@ -1,0 +1,162 @@
+//! Searches text for many patterns at once.
+//!
+//! A hash lookup rejects most positions. At the others, the patterns that share the longest prefix with the text are its
+//! neighbours in a sorted map. Unlike an Aho-Corasick automaton, the map accepts new patterns without a rebuild and finds
+//! truncated ones.
+
+use std::collections::BTreeMap;
+use std::ops::Bound::{Excluded, Included, Unbounded};
+use std::ops::Range;
+
+use bytes::Bytes;
+use rustc_hash::FxHashSet;
+
+use super::rules::{self, SHORTEST, SHORTEST_PREFIX};
+
+/// A long pattern is also indexed from every multiple of this offset. That finds excerpts, and lets a search skip most
+/// of a long match without missing a pattern that overlaps its end.
+const STRIDE: usize = 256;
+
+/// How a pattern matches. If two patterns have the same bytes, the later variant wins.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Mode {
+    /// In full, and not as part of a word.
+    Word,
+    /// The end of a longer pattern, in full or truncated.
+    Suffix,
+    /// In full.
+    Complete,
+    /// In full or truncated.
+    Prefix,
+}
+
+impl Mode {
+    /// The mode for every spelling of `secret`.
+    pub(crate) fn of(secret: &str) -> Self {
+        if secret.len() < rules::SHORTEST_IN_WORD { Self::Word } else { Self::Prefix }
+    }
+}
+
+/// Patterns, each with a value.
+#[derive(Clone, Default)]
+pub(crate) struct Index<T> {
+    patterns: BTreeMap<Bytes, (Mode, T)>,
+    heads: FxHashSet<[u8; SHORTEST]>,
+    /// The first bytes of the patterns that are too short for `heads`.
+    short_heads: FxHashSet<u8>,
+}
+
+impl<T: Clone> Index<T> {
+    pub(crate) fn insert(&mut self, pattern: &str, mode: Mode, value: T) {
+        let bytes = Bytes::copy_from_slice(pattern.as_bytes());
+        if mode == Mode::Prefix {
+            for offset in (STRIDE..pattern.len().saturating_sub(SHORTEST_PREFIX)).step_by(STRIDE) {
+                self.insert_one(bytes.slice(floor_boundary(pattern, offset)..), Mode::Suffix, value.clone());
+            }
+        }
+        self.insert_one(bytes, mode, value);
+    }
+
+    fn insert_one(&mut self, pattern: Bytes, mode: Mode, value: T) {
+        match (pattern.first_chunk(), pattern.first()) {
+            (Some(head), _) => self.heads.insert(*head),
+            (None, Some(first)) => self.short_heads.insert(*first),
+            (None, None) => return,
+        };
+        if self.patterns.get(&pattern).is_none_or(|(known, _)| *known < mode) {
+            self.patterns.insert(pattern, (mode, value));
+        }
+    }
+
+    /// The length and value of the longest match at the start of `rest`.
+    fn longest(&self, before: &str, rest: &str) -> Option<(usize, &T)> {
+        let bytes = rest.as_bytes();
+        let has_head = bytes.first_chunk().is_some_and(|head| self.heads.contains(head));
+        if !has_head && !self.short_heads.contains(bytes.first()?) {
+            return None;
+        }
+        // Of equally long matches, `max_by_key` returns the last, which is the complete one.
+        self.truncated(rest).chain(self.complete(before, rest)).max_by_key(|(length, _)| *length)
+    }
+
+    fn complete(&self, before: &str, rest: &str) -> Option<(usize, &T)> {
+        let mut candidate = rest.as_bytes();
+        loop {
+            let (pattern, (mode, value)) = self.at_or_before(candidate)?;
+            let length = common_length(pattern, candidate);
+            if length == pattern.len() && (*mode != Mode::Word || rules::stands_alone(before, &rest[length..])) {
+                return Some((length, value));
+            }
+            candidate = &candidate[..length.min(pattern.len() - 1)];
+        }
+    }
+
+    fn truncated(&self, rest: &str) -> impl Iterator<Item = (usize, &T)> {
+        let after = self.patterns.range::<[u8], _>((Excluded(rest.as_bytes()), Unbounded)).next();
+        self.at_or_before(rest.as_bytes()).into_iter().chain(after).filter_map(move |(pattern, (mode, value))| {
+            let (prefix, following) = rest.split_at(floor_boundary(rest, common_length(pattern, rest.as_bytes())));
+            let matches = matches!(mode, Mode::Prefix | Mode::Suffix) && rules::is_truncation(prefix, following);
+            matches.then_some((prefix.len(), value))
+        })
+    }
+
+    fn at_or_before(&self, bytes: &[u8]) -> Option<(&Bytes, &(Mode, T))> {
+        self.patterns.range::<[u8], _>((Unbounded, Included(bytes))).next_back()
+    }
+}
+
+/// Finds the patterns of all `indexes` in one pass. The ranges are ordered and disjoint, and cover overlapping matches
+/// completely.
+///
+/// `marker_length` recognises the output of an earlier redaction at the start of a string, which is left as it is.
+pub(crate) fn find<'i, T: Clone + PartialEq>(
+    indexes: &[&'i Index<T>],
+    text: &str,
+    marker_length: fn(&str) -> Option<usize>,
+) -> Vec<(Range<usize>, &'i T)> {
+    let mut found: Vec<(Range<usize>, &T)> = Vec::new();
+    if indexes.iter().all(|index| index.patterns.is_empty()) {
+        return found;
+    }
+    let mut resume = 0;
+    for (start, _) in text.char_indices() {
+        if start < resume {
+            continue;
+        }
+        let (before, rest) = text.split_at(start);
+        let marker = marker_length(rest).unwrap_or_default();
+        let longest = indexes.iter().filter_map(|index| index.longest(before, rest)).max_by_key(|(length, _)| *length);
+        let Some((length, value)) = longest.filter(|(length, _)| *length > marker) else {
+            resume = start + marker;
+            continue;
+        };
+        let end = start + length;
+        resume = end.saturating_sub(2 * STRIDE);
+        let covered = found.last().map_or(0, |(range, _)| range.end);
+        match found.last_mut() {
+            _ if end <= covered => {}
+            Some((range, last)) if start < covered && *last == value => range.end = end,
+            _ => found.push((start.max(covered)..end, value)),
+        }
+    }
+    found
+}
+
+/// Replaces ordered, disjoint ranges of `text`.
+pub(crate) fn splice<'r>(text: &str, replacements: impl IntoIterator<Item = (Range<usize>, &'r str)>) -> String {
+    let mut spliced = String::with_capacity(text.len());
+    let mut copied = 0;
+    for (range, replacement) in replacements {
+        spliced.extend([&text[copied..range.start], replacement]);
+        copied = range.end;
+    }
+    spliced + &text[copied..]
+}
+
+fn common_length(left: &[u8], right: &[u8]) -> usize {
+    left.iter().zip(right).take_while(|(left, right)| left == right).count()
+}
+
+fn floor_boundary(text: &str, offset: usize) -> usize {
+    (0..=offset).rfind(|offset| text.is_char_boundary(*offset)).unwrap_or_default()
+}

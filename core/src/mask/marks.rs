@@ -1,0 +1,84 @@
+//! Restores the marks that a value loses on its way through a provider.
+
+use rustc_hash::FxHashMap;
+
+use crate::cty::{Marks, Value};
+use crate::planning::with_elements;
+
+/// Copies the marks of `from`, a request's value, to the same paths in `value`, the provider's response.
+///
+/// Marks also follow list elements that moved. A set, or a value whose shape changed, is marked as a whole. Nulls stay
+/// unmarked.
+#[must_use]
+pub fn carry_marks(from: &Value, value: Value) -> Value {
+    let all_marks = from.marks_deep();
+    if all_marks.is_empty() || value.is_null() {
+        return value;
+    }
+    let children = if let Some((sources, entries)) = from.as_entries().zip(value.as_entries()) {
+        entries.iter().map(|(key, entry)| carry_from(sources.get(key), entry)).collect()
+    } else if let Some((sources, items)) = from.as_elements().zip(value.as_elements()) {
+        carry_to_elements(sources, items)
+    } else {
+        return value.with_marks(all_marks);
+    };
+    with_elements(&value, children).with_marks(from.marks())
+}
+
+fn carry_from(source: Option<&Value>, value: &Value) -> Value {
+    source.map_or_else(|| value.clone(), |source| carry_marks(source, value.clone()))
+}
+
+/// The marks of scalars, by the name of the enclosing field and the unmarked value.
+type MarkedScalars<'v> = FxHashMap<(&'v str, Value), Marks>;
+
+/// An element that differs from its source may have moved, so it is also marked wherever it repeats a marked scalar.
+fn carry_to_elements(sources: &[Value], items: &[Value]) -> Vec<Value> {
+    let mut scalars = MarkedScalars::default();
+    sources.iter().for_each(|source| collect_scalars("", source, Marks::NONE, &mut scalars));
+    let carry = |(position, item)| {
+        let source = sources.get(position);
+        let carried = carry_from(source, item);
+        if source.is_some_and(|source| is_in_place(source, item)) {
+            carried
+        } else {
+            mark_scalars("", &carried, &scalars)
+        }
+    };
+    items.iter().enumerate().map(carry).collect()
+}
+
+/// Whether `item` equals `source`, apart from values that the provider filled in.
+fn is_in_place(source: &Value, item: &Value) -> bool {
+    match source.as_entries().zip(item.as_entries()) {
+        Some((sources, entries)) => sources
+            .iter()
+            .filter(|(_, source)| source.is_known() && !source.is_null())
+            .all(|(key, source)| entries.get(key).is_some_and(|entry| is_in_place(source, entry))),
+        None => source.clone().without_marks_deep() == item.clone().without_marks_deep(),
+    }
+}
+
+fn collect_scalars<'v>(name: &'v str, value: &'v Value, inherited: Marks, scalars: &mut MarkedScalars<'v>) {
+    let marks = inherited.union(value.marks());
+    if let Some(entries) = value.as_entries() {
+        entries.iter().for_each(|(name, entry)| collect_scalars(name, entry, marks, scalars));
+    } else if let Some(items) = value.as_elements() {
+        items.iter().for_each(|item| collect_scalars(name, item, marks, scalars));
+    } else if !marks.is_empty() && value.is_known() && !value.is_null() {
+        let known = scalars.entry((name, value.kind().clone().into())).or_default();
+        *known = known.union(marks);
+    }
+}
+
+fn mark_scalars(name: &str, value: &Value, scalars: &MarkedScalars<'_>) -> Value {
+    if !value.marks().is_empty() {
+        value.clone()
+    } else if let Some(entries) = value.as_entries() {
+        with_elements(value, entries.iter().map(|(name, entry)| mark_scalars(name, entry, scalars)).collect())
+    } else if let Some(items) = value.as_elements() {
+        with_elements(value, items.iter().map(|item| mark_scalars(name, item, scalars)).collect())
+    } else {
+        value.clone().with_marks(scalars.get(&(name, value.clone())).copied().unwrap_or_default())
+    }
+}

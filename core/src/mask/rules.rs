@@ -1,0 +1,74 @@
+//! The rules that decide whether a piece of text counts as a secret.
+
+use serde_json::{Map, Value as Json};
+
+/// The minimum length, in bytes, of a secret that is redacted outside its own resource. Shorter strings occur in
+/// unrelated text too often.
+pub const SHORTEST: usize = 6;
+
+/// Shorter secrets match only as whole words, so that the secret "a" does not make a message unreadable.
+pub(crate) const SHORTEST_IN_WORD: usize = 4;
+
+/// The minimum length at which a truncated secret is recognised.
+pub(super) const SHORTEST_PREFIX: usize = 16;
+
+/// A prefix of this length is redacted whatever follows it.
+const CERTAIN_PREFIX: usize = 64;
+
+/// A run of letters of this length is no longer assumed to be an ordinary word.
+const IMPLAUSIBLE_WORD: usize = 16;
+
+/// Whether a secret has at least [`SHORTEST`] bytes, ignoring surrounding whitespace.
+#[must_use]
+pub fn is_long(secret: &str) -> bool {
+    secret.trim().len() >= SHORTEST
+}
+
+/// The trimmed secret and its lines, except those that are only syntax, such as braces and PEM boundaries.
+pub(crate) fn pieces(secret: &str) -> impl Iterator<Item = &str> {
+    let whole = secret.trim();
+    let is_pem_boundary = |line: &str| {
+        let label = line.strip_prefix("-----").and_then(|rest| rest.strip_suffix("-----"));
+        label.is_some_and(|label| label.starts_with("BEGIN ") || label.starts_with("END "))
+    };
+    let lines = whole.lines().map(str::trim);
+    let lines =
+        lines.filter(move |line| (SHORTEST_IN_WORD..whole.len()).contains(&line.len()) && !is_pem_boundary(line));
+    std::iter::once(whole).filter(|whole| !whole.is_empty()).chain(lines)
+}
+
+/// Parses a secret that is a JSON object or array. The strings in it are secrets too.
+pub(crate) fn document(secret: &str) -> Option<Json> {
+    secret.starts_with(['{', '[']).then(|| serde_json::from_str(secret).ok())?
+}
+
+/// Whether the text between `before` and `after` is a whole word.
+pub(super) fn stands_alone(before: &str, after: &str) -> bool {
+    let in_word = |character: char| character.is_alphanumeric() || character == '_';
+    let follows_escape = matches!(before.as_bytes(), [.., b'\\', b'n' | b'r' | b't']);
+    (follows_escape || !before.ends_with(in_word)) && !after.starts_with(in_word)
+}
+
+/// Whether `prefix`, the start of a secret, was cut off before `following`. A token that continues differently is
+/// another value with the same start, such as another URL on the same host.
+pub(super) fn is_truncation(prefix: &str, following: &str) -> bool {
+    let in_token = |character: char| character.is_alphanumeric() || "+-/=_".contains(character);
+    let continues = prefix.trim_end_matches([':', '.', '@']).ends_with(in_token) && following.starts_with(in_token);
+    prefix.len() >= if continues { CERTAIN_PREFIX } else { SHORTEST_PREFIX }
+}
+
+/// Whether a secret that was `found` in a JSON key only coincides with an attribute name, as the password "password"
+/// does. JSON does not distinguish attribute names from map keys, which can hold real secrets.
+pub(crate) fn coincides_with_name(key: &str, found: &str) -> bool {
+    let is_identifier = key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_$:.[]".contains(&byte));
+    let is_word = |word: &str| word.len() < IMPLAUSIBLE_WORD && word.bytes().all(|byte| byte.is_ascii_alphabetic());
+    !is_long(found) || is_identifier && found.split('_').all(is_word)
+}
+
+/// Inserts a field, numbering its key if redaction has made it equal to an earlier one.
+pub(crate) fn insert_distinct(fields: &mut Map<String, Json>, mut key: String, value: Json) {
+    while fields.contains_key(&key) {
+        key = format!("{key} {}", fields.len() + 1);
+    }
+    fields.insert(key, value);
+}

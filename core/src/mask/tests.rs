@@ -1,0 +1,189 @@
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use proptest::prelude::*;
+use serde_json::json;
+
+use super::*;
+use crate::planning::mark_sensitive;
+
+fn block() -> Block {
+    let mut keys = Attribute::new("keys", Type::map(Type::list(Type::String)));
+    (keys.optional, keys.sensitive) = (true, true);
+    let mut name = Attribute::new("name", Type::String);
+    name.required = true;
+    Block { attributes: vec![keys, name], ..Block::default() }
+}
+
+fn value() -> Value {
+    let texts = Value::list(Type::String, ["canary-1", "x"].map(Value::string));
+    Value::object([("keys", Value::map(Type::list(Type::String), [("k", texts)])), ("name", Value::string("visible"))])
+}
+
+#[test]
+fn f61_whole_sensitive_values_are_masked_however_deep() {
+    let marked = mark_sensitive(&block(), &value());
+    assert_eq!(shown(&marked), json!({"keys": MASK, "name": "visible"}));
+}
+
+#[test]
+fn f61_texts_lose_their_secrets_and_nothing_else() {
+    let secrets = Secrets::of(&block(), &value());
+    for (text, masked) in [
+        ("the key canary-1 of visible", "the key (sensitive) of visible"),
+        ("canary-1canary-1", "(sensitive)(sensitive)"),
+        ("x of xylophone, box (x)", "(sensitive) of xylophone, box ((sensitive))"),
+    ] {
+        assert_eq!(secrets.mask(text), masked);
+    }
+    assert_eq!(format!("{secrets:?}"), "2 secrets");
+    assert_eq!(secrets.long().mask("x and canary-1"), "x and (sensitive)");
+}
+
+#[test]
+fn secrets_of_several_lines_are_masked_line_by_line_and_the_longest_first() {
+    let mut secrets = Secrets::default();
+    for secret in ["hunter2", "hunter2-and-more", "KEY START\n  abcdef\n}\n"] {
+        secrets.add_text(secret);
+    }
+    let text = "a: hunter2, hunter2-and-more, abcdef }";
+    assert_eq!(secrets.mask(text), "a: (sensitive), (sensitive), (sensitive) }");
+}
+
+#[test]
+fn secrets_are_masked_however_they_are_escaped() {
+    let mut secrets = Secrets::default();
+    for secret in ["PASS\"word", "back\\slash\tab", "two\nlines \"a\"\n", "a\"b"] {
+        secrets.add_text(secret);
+    }
+    let props = json!({"p": "PASS\"word", "b": "back\\slash\tab", "l": "two\nlines \"a\"\n", "s": "a\"b"});
+    let masked = r#"{"p":"(sensitive)","b":"(sensitive)","l":"(sensitive)\n","s":"(sensitive)"}"#;
+    assert_eq!(secrets.mask(&props.to_string()), masked);
+    let body = json!({"body": props.to_string()}).to_string();
+    let masked =
+        r#"{"body":"{\"p\":\"(sensitive)\",\"b\":\"(sensitive)\",\"l\":\"(sensitive)\\n\",\"s\":\"(sensitive)\"}"}"#;
+    assert_eq!(secrets.mask(&body), masked);
+    let printed = r#"{ p: 'PASS"word', b: "back\\slash\tab", s: 'a"b', x: 'xa"bx' } ?p=PASS%22word"#;
+    let masked = r#"{ p: '(sensitive)', b: "(sensitive)", s: '(sensitive)', x: 'xa"bx' } ?p=(sensitive)"#;
+    assert_eq!(secrets.mask(printed), masked);
+    assert_eq!(secrets.long().mask(r#"PASS\"word a\"b"#), r#"(sensitive) a\"b"#, "short ones are short escaped, too");
+}
+
+#[test]
+fn json_stays_json_without_its_secrets() {
+    let mut secrets = Secrets::default();
+    secrets.add_text("hunter2");
+    secrets.add_text("12345");
+    let json = json!({"a": ["my hunter2", 12345, 1, null], "hunter2": true});
+    let masked = json!({"a": ["my (sensitive)", "(sensitive)", 1, null], "(sensitive)": true});
+    assert_eq!(secrets.mask_json(json), masked);
+}
+
+#[test]
+fn f61_stored_secrets_of_another_version_are_secrets() {
+    let mut secrets = Secrets::default();
+    secrets.add_stored(&block(), &json!({"keys": {"k": ["canary-1", 12345]}, "name": "visible"}));
+    assert_eq!(secrets.mask("canary-1 and 12345 of visible"), "(sensitive) and (sensitive) of visible");
+}
+
+#[test]
+fn f61_secrets_stay_out_of_the_log() {
+    #[derive(Default)]
+    struct Lines(std::sync::Mutex<Vec<String>>);
+    impl LogSink for Lines {
+        fn enabled(&self, level: LogLevel) -> bool {
+            level > LogLevel::Debug
+        }
+
+        fn log(&self, _: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
+            self.0.lock().unwrap().push(format!("{module}: {message} {fields:?}"));
+        }
+    }
+    let lines = Arc::new(Lines::default());
+    let call = Secrets::of(&block(), &value()).out_of_log(Call::new().with_log(Arc::clone(&lines) as _));
+    call.log(LogLevel::Debug, "test", "not even asked");
+    call.log_sink().log(LogLevel::Info, "test", "got canary-1", &[("key", "canary-1"), ("name", "visible")]);
+    let expected = r#"test: got (sensitive) [("key", "(sensitive)"), ("name", "visible")]"#;
+    assert_eq!(*lines.0.lock().unwrap(), [expected]);
+}
+
+fn secrets(texts: &[&str]) -> Secrets {
+    let mut secrets = Secrets::default();
+    texts.iter().for_each(|text| secrets.add_text(text));
+    secrets
+}
+
+#[test]
+fn overlapping_secrets_leave_nothing() {
+    assert_eq!(secrets(&["abcdefgh"]).mask_with(&secrets(&["ghijkl"]), "<abcdefghijkl>"), "<(sensitive)>");
+    let text: String = (0..2000).map(|number| format!("{number}é")).collect();
+    let (first, second) = (text.trim_end_matches("1999é"), text.trim_start_matches("0é"));
+    assert_eq!(secrets(&[first, second]).mask(&text), MASK);
+}
+
+#[test]
+fn truncated_secrets_are_redacted_but_similar_values_are_not() {
+    let secrets = secrets(&["https://example.com/hooks/T0123456789"]);
+    assert_eq!(secrets.mask("POST https://example.com/hooks/T012... failed"), "POST (sensitive)... failed");
+    assert!(!secrets.contains("https://example.com/health"));
+}
+
+#[test]
+fn encoded_secrets_and_strings_in_json_secrets_are_found() {
+    let secrets = secrets(&["a<b>&ü c~*", r#"{"token":"canary-1","kind":"user"}"#]);
+    for text in [r"a\u003cb\u003e\u0026ü c~*", r"a<b>&\u00fc c~*", "a%3Cb%3E%26%C3%BC+c~%2A", "canary-1"] {
+        assert_eq!(secrets.mask(text), MASK);
+    }
+    for user in ["a", "ab", "abc"] {
+        assert!(secrets.contains(&STANDARD.encode(format!("{user}:canary-1!"))));
+    }
+    assert!(!secrets.contains("the token of a user"));
+}
+
+#[test]
+fn short_secrets_and_syntax_are_not_shared() {
+    let secrets = secrets(&["admin", "-----BEGIN CERTIFICATE-----\nMIIBsecret\nlast\n-----END CERTIFICATE-----"]);
+    assert_eq!(secrets.short().mask("admin last"), "(sensitive) (sensitive)");
+    assert!(!secrets.long().contains("admin last -----BEGIN CERTIFICATE-----\nMIIBpublic\n-----END CERTIFICATE-----"));
+}
+
+#[test]
+fn attribute_names_and_earlier_redactions_are_unchanged() {
+    let secrets = secrets(&["password", "id", "sensitive", "canary-1", "canary-2"]);
+    let json = json!({"db_password": "password", "id": MASK, "canary-1": 1, "canary-2": 2});
+    assert_eq!(secrets.mask_json(json), json!({"db_password": MASK, "id": MASK, MASK: 1, "(sensitive) 4": 2}));
+}
+
+#[test]
+fn an_addition_after_a_search_does_not_affect_clones() {
+    let mut secrets = secrets(&["canary-1"]);
+    assert!(!secrets.contains("canary-2"));
+    let clone = secrets.clone();
+    secrets.add_text("canary-2");
+    assert!(secrets.contains("canary-2") && !clone.contains("canary-2"));
+}
+
+#[test]
+fn marks_follow_moved_elements_and_changed_shapes() {
+    let user = |name: &str, pin: Value| Value::object([("name", Value::string(name)), ("pin", pin)]);
+    let pin = || Value::number(1);
+    let from = Value::tuple([user("a", pin().with_marks(Marks::SECRET)), user("b", pin())]);
+    let carried = |value| shown(&carry_marks(&from, value));
+    let unchanged = carried(from.clone().without_marks_deep());
+    assert_eq!(unchanged, json!([{"name": "a", "pin": MASK}, {"name": "b", "pin": "1"}]));
+    assert_eq!(carried(Value::tuple([user("b", pin()), user("a", pin())]))[1], json!({"name": "a", "pin": MASK}));
+    assert_eq!(carried(Value::set(user("a", pin()).ty(), [user("a", pin())])), MASK);
+    assert_eq!(carried(user("a", pin())), MASK);
+}
+
+proptest! {
+    #[test]
+    fn the_index_agrees_with_a_naive_search(texts in prop::collection::vec("[aéè]{4,7}", 1..30), text in "[aéè]{0,80}") {
+        let secrets = secrets(&texts.iter().map(String::as_str).collect::<Vec<_>>());
+        let mut expected = BTreeSet::new();
+        for (start, _) in text.char_indices() {
+            let matching = texts.iter().filter(|secret| text[start..].starts_with(*secret));
+            expected.extend(matching.flat_map(|secret| start..start + secret.len()));
+        }
+        prop_assert_eq!(find(&[secrets.index()], &text).into_iter().flatten().collect::<BTreeSet<_>>(), expected);
+    }
+}

@@ -1,0 +1,57 @@
+//! Replaces copies of secrets in recorded text with their placeholders.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use crate::mask::index::{self, Index, Mode};
+use crate::mask::{rules, spellings};
+
+/// The start of a string placeholder. A number follows.
+pub(super) const PREFIX: &str = "denobridge-secret-";
+
+/// Secrets in all their spellings, each with the matching spelling of its placeholder.
+#[derive(Default)]
+pub(super) struct Substitutions {
+    index: Index<Arc<str>>,
+    secrets: HashSet<String>,
+}
+
+impl Substitutions {
+    pub(super) fn add(&mut self, secret: &str, placeholder: &str) {
+        if !self.secrets.insert(secret.to_owned()) {
+            return;
+        }
+        // JSON documents often start alike, and replacing a prefix would corrupt the others.
+        let mode = if rules::document(secret).is_some() { Mode::Complete } else { Mode::of(secret) };
+        self.insert(spellings::escaped(secret, placeholder), mode);
+        self.insert(spellings::in_base64(secret.as_bytes(), placeholder), mode);
+    }
+
+    /// Adds binary data, which can only appear in base64.
+    pub(super) fn add_bytes(&mut self, secret: &[u8], placeholder: &str) {
+        self.insert(spellings::in_base64(secret, placeholder), Mode::Prefix);
+    }
+
+    fn insert(&mut self, spellings: impl IntoIterator<Item = (String, String)>, mode: Mode) {
+        for (pattern, replacement) in spellings {
+            self.index.insert(&pattern, mode, replacement.into());
+        }
+    }
+
+    pub(super) fn has(&self, secret: &str) -> bool {
+        self.secrets.contains(secret)
+    }
+
+    /// Applies both sets of substitutions, except to the matches that `skip` selects.
+    pub(super) fn apply(&self, other: &Self, text: &str, skip: impl Fn(&str) -> bool) -> String {
+        let found = index::find(&[&self.index, &other.index], text, placeholder_length).into_iter();
+        let found = found.filter(|(range, _)| !skip(&text[range.clone()]));
+        index::splice(text, found.map(|(range, placeholder)| (range, &**placeholder)))
+    }
+}
+
+/// The length of the placeholder at the start of `text`.
+pub(super) fn placeholder_length(text: &str) -> Option<usize> {
+    let digits = text.strip_prefix(PREFIX)?.bytes().take_while(u8::is_ascii_digit).count();
+    (digits > 0).then_some(PREFIX.len() + digits)
+}

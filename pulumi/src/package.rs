@@ -1,7 +1,7 @@
 //! What is served: packages, and where they come from.
 
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, RwLock};
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -13,6 +13,7 @@ use thiserror::Error;
 
 use crate::configured::LastConfiguration;
 use crate::conventions::Conventions;
+use crate::lifecycle::SecretInputs;
 use crate::recording::SecretNames;
 
 /// What a plugin is asked to be.
@@ -89,6 +90,8 @@ pub(crate) struct LoadedPackage {
     pub(crate) capabilities: ServerCapabilities,
     /// Settings are not known yet, so the provider has not been configured: it can only be asked what it can say without.
     pub(crate) settings_unknown: AtomicBool,
+    /// The secrets in the provider's settings, which it may copy to outputs.
+    pub(crate) secret_settings: RwLock<SecretInputs>,
     /// Of a foreign provider; of others nobody asks for it.
     pub(crate) last_configuration: LastConfiguration,
     /// What recordings leave out; of what is not recorded nobody asks for it.
@@ -115,7 +118,15 @@ impl LoadedPackage {
         let (schema, capabilities) = (response.schema, response.server_capabilities);
         let settings_unknown = AtomicBool::new(false);
         let secret_names = OnceLock::new();
-        Ok(Self { served, schema, capabilities, settings_unknown, last_configuration, secret_names })
+        Ok(Self {
+            served,
+            schema,
+            capabilities,
+            settings_unknown,
+            secret_settings: RwLock::default(),
+            last_configuration,
+            secret_names,
+        })
     }
 
     /// The properties that are secret, by the package schema.

@@ -1,6 +1,7 @@
 //! The provider's own configuration: CheckConfig, DiffConfig, Configure.
 
 use std::collections::BTreeSet;
+use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 
 use denobridge_core::cty::Value;
@@ -13,7 +14,7 @@ use serde_json::Value as Json;
 
 use super::check::{Checked, failure, secret_inputs};
 use super::detailed_diff::{Change, DetailedDiff};
-use super::{CAPABILITIES, Operation, python_names};
+use super::{CAPABILITIES, Operation, SecretInputs, python_names};
 use crate::assets;
 use crate::errors::{Failure, MissingSetting};
 use crate::property_value::{PropertyMap, PropertyValue, wire};
@@ -40,7 +41,7 @@ impl Operation {
         failures.extend(missing.map(|field| {
             let name = &field.pulumi;
             let reason = if self.is_default_provider() {
-                format!("the setting is required; try `pulumi config set {}:{name} VALUE`", self.package.served.name)
+                format!("the setting is required; try `{}`", self.set_command(field))
             } else {
                 "the setting is required; set it where the program makes the provider".to_owned()
             };
@@ -51,6 +52,17 @@ impl Operation {
             failures.extend(self.told(&self.validate(&checked).await?).into_iter().map(|told| self.located(told)));
         }
         Ok((secret_settings(given, self.fields()), failures))
+    }
+
+    fn is_sensitive_setting(&self, field: &Field) -> bool {
+        let attribute = self.package.schema.provider.block.attribute(&field.terraform);
+        field.sensitive || attribute.is_some_and(planning::is_sensitive)
+    }
+
+    /// The command that sets a setting of the default provider.
+    fn set_command(&self, field: &Field) -> String {
+        let flag = if self.is_sensitive_setting(field) { " --secret" } else { "" };
+        format!("pulumi config set{flag} {}:{} VALUE", self.package.served.name, field.pulumi)
     }
 
     /// What the provider says of a setting, with the place where the user has written it.
@@ -84,15 +96,19 @@ impl Operation {
         let missing = self.missing(&config);
         if !missing.is_empty() {
             let block = &self.package.schema.provider.block;
-            let setting = |field: &&Field| MissingSetting {
-                name: format!("{}:{}", self.package.served.name, field.pulumi),
-                description: block
-                    .attribute(&field.terraform)
-                    .map(|attribute| attribute.description.text.clone())
-                    .unwrap_or_default(),
+            let setting = |field: &&Field| {
+                let attribute = block.attribute(&field.terraform);
+                let mut description = attribute.map(|attribute| attribute.description.text.clone()).unwrap_or_default();
+                if self.is_sensitive_setting(field) {
+                    // The engine's own hint would store the value in plaintext.
+                    description = format!("{description} It is sensitive: use `{}`", self.set_command(field));
+                }
+                MissingSetting { name: format!("{}:{}", self.package.served.name, field.pulumi), description }
             };
             return Err(Failure::MissingKeys(missing.iter().map(setting).collect()));
         }
+        *self.package.secret_settings.write().unwrap_or_else(PoisonError::into_inner) =
+            SecretInputs::of_provider(&config);
         let unknown = !config.is_wholly_known() && !self.conventions().configures_with_unknown_settings();
         self.package.settings_unknown.store(unknown, Ordering::Relaxed);
         if unknown {

@@ -26,6 +26,7 @@ mod read;
 mod recovery;
 mod renamed;
 mod replacement;
+mod secret_copies;
 mod stored_assets;
 mod timeouts;
 mod unasked;
@@ -39,6 +40,7 @@ pub(crate) use configure::diff_config;
 pub(crate) use diff::Edit;
 pub(crate) use invoke::Answer;
 pub(crate) use operation::{Limits, Operation, Subject, Surroundings};
+pub(crate) use secret_copies::SecretInputs;
 
 use denobridge_core::provider::ClientCapabilities;
 

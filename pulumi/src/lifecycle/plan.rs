@@ -60,7 +60,7 @@ impl Operation {
         let proposed = planning::proposed_new_state(block, &prior.value, &config);
         let request = self.plan_request(&prior, proposed, config.clone());
         let answer = self.ask(|provider, call| provider.plan_resource_change(call, request)).await?;
-        self.learn_from(&answer.diagnostics, &config);
+        self.learn_from(&config);
         let is_premature = |error| unknowns::blames_unknown_blocks(block, &config, error);
         if self.is_preview() && answer.diagnostics.has_errors() && answer.diagnostics.errors().all(is_premature) {
             self.warn_once(
@@ -163,9 +163,9 @@ impl Operation {
     }
 
     /// `value` with secrets marked: what is secret in the configuration, and, where the configuration says nothing,
-    /// what was secret in the state.
+    /// what was secret in the state. Copies of secret inputs are marked too.
     pub(crate) fn marked(&self, value: &Value, config: &Value, prior: &Value) -> Value {
-        self.fields().fields().fold(value.clone(), |value, field| {
+        let marked = self.fields().fields().fold(value.clone(), |value, field| {
             let name = &field.terraform;
             let source = match config.attribute(name) {
                 Some(configured) if !configured.is_null() => Some(configured),
@@ -178,7 +178,8 @@ impl Operation {
                 }
                 _ => value,
             }
-        })
+        });
+        self.with_copies_marked(marked, config)
     }
 
     /// The Pulumi id of a resource in this state: its own, else the name that the program gives the resource, which is

@@ -72,6 +72,8 @@ impl Operation {
             Current::Stored(found) | Current::Refreshed(found) => found,
             Current::Gone => return Ok(None),
         };
+        let (configured, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
+        let found = Prior { value: self.with_copies_marked(found.value, &configured), ..found };
         self.track(|progress| progress.refreshed = true);
         let inputs = refreshed_inputs(old_inputs, &prior.value, &found.value, self.fields());
         let mut applied = self.kept_as(id, &found)?;
@@ -161,13 +163,16 @@ impl Operation {
     }
 
     /// The state in the form in which it is kept. A resource that has no id of its own keeps the one it has, and so does
-    /// one that the Go bridge has found no id for.
+    /// one that the Go bridge has found no id for. An ID that is the secret itself, as after some imports, gives way to the
+    /// resource's name.
     fn kept_as(&self, id: &str, found: &Prior) -> Result<Applied, Failure> {
         let applied = self.kept(found)?;
         if !applied.left_out.is_empty() {
             return Err(self.failed(&applied.left_out));
         }
-        let changes = id.is_empty() || (self.own_id(&found.value).is_some() && id != GO_BRIDGE_HAS_NO_ID);
+        let changes = id.is_empty()
+            || self.reveals_secret(id, &found.value)
+            || (self.own_id(&found.value).is_some() && id != GO_BRIDGE_HAS_NO_ID);
         Ok(if changes { applied } else { Applied { id: id.to_owned(), ..applied } })
     }
 }

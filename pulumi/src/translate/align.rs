@@ -7,7 +7,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use denobridge_core::cty::{Marks, Type, Value, ValueKind};
+use denobridge_core::cty::{Type, Value, ValueKind};
+use denobridge_core::mask::carry_marks;
 
 /// `value` with the collection types, null types and exact numbers of `prior`, wherever that changes nothing but what a
 /// property value could not say. Marks of `value` stay.
@@ -129,45 +130,5 @@ fn retype_each(items: &[Value], element: &Type) -> Option<Vec<Value>> {
 /// secret in the configuration is one in the state.
 #[must_use]
 pub fn with_marks_of(value: &Value, marked: &Value) -> Value {
-    if marked.marks_deep().is_empty() {
-        return value.clone();
-    }
-    let parts = |items: &[Value]| -> Vec<Value> {
-        let marked = marked.as_elements().unwrap_or_default();
-        items
-            .iter()
-            .enumerate()
-            .map(|(index, item)| marked.get(index).map_or_else(|| item.clone(), |marked| with_marks_of(item, marked)))
-            .collect()
-    };
-    let named = |entries: &Entries| -> Entries {
-        let Some(marked) = marked.as_entries() else { return entries.clone() };
-        entries
-            .iter()
-            .map(|(key, value)| {
-                let value = marked.get(key).map_or_else(|| value.clone(), |marked| with_marks_of(value, marked));
-                (Arc::clone(key), value)
-            })
-            .collect()
-    };
-    // What lies at a place where there was a secret, but in another form (an object instead of a list), may still show
-    // it: all of it becomes a secret.
-    let comparable = matches!(
-        (value.kind(), marked.kind()),
-        (ValueKind::List(..) | ValueKind::Tuple(_) | ValueKind::Null(_), ValueKind::List(..) | ValueKind::Tuple(_))
-            | (
-                ValueKind::Map(..) | ValueKind::Object(_) | ValueKind::Null(_),
-                ValueKind::Map(..) | ValueKind::Object(_)
-            )
-    );
-    let marks = if comparable || value.is_null() { marked.marks() } else { marked.marks_deep() };
-    let marks = if value.is_null() { Marks::NONE } else { marks };
-    let rebuilt = match value.kind() {
-        ValueKind::List(ty, items) => Value::list(ty.clone(), parts(items)),
-        ValueKind::Tuple(items) => Value::tuple(parts(items)),
-        ValueKind::Map(ty, entries) => Value::map(ty.clone(), named(entries)),
-        ValueKind::Object(entries) => Value::object(named(entries)),
-        _ => value.clone(),
-    };
-    rebuilt.with_marks(value.marks()).with_marks(marks)
+    carry_marks(marked, value.clone())
 }

@@ -80,6 +80,9 @@ class Pulumi:
     def outputs(self) -> Any:
         return json.loads(self._query("stack", "output", "--json", "--show-secrets", "--stack", _STACK))
 
+    def export(self, *flags: str) -> str:
+        return self._query("stack", "export", "--stack", _STACK, *flags)
+
     def import_resources(self, wanted: Mapping[str, tuple[str, str]]) -> tuple[Any, str]:
         """Import `{name: (type, ID)}`. Return the generated code, which becomes the program, and the CLI's output."""
         entries = [

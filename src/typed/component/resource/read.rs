@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
-use denobridge_core::planning::{empty_block, same_value};
+use denobridge_core::mask::carry_marks;
+use denobridge_core::planning::empty_block;
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
 use denobridge_framework::erased::Read;
 use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
@@ -51,7 +52,8 @@ impl TypedResource {
         private::store_left_out(private, &left_out)?;
         private::store_hidden(private, &shown, &full)?;
         let object = self.with_own_attributes(layout.with_fields(&state, &shown), &found);
-        Ok(Outcome { state: Some(with_marks_of(&state, object)), diagnostics })
+        // Drop the marks that were only added for redaction.
+        Ok(Outcome { state: Some(carry_marks(&state, object.without_marks_deep())), diagnostics })
     }
 
     /// The object as the server has it, without merging it into the stored one.
@@ -136,13 +138,4 @@ impl TypedResource {
 
 pub(super) fn as_warning(diagnostic: Diagnostic) -> Diagnostic {
     Diagnostic { severity: Severity::Warning, ..diagnostic }
-}
-
-/// Unchanged attributes keep their marks. The others lose those that were only added for redaction.
-fn with_marks_of(before: &Value, object: Value) -> Value {
-    before.as_entries().into_iter().flatten().fold(object, |object, (name, former)| {
-        let value = part(&object, name);
-        let value = if same_value(value, former) { former.clone() } else { value.clone().without_marks_deep() };
-        object.with_attribute(Arc::clone(name), value)
-    })
 }

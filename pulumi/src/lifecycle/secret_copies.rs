@@ -1,0 +1,132 @@
+//! Finds secret inputs that a provider has copied to other attributes, such as `tagsAll` or a manifest's `object`.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, PoisonError};
+
+use denobridge_core::cty::{Marks, Value, ValueKind};
+use denobridge_core::mask::Secrets;
+use denobridge_core::planning::{mark_sensitive, same_value};
+
+use super::Operation;
+
+/// The marked values of a configuration.
+#[derive(Default)]
+pub(crate) struct SecretInputs {
+    /// Secrets that are long enough to recognise inside other strings.
+    long: Secrets,
+    /// Each secret with the name of its field. Under the same name, an equal value is a copy at any length.
+    named: BTreeSet<(String, String)>,
+    /// Strings that are copies under any name.
+    whole: BTreeSet<String>,
+}
+
+impl SecretInputs {
+    fn of_resource(config: &Value) -> Self {
+        let mut inputs = Self::default();
+        inputs.collect("", config, false);
+        inputs.long.add_marked(config);
+        Self { long: inputs.long.long(), ..inputs }
+    }
+
+    /// Settings apply to all resources, so a short one must not match a value that is equal by chance.
+    pub(super) fn of_provider(config: &Value) -> Self {
+        Self { whole: BTreeSet::new(), ..Self::of_resource(config) }
+    }
+
+    fn collect(&mut self, name: &str, value: &Value, inside_secret: bool) {
+        let is_secret = inside_secret || !value.marks().is_empty();
+        if is_secret && let Some(text) = text_of(value) {
+            self.whole.extend(value.as_str().map(str::to_owned));
+            self.named.insert((name.to_owned(), text));
+        }
+        children(name, value).for_each(|(name, child)| self.collect(name, child, is_secret));
+    }
+
+    fn occur_in(&self, name: &str, value: &Value) -> bool {
+        let contains = |text: &str| self.long.contains(text);
+        let is_copy = |text: String| {
+            self.whole.contains(&text) || contains(&text) || self.named.contains(&(name.to_owned(), text))
+        };
+        let in_keys = || matches!(value.kind(), ValueKind::Map(_, entries) if entries.keys().any(|key| contains(key)));
+        // A marked value is encrypted already.
+        !self.named.is_empty()
+            && value.marks().is_empty()
+            && (text_of(value).is_some_and(is_copy)
+                || in_keys()
+                || children(name, value).any(|(name, child)| self.occur_in(name, child)))
+    }
+}
+
+fn text_of(value: &Value) -> Option<String> {
+    match value.kind() {
+        ValueKind::String(text) if !text.is_empty() => Some(text.to_string()),
+        ValueKind::Number(number) => Some(number.to_string()),
+        ValueKind::Bool(flag) => Some(flag.to_string()),
+        _ => None,
+    }
+}
+
+/// The children of a value, with their field names. An element has the name of its list.
+fn children<'v>(name: &'v str, value: &'v Value) -> impl Iterator<Item = (&'v str, &'v Value)> {
+    let fields = value.as_entries().into_iter().flatten().map(|(name, field)| (&**name, field));
+    fields.chain(value.as_elements().into_iter().flatten().map(move |element| (name, element)))
+}
+
+impl Operation {
+    /// Marks each attribute that contains a secret from `config` or from the provider's settings.
+    ///
+    /// The ID stays as it is: Pulumi cannot encrypt it. So does an attribute that equals its input, which has its own marks.
+    pub(super) fn with_copies_marked(&self, value: Value, config: &Value) -> Value {
+        let own = SecretInputs::of_resource(config);
+        let settings = self.package.secret_settings.read().unwrap_or_else(PoisonError::into_inner);
+        self.fields().fields().filter(|field| !field.is_id).fold(value, |value, field| {
+            let name = &field.terraform;
+            let copy = value.attribute(name).filter(|found| {
+                (own.occur_in(name, found) || settings.occur_in(name, found))
+                    && !config.attribute(name).is_some_and(|input| same_value(input, found))
+            });
+            match copy.cloned() {
+                Some(copy) => value.with_attribute(Arc::clone(name), copy.with_marks(Marks::SECRET)),
+                None => value,
+            }
+        })
+    }
+
+    /// Whether an ID would reveal a sensitive or secret attribute of the state.
+    pub(super) fn reveals_secret(&self, id: &str, state: &Value) -> bool {
+        let marked = self.schema().map(|schema| mark_sensitive(&schema.block, state));
+        marked.is_ok_and(|marked| SecretInputs::of_resource(&marked).occur_in("id", &Value::string(id)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn short_secrets_match_whole_values_and_long_ones_match_anywhere() {
+        let secret = |value: Value| value.with_marks(Marks::SECRET);
+        let config = Value::object([
+            ("token", secret(Value::string("correct-horse"))),
+            ("code", secret(Value::string("ab"))),
+            ("port", secret(Value::number(1))),
+            ("name", Value::string("not-a-secret")),
+        ]);
+        let (resource, provider) = (SecretInputs::of_resource(&config), SecretInputs::of_provider(&config));
+        for (name, value, expected) in [
+            ("url", Value::string("https://u:correct-horse@host"), (true, true)),
+            ("code", Value::tuple([Value::string("ab")]), (true, true)),
+            ("alias", Value::string("ab"), (true, false)),
+            ("alias", Value::string("table"), (false, false)),
+            ("spec", Value::object([("port", Value::number(1))]), (true, true)),
+            ("generation", Value::number(1), (false, false)),
+            ("arn", Value::string("not-a-secret"), (false, false)),
+        ] {
+            assert_eq!(
+                (resource.occur_in(name, &value), provider.occur_in(name, &value)),
+                expected,
+                "{name}: {value:?}"
+            );
+        }
+    }
+}

@@ -17,6 +17,7 @@
 //! which links into the documentation and tools that read it rely. What only this framework's schemas know (defaults, allowed
 //! values, replacement, the text of a deprecation) is told beside it.
 
+mod escape;
 mod folder;
 mod function;
 mod kind;

@@ -2,6 +2,7 @@
 
 use denobridge_core::schema::{Description, DescriptionKind};
 
+use super::escape::contained;
 use super::sources::Example;
 use super::{Content, Documentation, Page, PageKind, Problem, Subject, function, plain, schema};
 
@@ -12,8 +13,8 @@ pub(super) const MARK: &str = "# Generated from the provider's schema. Changes a
 pub(super) fn page(documentation: &Documentation, subject: &Subject<'_>, problems: &mut Vec<Problem>) -> Page {
     let writer = PageWriter { documentation, subject };
     let mut sections = vec![writer.front_matter(), writer.title()];
-    sections.extend(writer.deprecation());
-    sections.extend(writer.description());
+    sections.extend(writer.deprecation().as_deref().map(contained));
+    sections.extend(writer.description().as_deref().map(contained));
     sections.extend(writer.examples(problems));
     match subject.content {
         Content::Schema(content) => sections.push(schema::markdown(&content.block)),

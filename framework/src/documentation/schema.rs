@@ -7,6 +7,7 @@ use denobridge_core::schema::{
     Annotations, Attribute, AttributeType, Block, IdentityAttribute, IdentitySchema, NestedBlock, Nesting,
 };
 
+use super::escape::contained;
 use super::types;
 
 const ABOUT_WRITE_ONLY: &str =
@@ -45,7 +46,7 @@ pub(super) fn identity_markdown(identity: &IdentitySchema) -> String {
 /// `head`, and after it the description, whose further lines are indented so that they stay in the same list item.
 pub(super) fn with_description(head: String, description: &str) -> String {
     let mut text = head;
-    for (index, line) in description.trim().lines().enumerate() {
+    for (index, line) in contained(description.trim()).lines().enumerate() {
         let is_flush = !line.starts_with([' ', '\t']) && !line.trim().is_empty();
         text.push_str(match index {
             0 => " ",

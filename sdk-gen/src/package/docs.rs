@@ -57,18 +57,9 @@ impl Entry<'_> {
     }
 }
 
-/// The text of a description. Pulumi reads descriptions as Markdown with short codes of its own, of which `ref` must
-/// name something in the schema or the whole schema is refused; text that only looks like one is broken up.
+/// The text of a description.
 pub(crate) fn description(description: &Description) -> String {
-    let text = description.text.trim_end();
-    let mut parts = text.split("{{%");
-    let mut out = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let is_reference = part.trim_start().trim_start_matches('/').starts_with("ref");
-        out.push_str(if is_reference { "{{ %" } else { "{{%" });
-        out.push_str(part);
-    }
-    out
+    description.text.trim_end().to_owned()
 }
 
 /// The message of a deprecation. An empty message would mean "not deprecated" to Pulumi.

@@ -1,5 +1,6 @@
 //! The package schema, as Pulumi's engine and SDK generators read it.
 
+mod comments;
 mod defaults;
 pub(crate) mod docs;
 mod elements;

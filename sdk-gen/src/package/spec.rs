@@ -6,6 +6,8 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::comments;
+
 /// Properties by their Pulumi name.
 pub(crate) type Properties = BTreeMap<String, PropertySpec>;
 
@@ -17,7 +19,7 @@ pub(crate) struct PackageSpec {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) display_name: String,
     pub(crate) version: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
+    #[serde(skip_serializing_if = "String::is_empty", serialize_with = "comments::description")]
     pub(crate) description: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) keywords: Vec<String>,
@@ -79,7 +81,7 @@ pub(crate) struct ConfigSpec {
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ResourceSpec {
-    #[serde(skip_serializing_if = "String::is_empty")]
+    #[serde(skip_serializing_if = "String::is_empty", serialize_with = "comments::description")]
     pub(crate) description: String,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) properties: Properties,
@@ -95,7 +97,7 @@ pub(crate) struct ResourceSpec {
     /// Tokens of functions that are methods, by their name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) methods: BTreeMap<&'static str, String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "comments::deprecation")]
     pub(crate) deprecation_message: Option<String>,
 }
 
@@ -103,7 +105,7 @@ pub(crate) struct ResourceSpec {
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct FunctionSpec {
-    #[serde(skip_serializing_if = "String::is_empty")]
+    #[serde(skip_serializing_if = "String::is_empty", serialize_with = "comments::description")]
     pub(crate) description: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) inputs: Option<ObjectTypeSpec>,
@@ -112,7 +114,7 @@ pub(crate) struct FunctionSpec {
     pub(crate) multi_argument_inputs: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) outputs: Option<ReturnSpec>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "comments::deprecation")]
     pub(crate) deprecation_message: Option<String>,
 }
 
@@ -132,9 +134,9 @@ pub(crate) enum ReturnSpec {
 pub(crate) struct PropertySpec {
     #[serde(flatten)]
     pub(crate) ty: TypeSpec,
-    #[serde(skip_serializing_if = "String::is_empty")]
+    #[serde(skip_serializing_if = "String::is_empty", serialize_with = "comments::description")]
     pub(crate) description: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "comments::deprecation")]
     pub(crate) deprecation_message: Option<String>,
     #[serde(skip_serializing_if = "is_false")]
     pub(crate) secret: bool,
@@ -266,7 +268,7 @@ pub(crate) enum ComplexTypeSpec {
 /// An object type. It serves inputs and outputs alike, with one list of required properties.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct ObjectTypeSpec {
-    #[serde(skip_serializing_if = "String::is_empty")]
+    #[serde(skip_serializing_if = "String::is_empty", serialize_with = "comments::description")]
     pub(crate) description: String,
     /// `object`, except for arguments of methods.
     #[serde(rename = "type")]

@@ -1,0 +1,53 @@
+//! Keeps a description from acting as HTML, or from swallowing the rest of its page.
+
+use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
+
+/// Markdown in which HTML, such as the placeholder in `<name>.example.org`, shows as text. Line breaks remain.
+pub(super) fn contained(markdown: &str) -> String {
+    let mut text = markdown.to_owned();
+    // Escaping the start of an HTML block turns its other lines into Markdown, so parse again.
+    while let Some(at) = first_tag(&text) {
+        text.replace_range(at..=at, "&lt;");
+    }
+    match open_fence(&text) {
+        Some(fence) => format!("{text}\n{fence}"),
+        None => text,
+    }
+}
+
+fn first_tag(text: &str) -> Option<usize> {
+    Parser::new(text).into_offset_iter().find_map(|(event, range)| match event {
+        Event::Html(html) | Event::InlineHtml(html) if !matches!(html.trim(), "<br>" | "<br/>" | "<br />") => {
+            Some(range.start + text.get(range)?.find('<')?)
+        }
+        _ => None,
+    })
+}
+
+/// The fence of a code block that would continue past the end of the text.
+fn open_fence(text: &str) -> Option<String> {
+    let continued = format!("{text}\n\nnext");
+    let (_, range) = Parser::new(&continued).into_offset_iter().find(|(event, range)| {
+        matches!(event, Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(_)))) && range.end == continued.len()
+    })?;
+    let block = continued.get(range)?;
+    Some(block.chars().take_while(|mark| block.starts_with(*mark)).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn html_becomes_text_and_markdown_stays() {
+        for (text, expected) in [
+            ("<script>run()</script>", "&lt;script>run()&lt;/script>"),
+            ("<!-- open\n`<code>` <name>", "&lt;!-- open\n`<code>` &lt;name>"),
+            ("a < b<br>**c** <https://example.org>", "a < b<br>**c** <https://example.org>"),
+            ("````hcl\n<a>", "````hcl\n<a>\n````"),
+            ("```\n<a>\n```", "```\n<a>\n```"),
+        ] {
+            assert_eq!(contained(text), expected);
+        }
+    }
+}

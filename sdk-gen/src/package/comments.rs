@@ -1,0 +1,79 @@
+//! Escapes descriptions and deprecation messages as they are written to a schema.
+//!
+//! Pulumi's generators paste them into comments and string literals and escape them only in part, so a provider's text could
+//! become code. Text that is safe in every language is unchanged.
+
+use std::borrow::Cow;
+
+use serde::{Serialize, Serializer};
+
+pub(super) fn description<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error> {
+    escaped_description(text).serialize(serializer)
+}
+
+pub(super) fn deprecation<S: Serializer>(text: &Option<String>, serializer: S) -> Result<S::Ok, S::Error> {
+    text.as_deref().map(escaped_deprecation).serialize(serializer)
+}
+
+fn escaped_description(text: &str) -> Cow<'_, str> {
+    if !text.contains(is_unusual) && !text.contains("\\u") && !text.contains("{{%") {
+        return Cow::Borrowed(text);
+    }
+    let text = printable(text);
+    let (mut escaped, mut is_escape) = (String::with_capacity(text.len()), false);
+    for (at, character) in text.char_indices() {
+        // Java reads `\u` as an escape even inside a comment.
+        if character == 'u' && is_escape {
+            escaped.push('\\');
+        }
+        // Pulumi rejects the whole schema if a `ref` shortcode names nothing in it.
+        let starts_reference = |rest: &str| rest.trim_start().trim_start_matches('/').starts_with("ref");
+        if character == '%' && escaped.ends_with("{{") && text.get(at + 1..).is_some_and(starts_reference) {
+            escaped.push(' ');
+        }
+        escaped.push(character);
+        is_escape = character == '\\' && !is_escape;
+    }
+    Cow::Owned(escaped)
+}
+
+/// TypeScript and Java put the message in a block comment, and Python between triple quotes.
+fn escaped_deprecation(text: &str) -> String {
+    let text = printable(text).replace('\\', "\\\\").replace("*/", "*&#47;").replace("\"\"\"", "'''");
+    format!("{}{}", escaped_description(&text), if text.ends_with('"') { " " } else { "" })
+}
+
+/// Generators start a new line comment only after `\n`, and some compilers reject control characters.
+fn printable(text: &str) -> String {
+    text.replace("\r\n", "\n").replace(['\r', '\u{85}', '\u{2028}', '\u{2029}'], "\n").replace(is_unusual, " ")
+}
+
+fn is_unusual(character: char) -> bool {
+    (character.is_control() && !matches!(character, '\n' | '\t'))
+        || matches!(character, '\u{2028}' | '\u{2029}' | '\u{feff}')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_deprecation_cannot_end_its_comment_or_string() {
+        for (text, expected) in [
+            ("Use `logs/**/*.gz`.", "Use `logs/**&#47;*.gz`."),
+            (r#"Use "size""#, r#"Use "size" "#),
+            (r#"""" + code() + """."#, "''' + code() + '''."),
+            (r"C:\users\", r"C:\\users\\"),
+            (r#"Use "size" instead."#, r#"Use "size" instead."#),
+        ] {
+            assert_eq!(escaped_deprecation(text), expected);
+        }
+    }
+
+    #[test]
+    fn a_description_cannot_end_its_comment() {
+        assert_eq!(escaped_description("a\rcode();\u{2028}b\0\r\n"), "a\ncode();\nb \n");
+        assert_eq!(escaped_description(r"\u002a/ \\u \d"), r"\\u002a/ \\u \d");
+        assert_eq!(escaped_description("{{% ref x %}} {{% examples %}}"), "{{ % ref x %}} {{% examples %}}");
+    }
+}

@@ -8,7 +8,8 @@ brief() { grep -E '^(Error|Warning|Plan|Apply complete|Destroy complete)' | sort
 said_sorted() { said | sort; }
 
 step "policy: what breaks a rule is refused in the plan"
-refused tf plan -var days=40 | grep -A5 '^Error'
+# The denial halts the run, so the outcome of any other resource would depend on timing.
+refused tf plan -var days=40 -target time_offset.later | grep -A5 '^Error'
 said_sorted
 
 step "cost: what is over the budget is planned, and not applied"

@@ -29,6 +29,10 @@ struct GoProgram {
 /// The package of a program that is written here, and not in the module that its folder pins.
 const OWN_PACKAGE: &str = ".";
 
+/// Disables inlining and debug information outside the standard library, which saves about a third of the compile time.
+/// Programs that the benchmarks measure must not use these flags.
+const FAST_COMPILATION: [&str; 2] = ["-gcflags=all=-l -dwarf=false", "-gcflags=std="];
+
 fn program(tool: Tool) -> Result<GoProgram> {
     Ok(match tool {
         Tool::Pulumi => GoProgram {
@@ -155,8 +159,12 @@ pub fn build(project: &Project, store: &Store, tool: Tool, recipe: &Recipe) -> R
     }
     let mut build = Command::new("go");
     build.current_dir(project.path(program.pin));
+    build.arg("build").env("GOGC", "400");
+    if matches!(tool, Tool::Pulumi | Tool::PulumiYaml) {
+        build.args(FAST_COMPILATION);
+    }
     // Read-only: what is built is what the committed sums say, or nothing.
-    build.args(["build", "-mod=readonly", "-ldflags", &linker_flags, "-o"]).arg(&binary).arg(program.package);
+    build.args(["-mod=readonly", "-ldflags", &linker_flags, "-o"]).arg(&binary).arg(program.package);
     // A go.work of the user's would mix other modules in.
     process::run(build.env("GOWORK", "off"))?;
     store.keep(recipe, &binary)

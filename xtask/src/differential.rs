@@ -26,8 +26,12 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
 }
 
 /// Runs the fixed seeds and the real-provider regression tests.
-pub fn check(project: &Project, tools: &Paths) -> Result<()> {
-    process::run(&mut python_module(project, tools, "pytest")?)
+pub fn check(project: &Project, tools: &Paths, include_slow: bool) -> Result<()> {
+    let mut pytest = python_module(project, tools, "pytest")?;
+    if include_slow {
+        pytest.args(["-m", "slow or not slow"]);
+    }
+    process::run(&mut pytest)
 }
 
 fn python_module(project: &Project, tools: &Paths, module: &str) -> Result<Command> {

@@ -43,7 +43,7 @@ enum Task {
     },
     /// Show one script managed by the embedded host, then by terraform and by pulumi where they are installed.
     Demo(demo::Options),
-    /// Install the tools, check style and licences, build, and run every test.
+    /// Install the tools, check style and licences, build, and run the tests.
     Test(test::Options),
     /// Run the tests that the checklists name; every item must be done and shown.
     Checklist(checklist::Options),

@@ -1,5 +1,5 @@
-//! `cargo xtask test`: everything that must hold before a change lands, with the real tools. Nothing is skipped: a missing
-//! tool fails the run.
+//! `cargo xtask test`: the checks that must pass before a change lands. A missing tool fails the run. Slow tests are reported
+//! as ignored unless `--all` is given.
 
 mod licences;
 mod links;
@@ -17,12 +17,18 @@ use crate::project::Project;
 use crate::tools::{self, Paths, Tool};
 use crate::{checklist, differential, process, released};
 
+/// The test that mounts a small file system, which many containers forbid.
+const FULL_DISK_TEST: &str = "faults::a_full_disk_is_told_and_leaves_nothing";
+
 /// What to run.
 #[derive(Args)]
 pub struct Options {
     /// Leave out formatting, lints, links and licences, for quick turns while writing.
     #[arg(long)]
     no_lint: bool,
+    /// Also run the slow tests: every re-encoded case, the cache test with the Go bridge, and the large AWS import.
+    #[arg(long)]
+    all: bool,
     /// Arguments for `cargo test`, such as a filter or `-p PACKAGE`.
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     cargo_test: Vec<String>,
@@ -38,6 +44,7 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
         wanted.extend([Tool::Python, Tool::CondaEnvironment]);
     }
     wanted.extend(Tool::for_tests());
+    wanted.extend(options.all.then_some(Tool::GoBridge));
     let mut parts = Parts::default();
     if !options.no_lint {
         parts.run("formatting, licences and links", || {
@@ -55,18 +62,20 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
             process::run(project.cargo().args(clippy))
         })?;
     }
-    parts.run("tests", || cargo_test(project, &tools, &options.cargo_test))?;
+    parts.run("tests", || cargo_test(project, &tools, options))?;
     // What was just tested in part may not even be built.
     if is_full_run {
+        parts.run("full disk", || full_disk_test(project, &tools))?;
         parts.run("names in checklists", || checklist::check_names(project))?;
         parts.run("compatibility with releases", || released::check(project, &tools))?;
-        parts.run("real providers", || differential::check(project, &tools))?;
+        parts.run("real providers", || differential::check(project, &tools, options.all))?;
     }
     parts.print();
     Ok(())
 }
 
-fn cargo_test(project: &Project, tools: &Paths, arguments: &[String]) -> Result<()> {
+fn cargo_test(project: &Project, tools: &Paths, options: &Options) -> Result<()> {
+    let arguments = &options.cargo_test;
     let mut test = project.cargo();
     // Backtraces would push the assertion messages out of a truncated log.
     test.arg("test").env("RUST_BACKTRACE", "0");
@@ -79,6 +88,26 @@ fn cargo_test(project: &Project, tools: &Paths, arguments: &[String]) -> Result<
         test.arg("--workspace");
     }
     test.args(arguments);
+    if options.all {
+        if !arguments.iter().any(|word| word == "--") {
+            test.arg("--");
+        }
+        test.args(["--include-ignored", "--skip", FULL_DISK_TEST]);
+    }
+    environment(&mut test, tools)?;
+    process::run(&mut test)
+}
+
+fn full_disk_test(project: &Project, tools: &Paths) -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    let mut mount = Command::new("unshare");
+    mount.args(["-rm", "mount", "-t", "tmpfs", "none"]).arg(folder.path());
+    if let Err(error) = process::capture(&mut mount).and_then(process::Captured::success) {
+        println!("skipped {FULL_DISK_TEST}: {error:#}");
+        return Ok(());
+    }
+    let mut test = project.cargo();
+    test.args(["test", "--workspace", "--test", "registry", "--", "--ignored", "--exact", FULL_DISK_TEST]);
     environment(&mut test, tools)?;
     process::run(&mut test)
 }

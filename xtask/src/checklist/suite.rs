@@ -123,7 +123,7 @@ impl Program {
         let runs: Vec<&[&str]> = if takes_all { vec![names] } else { names.chunks(1).collect() };
         let mut passed = BTreeSet::new();
         for names in runs {
-            let mut arguments = vec!["--exact"];
+            let mut arguments = vec!["--include-ignored", "--exact"];
             arguments.extend(names);
             let captured = self.capture(project, Some(tools), &arguments)?;
             if captured.status.success() && count_of_passed(&captured.stdout) == Some(names.len()) {

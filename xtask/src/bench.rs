@@ -4,6 +4,7 @@
 mod bridge;
 mod framework;
 mod integrations;
+mod redaction;
 mod scripts;
 mod start;
 mod table;
@@ -30,6 +31,8 @@ pub enum Bench {
     Bridge(bridge::Options),
     /// Resources under terraform with integrations, against the same without.
     Integrations(integrations::Options),
+    /// Redaction with 10,000 secrets, against 100.
+    Redaction(redaction::Options),
 }
 
 /// Runs one bench and prints its table.
@@ -40,6 +43,7 @@ pub fn run(project: &Project, bench: &Bench) -> Result<()> {
         Bench::Framework(options) => (vec![framework::run(project, options)?], options.check),
         Bench::Bridge(options) => (bridge::run(project, options)?, options.check),
         Bench::Integrations(options) => (integrations::run(project, options)?, options.check),
+        Bench::Redaction(options) => (vec![redaction::run(project, options)?], options.check),
     };
     tables.iter().for_each(print);
     let missed: usize = tables.iter().map(Table::missed).sum();

@@ -54,6 +54,13 @@ impl Context {
         self
     }
 
+    /// Adds an extension to the call, for a component that delegates to another.
+    #[must_use]
+    pub fn with_extension<T: Any + Send + Sync>(mut self, value: Arc<T>) -> Self {
+        self.call = self.call.with_extension(value);
+        self
+    }
+
     pub(crate) fn with_meta(mut self, meta: Option<Value>) -> Self {
         self.provider_meta = meta;
         self

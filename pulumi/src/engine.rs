@@ -1,8 +1,6 @@
 //! What we tell the engine while we work: its log service, reached lazily and never waited for.
 //!
-//! No secret that the engine has ever told us, and none that a provider has told us by its schema, is in any line. A foreign
-//! provider is a process of its own, where marks do not go: it may write what it was given into its log, its errors, or
-//! the error of another resource. So secrets are remembered for as long as this process lives, apart from very short ones.
+//! Every line is redacted before it is truncated and queued.
 //!
 //! Lines go into a bounded queue that one task empties. A handler that finds the queue full drops the line and counts it;
 //! the number of dropped lines is told once there is room. Waiting here could deadlock: the engine may be waiting for
@@ -10,7 +8,7 @@
 
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use denobridge_core::call::{LogLevel, LogSink, ProgressSink};
@@ -20,9 +18,10 @@ use denobridge_core::schema::Block;
 use tokio::sync::{mpsc, oneshot};
 use tonic::transport::{Channel, Endpoint};
 
-use crate::property_value::{PropertyMap, PropertyValue};
+use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::engine_client::EngineClient;
 use crate::proto::pulumirpc::{LogRequest, LogSeverity};
+use crate::redactor::Redactor;
 
 /// Lines that may wait to be sent.
 const QUEUE_LENGTH: usize = 1024;
@@ -35,7 +34,10 @@ const MESSAGE_LIMIT: usize = 64 << 10;
 
 /// The engine's log. Cloning gives another handle to the same queue.
 #[derive(Clone)]
-pub struct EngineLog(Arc<Inner>);
+pub struct EngineLog {
+    inner: Arc<Inner>,
+    redactor: Redactor,
+}
 
 struct Inner {
     address: Mutex<Option<String>>,
@@ -43,7 +45,6 @@ struct Inner {
     dropped: AtomicU64,
     /// Warnings that were told, by URN and text.
     told: Mutex<HashSet<(String, String)>>,
-    secrets: RwLock<Secrets>,
 }
 
 enum Item {
@@ -56,52 +57,43 @@ impl EngineLog {
     #[must_use]
     pub fn new(address: Option<String>) -> Self {
         let (queue, items) = mpsc::channel(QUEUE_LENGTH);
-        let inner = Arc::new(Inner {
-            address: Mutex::new(address),
-            queue,
-            dropped: AtomicU64::new(0),
-            told: Mutex::default(),
-            secrets: RwLock::default(),
-        });
+        let inner =
+            Arc::new(Inner { address: Mutex::new(address), queue, dropped: AtomicU64::new(0), told: Mutex::default() });
         tokio::spawn(Sender { inner: Arc::downgrade(&inner), connection: None }.run(items));
-        Self(inner)
+        Self { inner, redactor: Redactor::default() }
+    }
+
+    /// A handle that also redacts the short secrets of one operation.
+    pub(crate) fn for_operation(&self) -> Self {
+        Self { inner: Arc::clone(&self.inner), redactor: self.redactor.for_operation() }
     }
 
     /// The engine listens here from now on.
     pub fn set_address(&self, address: &str) {
         if !address.is_empty() {
-            *self.0.address.lock().unwrap_or_else(PoisonError::into_inner) = Some(address.to_owned());
+            *self.inner.address.lock().unwrap_or_else(PoisonError::into_inner) = Some(address.to_owned());
         }
     }
 
     /// The engine's address, if there is an engine.
     pub(crate) fn address(&self) -> Option<String> {
-        self.0.address.lock().unwrap_or_else(PoisonError::into_inner).clone().filter(|address| !address.is_empty())
+        self.inner.address.lock().unwrap_or_else(PoisonError::into_inner).clone().filter(|address| !address.is_empty())
     }
 
     /// Remembers what is secret in properties, so that it is never shown.
     pub fn learn(&self, properties: &PropertyMap) {
-        let mut found = Secrets::default();
-        properties.values().for_each(|value| collect_secrets(value, false, &mut found));
-        self.remember(&found);
+        self.redactor.add_properties(properties);
     }
 
     /// Remembers what is secret in a value of a schema, so that it is never shown.
     pub fn learn_value(&self, block: &Block, value: &Value) {
-        self.remember(&Secrets::of(block, value));
-    }
-
-    fn remember(&self, found: &Secrets) {
-        let found = found.long();
-        if !found.is_empty() {
-            self.0.secrets.write().unwrap_or_else(PoisonError::into_inner).extend(&found);
-        }
+        self.redactor.add(&Secrets::of(block, value));
     }
 
     /// The text without any secret that is known.
     #[must_use]
     pub fn masked(&self, text: &str) -> String {
-        self.0.secrets.read().unwrap_or_else(PoisonError::into_inner).mask(text).into_owned()
+        self.redactor.redact(text)
     }
 
     /// Sends a line about a resource; the empty URN stands for the whole stack.
@@ -125,7 +117,7 @@ impl EngineLog {
     }
 
     fn told(&self) -> MutexGuard<'_, HashSet<(String, String)>> {
-        self.0.told.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.told.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Shows a text in the resource's status column until the next one.
@@ -142,8 +134,8 @@ impl EngineLog {
             message.push_str(&format!("… ({rest} more bytes)"));
         }
         let request = LogRequest { severity: severity.into(), message, urn: urn.to_owned(), stream_id: 0, ephemeral };
-        if self.0.queue.try_send(Item::Line(request)).is_err() {
-            self.0.dropped.fetch_add(1, Ordering::Relaxed);
+        if self.inner.queue.try_send(Item::Line(request)).is_err() {
+            self.inner.dropped.fetch_add(1, Ordering::Relaxed);
         }
     }
 
@@ -151,7 +143,7 @@ impl EngineLog {
     pub async fn flush(&self, limit: Duration) {
         let (sent, done) = oneshot::channel();
         let flushed = async {
-            if self.0.queue.send(Item::Flush(sent)).await.is_ok() {
+            if self.inner.queue.send(Item::Flush(sent)).await.is_ok() {
                 let _ = done.await;
             }
         };
@@ -163,16 +155,6 @@ impl EngineLog {
     #[must_use]
     pub fn about(&self, urn: &str) -> Arc<ResourceLog> {
         Arc::new(ResourceLog { engine: self.clone(), urn: urn.into() })
-    }
-}
-
-/// The texts and numbers in what is a secret, however deep.
-fn collect_secrets(value: &PropertyValue, inside: bool, found: &mut Secrets) {
-    let secret = inside || value.is_secret();
-    match value.plain() {
-        PropertyValue::String(text) if secret => found.add_text(text),
-        PropertyValue::Number(number) if secret => found.add_text(&number.to_string()),
-        plain => plain.children().for_each(|child| collect_secrets(child, secret, found)),
     }
 }
 

@@ -155,10 +155,13 @@ pub(crate) fn violation_text(violation: &Violation, names: &ObjectNames) -> Stri
     )
 }
 
+/// Precedes the property path that is appended to a diagnostic.
+pub(crate) const PROPERTY_LABEL: &str = " (property `";
+
 /// Where, in the words of the program; nothing for the whole resource.
 fn at_property(path: &Path, names: &ObjectNames) -> String {
     let path = names.to_pulumi(path);
-    if path.is_root() { String::new() } else { format!(" (property `{path}`)") }
+    if path.is_root() { String::new() } else { format!("{PROPERTY_LABEL}{path}`)") }
 }
 
 /// Several texts as one message.

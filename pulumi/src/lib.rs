@@ -29,6 +29,7 @@ mod plugin;
 pub mod property_value;
 pub mod proto;
 mod recording;
+mod redactor;
 pub mod server;
 mod service;
 pub mod state;

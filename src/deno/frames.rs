@@ -15,7 +15,7 @@ use serde_json::Value;
 pub(crate) use salvage::object_id;
 
 /// Stray lines longer than this are handed on in pieces.
-const STRAY_PIECE: usize = 16 << 10;
+const STRAY_PIECE: usize = super::stderr::LONGEST_LINE;
 /// An answer behind other text on the same line starts like this (as every JSON-RPC library writes it).
 const ANSWER_START: &[u8] = b"{\"jsonrpc\"";
 /// Members that tell a damaged message from a printed object, which is dropped as stray text.

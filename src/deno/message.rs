@@ -1,6 +1,7 @@
 //! JSON-RPC messages: what we write, and what the JSON values that a script writes mean.
 
 use super::object_id;
+use denobridge_core::mask::Secrets;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -136,6 +137,14 @@ fn read_error(error: Value) -> RpcError {
         Value::String(message) => RpcError { code: INTERNAL_ERROR, message, data: None, object: None },
         other => RpcError { code: INTERNAL_ERROR, message: other.to_string(), data: None, object: None },
     }
+}
+
+/// The values that a script's response declares sensitive.
+pub(crate) fn response_secrets(result: &Value) -> Secrets {
+    let mut secrets = Secrets::default();
+    let fields = ["/sensitiveState", "/sensitiveResult", "/state/sensitive", "/result/sensitive"];
+    fields.iter().filter_map(|field| result.pointer(field)).for_each(|value| secrets.add_json(value));
+    secrets
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use super::http::Endpoint;
 use super::limits::{Limits, setting};
 use super::log::{LogLevel, LogSink};
 use super::message::INTERNAL_ERROR;
+use super::message::response_secrets;
 use super::object_id::ReportedId;
 use super::permission::Denied;
 use super::script_log::ScriptLog;
@@ -70,6 +71,7 @@ pub(crate) struct Launch {
     pub(crate) program: PathBuf,
     pub(crate) arguments: Vec<OsString>,
     pub(crate) working_directory: PathBuf,
+    pub(crate) permissions: super::Permissions,
     /// What it gets of our own environment.
     pub(crate) inherited: Inherited,
     /// Set on top of it.
@@ -194,7 +196,7 @@ impl Process {
         if answer.get("ok") == Some(&Value::Bool(true)) {
             return Ok(Announced::read(&answer));
         }
-        let mut answer = answer.to_string();
+        let mut answer = self.shared.log.masked(&answer.to_string());
         if let Some((cut, _)) = answer.char_indices().nth(200) {
             answer.truncate(cut);
             answer.push('…');
@@ -225,7 +227,7 @@ impl Process {
         default_limit: Option<Duration>,
         reported_id: Option<ReportedId>,
     ) -> Result<Value, ScriptErrorKind> {
-        self.shared.log.add_secrets(&options.secrets);
+        let short_secrets = self.shared.log.begin_call(&options.secrets);
         let mark = self.shared.stderr.mark();
         let limit = options.time_limit.or(default_limit);
         let outcome = match &self.speech {
@@ -244,7 +246,14 @@ impl Process {
             }
         };
         match outcome {
-            Ok(value) => Ok(value),
+            Ok(value) => {
+                self.shared.log.add_secrets(&response_secrets(&value).long());
+                Ok(value)
+            }
+            Err(ScriptErrorKind::Refused { error, uncaught }) => {
+                let error = Box::new(self.shared.log.masked_error(*error, &short_secrets));
+                Err(self.explain(ScriptErrorKind::Refused { error, uncaught }, mark).await)
+            }
             Err(kind) => Err(self.explain(kind, mark).await),
         }
     }
@@ -421,6 +430,7 @@ async fn spawn(
         .stderr(Stdio::piped());
     launch.inherited.apply(&mut command);
     command.envs(launch.environment.iter().map(|(name, value)| (name, value)));
+    launch.permissions.hide_denied_variables(&mut command).await;
     let spawned = crate::children::spawn_without_terminal(command, watcher)
         .await
         .map_err(|error| ScriptErrorKind::NotStarted { program: launch.program.clone(), reason: error.to_string() })?;

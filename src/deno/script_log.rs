@@ -15,8 +15,17 @@ pub(crate) struct ScriptLog {
     /// The log of the call that the process was started for; the provider's if it is not known.
     starter: Arc<dyn LogSink>,
     callers: Arc<Mutex<Callers>>,
-    /// Kept until the process ends: stderr and stray output arrive at any time, also after the call.
-    secrets: Arc<Mutex<Secrets>>,
+    secrets: Arc<Mutex<Known>>,
+}
+
+#[derive(Default)]
+struct Known {
+    /// Stored until the process exits, because a script can print them at any time.
+    lasting: Secrets,
+    /// The short secrets of running calls. Those of a finished call stay until the next one starts, for late output.
+    calls: Vec<Arc<Secrets>>,
+    /// The union of `calls`.
+    short: Secrets,
 }
 
 /// Whose calls the process serves.
@@ -64,21 +73,39 @@ impl ScriptLog {
         self.callers().idle = None;
     }
 
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.secrets.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Redacts `secrets` for the life of the process.
     pub(crate) fn add_secrets(&self, secrets: &Secrets) {
-        self.secrets.lock().unwrap_or_else(PoisonError::into_inner).extend(secrets);
+        self.known().lasting.extend(secrets);
     }
 
-    /// The text with every known secret masked. All that leaves this module, as log or as error, goes through here.
+    /// Adds the secrets of a call. Returns the short ones, which are redacted while the caller holds them.
+    #[must_use]
+    pub(crate) fn begin_call(&self, secrets: &Secrets) -> Arc<Secrets> {
+        let own = Arc::new(secrets.short());
+        let Known { lasting, calls, short } = &mut *self.known();
+        lasting.extend(&secrets.long());
+        calls.retain(|call| Arc::strong_count(call) > 1);
+        calls.push(Arc::clone(&own));
+        *short = Secrets::default();
+        calls.iter().for_each(|call| short.extend(call));
+        own
+    }
+
+    /// Redacts output that could come from any running call.
     pub(crate) fn masked(&self, text: &str) -> String {
-        self.secrets.lock().unwrap_or_else(PoisonError::into_inner).mask(text).into_owned()
+        let known = self.known();
+        known.lasting.mask_with(&known.short, text).into_owned()
     }
 
-    /// An error of a script's with every known secret masked.
-    pub(crate) fn masked_error(&self, mut error: RpcError) -> RpcError {
-        error.message = self.masked(&error.message);
-        let secrets = self.secrets.lock().unwrap_or_else(PoisonError::into_inner);
-        error.data = error.data.map(|data| secrets.mask_json(data));
-        drop(secrets);
+    /// Redacts the error of the call whose short secrets are `own`.
+    pub(crate) fn masked_error(&self, mut error: RpcError, own: &Secrets) -> RpcError {
+        let known = self.known();
+        error.message = known.lasting.mask_with(own, &error.message).into_owned();
+        error.data = error.data.map(|data| own.mask_json(known.lasting.mask_json(data)));
         error
     }
 
@@ -119,7 +146,8 @@ mod tests {
         log.add_secrets(&secrets);
         let data = serde_json::json!({"body": {"t": "PASS\"word"}, "sent": r#"{"t":"PASS\"word"}"#});
         let message = r#"HTTP 400 for body {"t":"PASS\"word"}"#.to_owned();
-        let error = log.masked_error(RpcError { code: 1, message, data: Some(data), object: None });
+        let error =
+            log.masked_error(RpcError { code: 1, message, data: Some(data), object: None }, &Secrets::default());
         assert_eq!(error.message, r#"HTTP 400 for body {"t":"(sensitive)"}"#);
         let data = serde_json::json!({"body": {"t": "(sensitive)"}, "sent": r#"{"t":"(sensitive)"}"#});
         assert_eq!(error.data, Some(data));

@@ -7,6 +7,8 @@ use tokio::sync::Notify;
 
 /// Longer lines reach the log in pieces of this size.
 const PIECE: usize = 16 << 10;
+/// Longer lines are split before they are redacted, to bound memory.
+pub(super) const LONGEST_LINE: usize = 1 << 20;
 const TAIL_LINES: usize = 64;
 const TAIL_BYTES: usize = 16 << 10;
 
@@ -21,8 +23,8 @@ impl Lines {
         let mut lines = Vec::new();
         for part in bytes.split_inclusive(|byte| *byte == b'\n') {
             let mut part = part;
-            while self.rest.len() + part.len() > PIECE {
-                let (now, later) = part.split_at(PIECE - self.rest.len());
+            while self.rest.len() + part.len() > LONGEST_LINE {
+                let (now, later) = part.split_at(LONGEST_LINE - self.rest.len());
                 self.rest.extend_from_slice(now);
                 lines.extend(self.take());
                 part = later;
@@ -45,6 +47,19 @@ impl Lines {
         self.rest.clear();
         (!line.is_empty()).then_some(line)
     }
+}
+
+/// Splits a redacted line for the log.
+pub(crate) fn pieces(mut line: &str) -> Vec<&str> {
+    let mut pieces = Vec::new();
+    while line.len() > PIECE
+        && let Some((piece, rest)) = (1..=PIECE).rev().find_map(|end| line.split_at_checked(end))
+    {
+        pieces.push(piece);
+        line = rest;
+    }
+    pieces.push(line);
+    pieces
 }
 
 /// Deno colours its errors even when they go into a pipe.
@@ -131,9 +146,9 @@ mod tests {
         assert_eq!(lines.push(b"a\r\n\nb"), ["a"]);
         assert_eq!(lines.push(b"c\nd"), ["bc"]);
         assert_eq!(lines.finish(), Some("d".into()));
-        let pieces = lines.push(&[b'x'; 100_000]);
-        assert_eq!(pieces.iter().map(String::len).collect::<Vec<_>>(), [PIECE; 6]);
-        assert_eq!(lines.push(b"\n").iter().map(String::len).sum::<usize>(), 100_000 - 6 * PIECE);
+        let long = lines.push(&vec![b'x'; LONGEST_LINE + 2]);
+        assert_eq!(pieces(&long[0]).into_iter().map(str::len).collect::<Vec<_>>(), [PIECE; LONGEST_LINE / PIECE]);
+        assert_eq!(lines.push(b"\n"), ["xx"]);
     }
 
     #[test]

@@ -34,8 +34,11 @@ mod resource;
 mod runtime;
 mod schema;
 mod schema_calls;
+pub(crate) mod sensitive_fields;
 mod settings;
 pub(crate) mod traffic;
+#[cfg(test)]
+pub(crate) mod transcript;
 mod unknown_settings;
 pub(crate) mod values;
 mod write_only;

@@ -8,10 +8,13 @@ use std::time::{Duration, Instant, SystemTime};
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::cty::Value;
+use denobridge_core::mask::Secrets;
+use denobridge_core::url::redact_urls;
 use denobridge_framework::Context;
 use serde_json::Value as Json;
 
 use super::ephemeral::Leases;
+use super::sensitive_fields::SensitiveFields;
 use super::settings::Settings;
 use super::write_only::Detection;
 use super::{configuration, traffic};
@@ -62,6 +65,7 @@ impl Runtime {
         let config_is_unknown = configuration::is_unknown(&settings.configuration);
         let script =
             ScriptSpec { configuration_digest: configuration::digest(&settings.configuration), ..settings.script };
+        let secrets = settings.configuration.secrets.clone();
         let pool = Arc::new(Pool::new(PoolOptions {
             limits: settings.limits,
             log: Arc::new(ScriptLines(Arc::clone(log))),
@@ -77,6 +81,7 @@ impl Runtime {
             script,
             is_unknown: settings.is_unknown,
             config_is_unknown,
+            secrets,
             detect_write_only_changes: settings.detect_write_only_changes,
             owner: self.owner.clone(),
             leases: Leases::default(),
@@ -102,6 +107,8 @@ pub(crate) struct Scripts {
     script: ScriptSpec,
     is_unknown: bool,
     config_is_unknown: bool,
+    /// The secrets in the provider's configuration.
+    secrets: Secrets,
     /// The provider's setting, which a resource may override.
     pub detect_write_only_changes: Detection,
     /// Who speaks for them, if not the generic components.
@@ -196,7 +203,7 @@ impl Scripts {
         } else {
             progress
         };
-        let options = CallOptions {
+        let mut options = CallOptions {
             cancel: call.cancellation().clone(),
             grace: if CHANGES.contains(&method) { self.stop_limit } else { Duration::ZERO },
             time_limit: left,
@@ -204,10 +211,13 @@ impl Scripts {
             progress: Some(progress),
             ..options
         };
+        options.secrets.extend(&self.secrets);
         let (log, began) = (call.log_sink(), Instant::now());
-        traffic::log_call(&**log, &spec.script, method, params, &options.secrets);
+        let fields = call.extension::<SensitiveFields>().unwrap_or_default();
+        let redaction = traffic::Redaction { secrets: &options.secrets, fields: &fields };
+        traffic::log_call(&**log, &spec.script, method, params, redaction);
         let outcome = self.pool.call_tracking_id(spec, method, params, &options, reported_id).await;
-        traffic::log_outcome(&**log, &spec.script, method, &outcome, began.elapsed(), &options.secrets);
+        traffic::log_outcome(&**log, &spec.script, method, &outcome, began.elapsed(), redaction);
         outcome
     }
 
@@ -268,7 +278,7 @@ impl deno::LogSink for ScriptLines {
             deno::LogLevel::Error => LogLevel::Error,
         };
         if self.0.enabled(level) {
-            self.0.log(level, "script", message, &[("script", script)]);
+            self.0.log(level, "script", &redact_urls(message), &[("script", &redact_urls(script))]);
         }
     }
 }

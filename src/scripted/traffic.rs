@@ -5,9 +5,12 @@ use std::time::Duration;
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::mask::{MASK, Secrets};
+use denobridge_core::url::redact_urls;
 use serde_json::Value as Json;
 
+use super::sensitive_fields::SensitiveFields;
 use crate::deno::ScriptError;
+use crate::deno::message::response_secrets;
 
 /// The module that these lines name.
 pub(crate) const MODULE: &str = "json-rpc";
@@ -61,7 +64,8 @@ impl<'l> Line<'l> {
     }
 
     fn write(self, sink: &dyn LogSink, script: &str) {
-        let script = ("script", script);
+        let script = redact_urls(script);
+        let script = ("script", script.as_str());
         let trace = |message, fields: &[(&str, &str)]| sink.log(LogLevel::Trace, MODULE, message, fields);
         match self {
             Self::Call { method, params } => trace("call", &[script, ("method", method), ("params", params)]),
@@ -77,8 +81,15 @@ impl<'l> Line<'l> {
     }
 }
 
+/// The values and fields to redact from one call.
+#[derive(Clone, Copy)]
+pub(super) struct Redaction<'r> {
+    pub secrets: &'r Secrets,
+    pub fields: &'r SensitiveFields,
+}
+
 /// Logs a call, if anybody wants to know.
-pub(super) fn log_call(sink: &dyn LogSink, script: &str, method: &str, params: &Json, secrets: &Secrets) {
+pub(super) fn log_call(sink: &dyn LogSink, script: &str, method: &str, params: &Json, redaction: Redaction<'_>) {
     if sink.enabled(LogLevel::Trace) {
         let mut params = params.clone();
         if EPHEMERAL_PROPS.contains(&method)
@@ -86,7 +97,7 @@ pub(super) fn log_call(sink: &dyn LogSink, script: &str, method: &str, params: &
         {
             *props = Json::from(MASK);
         }
-        Line::Call { method, params: &masked(&params, secrets) }.write(sink, script);
+        Line::Call { method, params: &masked(&params, redaction) }.write(sink, script);
     }
 }
 
@@ -102,7 +113,7 @@ pub(super) fn log_outcome(
     method: &str,
     outcome: &Result<Json, ScriptError>,
     took: Duration,
-    secrets: &Secrets,
+    redaction: Redaction<'_>,
 ) {
     if !sink.enabled(LogLevel::Trace) {
         return;
@@ -112,13 +123,13 @@ pub(super) fn log_outcome(
     }
     let milliseconds = &took.as_millis().to_string();
     match outcome {
-        Ok(result) => Line::Answer { method, result: &masked(result, secrets), milliseconds }.write(sink, script),
+        Ok(result) => Line::Answer { method, result: &masked(result, redaction), milliseconds }.write(sink, script),
         Err(error) => Line::Failure { method, error: &error.to_string(), milliseconds }.write(sink, script),
     }
 }
 
 /// JSON as text without what is secret in it.
-fn masked(json: &Json, secrets: &Secrets) -> String {
+fn masked(json: &Json, redaction: Redaction<'_>) -> String {
     fn without_members(json: &Json) -> Json {
         match json {
             Json::Array(items) => items.iter().map(without_members).collect(),
@@ -132,7 +143,12 @@ fn masked(json: &Json, secrets: &Secrets) -> String {
             other => other.clone(),
         }
     }
-    secrets.mask_json(without_members(json)).to_string()
+    let mut found = response_secrets(json);
+    let mut json = without_members(json);
+    redaction.fields.redact(&mut json, &mut found);
+    let mut secrets = found.long();
+    secrets.extend(redaction.secrets);
+    secrets.mask_json(json).to_string()
 }
 
 #[cfg(test)]
@@ -168,18 +184,19 @@ mod tests {
         let kept = Kept::default();
         let mut secrets = Secrets::default();
         secrets.add_text("hunter2");
+        let redaction = Redaction { secrets: &secrets, fields: &SensitiveFields::default() };
         let params = json!({ "props": { "url": "https://me:hunter2@host" }, "writeOnlyProps": { "pin": 1234 } });
-        log_call(&kept, "s.ts", "create", &params, &secrets);
+        log_call(&kept, "s.ts", "create", &params, redaction);
         log_progress(&kept, "s.ts", "create", "half way");
         let answer = Ok(json!({ "id": "1", "sensitiveState": { "pin": 1234 }, "state": null }));
-        log_outcome(&kept, "s.ts", "create", &answer, Duration::from_millis(12), &secrets);
+        log_outcome(&kept, "s.ts", "create", &answer, Duration::from_millis(12), redaction);
         let script = || "s.ts".to_owned();
         let failure = ScriptError { script: script(), method: None, kind: ScriptErrorKind::ShutDown };
-        log_outcome(&kept, "s.ts", "create", &Err(failure), Duration::ZERO, &secrets);
+        log_outcome(&kept, "s.ts", "create", &Err(failure), Duration::ZERO, redaction);
         let error = RpcError { code: METHOD_NOT_FOUND, message: "no".to_owned(), data: None, object: None };
         let kind = ScriptErrorKind::Refused { error: Box::new(error), uncaught: None };
         let absent = ScriptError { script: script(), method: Some("modifyPlan".to_owned()), kind };
-        log_outcome(&kept, "s.ts", "modifyPlan", &Err(absent), Duration::ZERO, &secrets);
+        log_outcome(&kept, "s.ts", "modifyPlan", &Err(absent), Duration::ZERO, redaction);
         let lines = kept.0.lock().unwrap();
         let fields: Vec<Vec<(&str, &str)>> = lines
             .iter()

@@ -19,6 +19,7 @@ use super::package::PackageScript;
 use super::permissions::Grant;
 use super::schema::{Place, markdown, only_given};
 use super::{Kind, ScriptPackage, TypedError, deprecation};
+use crate::scripted::sensitive_fields::SensitiveFields;
 use crate::scripted::{CallScript, ScriptedOptions};
 
 /// The provider of a package: a component for each script that says what it is.
@@ -150,11 +151,13 @@ impl<'p> Parts<'p> {
         Ok(self)
     }
 
-    fn script(&self, script: &PackageScript) -> Arc<Script> {
+    fn script(&self, script: &PackageScript, layout: &Layout) -> Arc<Script> {
+        let names = layout.props.iter().chain(&layout.state).flat_map(|property| property.sensitive_names());
         Arc::new(Script {
             file: script.file.clone(),
             location: script.location.clone(),
             config_file: self.package.config_file.clone(),
+            sensitive_fields: Arc::new(SensitiveFields(names.collect())),
         })
     }
 
@@ -178,7 +181,7 @@ impl<'p> Parts<'p> {
         let (member, props) = outline.props;
         let place = |member| Place::new(&script.file, member);
         Ok(Component {
-            script: self.script(script),
+            script: self.script(script, &layout),
             props: checker(props, &layout.props, &place(member))?,
             write_only: checker(outline.write_only, &layout.write_only, &place("writeOnlyProps"))?,
             layout,

@@ -219,7 +219,7 @@ impl Server {
     ) -> Result<T, Diagnostic> {
         let stop = self.stop_token();
         let cancellation = call.cancellation().child_token();
-        let call = secrets.out_of_log(self.settings().secrets.out_of_log(call.clone()));
+        let call = self.with_provider_secrets(secrets).out_of_log(call.clone());
         let call = call.with_cancellation(cancellation.clone());
         let mut handler = pin!(guarded(operation, async move { handler(call).await }));
         tokio::select! {
@@ -251,7 +251,7 @@ impl Server {
 
     /// What a component said, fit to be read: every message says which operation it was, and no secret is in it.
     fn said(&self, operation: Operation<'_>, secrets: &Secrets, diagnostics: Diagnostics) -> Diagnostics {
-        let mut named: Diagnostics = diagnostics
+        let named: Diagnostics = diagnostics
             .into_iter()
             .map(|mut diagnostic| {
                 if diagnostic.summary.is_empty() {
@@ -260,13 +260,17 @@ impl Server {
                 diagnostic
             })
             .collect();
-        named = secrets.mask_diagnostics(named);
-        self.settings().secrets.mask_diagnostics(named)
+        self.with_provider_secrets(secrets).mask_diagnostics(named)
     }
 
     fn secrets_of_text(&self, text: &str, secrets: &Secrets) -> String {
-        let masked = secrets.mask(text);
-        self.settings().secrets.mask(&masked).into_owned()
+        secrets.mask_with(&self.settings().secrets, text).into_owned()
+    }
+
+    fn with_provider_secrets(&self, secrets: &Secrets) -> Secrets {
+        let mut all = self.settings().secrets.clone();
+        all.extend(secrets);
+        all
     }
 }
 

@@ -73,7 +73,7 @@ impl Operation {
                 state.with_attribute(name, value)
             })
         });
-        self.learn_from(&response.diagnostics, &actual);
+        self.learn_from(&actual);
         if actual.is_null() {
             if reasons.is_empty() {
                 *reasons = self.broken(&rules::known_after_apply(expected, &actual));

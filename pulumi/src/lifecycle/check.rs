@@ -136,7 +136,7 @@ impl Operation {
             // A call is the only question that functions are asked.
             Some(ComponentKind::Function) => Diagnostics::new(),
         };
-        self.learn_from(&diagnostics, &checked.config);
+        self.learn_from(&checked.config);
         Ok(diagnostics)
     }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use denobridge_core::call::{PulumiStep, Speculative};
+use denobridge_core::call::{PulumiMethod, PulumiStep, Speculative};
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::rules::Violation;
 use denobridge_core::schema::Schema;
@@ -91,16 +91,31 @@ pub(crate) struct Operation {
     pub(super) deadline: Option<Instant>,
 }
 
+/// The method's name in messages.
+fn verb_of(method: PulumiMethod) -> &'static str {
+    match method {
+        PulumiMethod::CheckConfig => "check of the configuration",
+        PulumiMethod::Configure => "configure",
+        PulumiMethod::Check => "check",
+        PulumiMethod::Diff => "diff",
+        PulumiMethod::Create => "create",
+        PulumiMethod::Read => "read",
+        PulumiMethod::Update => "update",
+        PulumiMethod::Delete => "delete",
+        _ => "call",
+    }
+}
+
 impl Operation {
     /// An operation on a resource, which may be an action.
     pub(crate) fn on_resource(
-        verb: &'static str,
+        method: PulumiMethod,
         package: Arc<LoadedPackage>,
         subject: Subject,
         surroundings: Surroundings,
     ) -> Result<Self, Failure> {
         match package.served.package.names.resource(&subject.token).cloned() {
-            Some(component) => Ok(Self::new(verb, package, subject, Some(component), surroundings)),
+            Some(component) => Ok(Self::new(method, package, subject, Some(component), surroundings)),
             None => Err(unknown_resource(&package, &subject.token)),
         }
     }
@@ -114,7 +129,7 @@ impl Operation {
         match package.served.package.names.function(&token).cloned() {
             Some(component) => {
                 let subject = Subject { token, ..Subject::default() };
-                Ok(Self::new("call", package, subject, Some(component), surroundings))
+                Ok(Self::new(PulumiMethod::Invoke, package, subject, Some(component), surroundings))
             }
             None => Err(Failure::InvalidRequest(unknown(&package, "function", &token))),
         }
@@ -122,23 +137,25 @@ impl Operation {
 
     /// An operation on the provider itself.
     pub(crate) fn on_provider(
-        verb: &'static str,
+        method: PulumiMethod,
         package: Arc<LoadedPackage>,
         subject: Subject,
         surroundings: Surroundings,
     ) -> Self {
-        Self::new(verb, package, subject, None, surroundings)
+        Self::new(method, package, subject, None, surroundings)
     }
 
     fn new(
-        verb: &'static str,
+        method: PulumiMethod,
         package: Arc<LoadedPackage>,
         subject: Subject,
         component: Option<Arc<ComponentNames>>,
         surroundings: Surroundings,
     ) -> Self {
+        let verb = verb_of(method);
         let type_name = component.as_ref().map(|names| Arc::clone(&names.type_name)).unwrap_or_default();
         let Surroundings { engine, deployment, cancellation, interrupt, limits } = surroundings;
+        let engine = engine.for_operation();
         let log = engine.about(&subject.urn);
         let deadline = limits.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         // Cancelling a call to a bridged provider sends Stop, which cancels every call in its process.
@@ -148,6 +165,7 @@ impl Operation {
         };
         let call = call
             .with_subject(subject.urn.as_str())
+            .with_extension(Arc::new(method))
             .with_extension(Arc::new(PulumiStep { verb }))
             .with_progress(Arc::clone(&log) as _)
             .with_log(log);
@@ -253,7 +271,7 @@ impl Operation {
     pub(crate) fn worded(&self, text: &str) -> String {
         let provider = &self.package.served.package.names.provider;
         let wording = Wording::of(&[self.fields(), provider], self.conventions().quotes_names_as_go_does());
-        self.engine.masked(&wording.apply(text))
+        wording.apply(&self.engine.masked(text)).into_owned()
     }
 
     /// Remembers what is secret in properties, so that no message shows it.
@@ -261,11 +279,9 @@ impl Operation {
         properties.iter().for_each(|properties| self.engine.learn(properties));
     }
 
-    /// Remembers what is secret in a value that the provider has something to say about.
-    pub(crate) fn learn_from(&self, diagnostics: &Diagnostics, value: &Value) {
-        if !diagnostics.is_empty()
-            && let Ok(schema) = self.schema()
-        {
+    /// Stores the sensitive attributes of a value for redaction.
+    pub(crate) fn learn_from(&self, value: &Value) {
+        if let Ok(schema) = self.schema() {
             self.engine.learn_value(&schema.block, value);
         }
     }

@@ -7,6 +7,7 @@ use denobridge_core::CallError;
 use denobridge_core::cty::{Value, json};
 use denobridge_core::planning::{rules, same_value};
 use denobridge_core::provider::{RawState, UpgradeResourceStateRequest};
+use denobridge_core::recording::MarkedState;
 use denobridge_sdk_gen::PropertyPath;
 
 use super::{Operation, ignored, stored_assets, unknowns};
@@ -75,8 +76,9 @@ impl Operation {
             version: stored.kept.schema_version,
             raw_state: RawState { json: stored.raw.clone(), ..RawState::default() },
         };
-        let answer = self.ask(|provider, call| {
-            let answer = provider.upgrade_resource_state(call, request);
+        let call = self.call.clone().with_extension(Arc::new(MarkedState(stored.value.clone())));
+        let answer = self.ask(|provider, _| {
+            let answer = provider.upgrade_resource_state(&call, request);
             async move {
                 match answer.await {
                     // A provider without this procedure has only ever had one version.

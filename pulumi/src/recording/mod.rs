@@ -10,7 +10,7 @@ mod secrets;
 
 use std::sync::Arc;
 
-use denobridge_core::recording::{Begun, Exchange, Recorder, STRUCTURAL, Side};
+use denobridge_core::recording::{Begun, Exchange, Recorder, Side};
 use serde_json::{Value as Json, json};
 use tonic::Status;
 
@@ -41,7 +41,9 @@ impl RecordedCall {
         let (recorder, begun) = (Arc::clone(recorder), recorder.begin());
         let request = messages::request_to_json(procedure, &request.encode_to_vec()).unwrap_or_else(unreadable);
         let about = messages::About::of(&request);
-        Concealing::new(recorder.placeholders(), packages, &about, procedure).message(&mut request.clone());
+        let mut concealed = request.clone();
+        Concealing::new(recorder.placeholders(), packages, &about, procedure).message(&mut concealed);
+        recorder.placeholders().assign(about.urn.as_deref(), &concealed);
         Self { recorder, begun, procedure, request, about }
     }
 
@@ -54,7 +56,7 @@ impl RecordedCall {
         };
         let concealing = Concealing::new(recorder.placeholders(), packages, &about, procedure);
         concealing.message(&mut request);
-        recorder.placeholders().mask(&mut request, &STRUCTURAL);
+        recorder.placeholders().mask_call(about.urn.as_deref(), &mut [&mut request]);
         let concealing = concealing.of_answer();
         let conceal = |mut json: Json| {
             concealing.message(&mut json);

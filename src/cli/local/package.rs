@@ -78,7 +78,7 @@ impl Settings {
 
     /// Configures the provider of a package. `permissions` is the provider attribute of that name.
     pub async fn configure(&self, host: &Host, permissions: Json, printer: &Printer) -> Result<(), Failure> {
-        printer.redactor().watch(host.schema(), &input::value(&self.sensitive_config)?);
+        printer.redactor().watch(&input::value(&self.sensitive_config)?);
         let mut config = names::to_attributes(&host.schema().provider.block.attributes, &self.merged()?);
         config["permissions"] = permissions;
         if let Some(deno) = &self.deno {

@@ -166,9 +166,6 @@ impl Printer {
     }
 
     fn log_traffic(&self, message: &str, fields: &[(&str, &str)]) {
-        if let Some(traffic::Line::Answer { result, .. }) = traffic::Line::read(message, fields) {
-            self.redactor().learn_response(result);
-        }
         let redact = |&(name, value): &(&str, &str)| match name {
             "script" | "method" | "milliseconds" => value.to_owned(),
             _ => self.redactor().redact(value),
@@ -237,7 +234,7 @@ impl Observer for Printer {
         }
         self.line(&self.style.dim(&format!("  » {}", exchange.procedure)));
         for (name, value) in &exchange.sent {
-            self.line(&self.style.dim(&format!("      {name}: {}", show::value(value))));
+            self.line(&self.style.dim(&format!("      {name}: {}", self.value(value))));
         }
     }
 
@@ -252,7 +249,7 @@ impl Observer for Printer {
             took(&exchange.duration.as_millis().to_string())
         )));
         for (name, value) in &exchange.received {
-            self.line(&self.style.dim(&format!("      {name}: {}", show::value(value))));
+            self.line(&self.style.dim(&format!("      {name}: {}", self.value(value))));
         }
     }
 }

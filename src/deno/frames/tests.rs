@@ -175,7 +175,7 @@ fn the_object_of_a_damaged_answer_is_found() {
 #[test]
 fn long_stray_lines_come_in_pieces_and_hide_no_answer() {
     let mut framer = Framer::new(1 << 20);
-    let output = format!("{}{}\n", "x".repeat(100_000), json!({"jsonrpc": "2.0", "id": 1}));
+    let output = format!("{}{}\n", "x".repeat(2 * STRAY_PIECE), json!({"jsonrpc": "2.0", "id": 1}));
     let mut frames = Vec::new();
     for piece in output.as_bytes().chunks(1000) {
         frames.extend(framer.push(piece));
@@ -183,7 +183,7 @@ fn long_stray_lines_come_in_pieces_and_hide_no_answer() {
     }
     assert_eq!(frames.pop(), Some(Frame::Value(json!({"jsonrpc": "2.0", "id": 1}))));
     let length: usize = frames.iter().map(|frame| if let Frame::Stray(text) = frame { text.len() } else { 0 }).sum();
-    assert_eq!(length, 100_000);
+    assert_eq!(length, 2 * STRAY_PIECE);
 }
 
 #[test]

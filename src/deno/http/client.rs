@@ -3,8 +3,9 @@
 use super::super::error::ScriptErrorKind;
 use super::super::frames;
 use super::super::message::RpcError;
-use super::super::process::{CallOptions, ProgressSink};
+use super::super::process::CallOptions;
 use super::contract::Request;
+use denobridge_core::url::redact_urls;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use reqwest::{Client, Response, StatusCode, Url};
 use serde_json::Value;
@@ -124,10 +125,10 @@ impl Endpoint {
         let status = response.status().as_u16();
         if !response.status().is_success() {
             let body = self.text(response, longest).await?;
-            return Err(refused(request.error(status, &body)));
+            return Err(refused(request.error(status, &body, &options.secrets)));
         }
         if request.is_streamed() {
-            self.stream(response, options.progress.as_ref(), longest).await?;
+            self.stream(response, options, longest).await?;
             return Ok(request.result(status, Value::Null));
         }
         let text = self.text(response, longest).await?;
@@ -153,7 +154,7 @@ impl Endpoint {
     async fn stream(
         &self,
         mut response: Response,
-        progress: Option<&ProgressSink>,
+        options: &CallOptions,
         longest: usize,
     ) -> Result<(), ScriptErrorKind> {
         let mut line = Vec::new();
@@ -164,19 +165,19 @@ impl Endpoint {
                     return Err(ScriptErrorKind::TooLarge { limit: longest, object: None });
                 }
                 if part.ends_with(b"\n") {
-                    report(&line, progress)?;
+                    report(&line, options)?;
                     line.clear();
                 }
             }
         }
-        report(&line, progress)
+        report(&line, options)
     }
 }
 
 /// How much of an answer is looked through for an id.
 const HEAD: usize = 4 << 10;
 
-fn report(line: &[u8], progress: Option<&ProgressSink>) -> Result<(), ScriptErrorKind> {
+fn report(line: &[u8], options: &CallOptions) -> Result<(), ScriptErrorKind> {
     let text = String::from_utf8_lossy(line);
     if text.trim().is_empty() {
         return Ok(());
@@ -192,8 +193,8 @@ fn report(line: &[u8], progress: Option<&ProgressSink>) -> Result<(), ScriptErro
         Some(other) => other.to_string(),
         None => return Ok(()),
     };
-    if let Some(progress) = progress {
-        progress(message);
+    if let Some(progress) = &options.progress {
+        progress(options.secrets.mask(&message).into_owned());
     }
     Ok(())
 }
@@ -222,5 +223,5 @@ pub(crate) fn causes(error: &reqwest::Error) -> String {
         reason.push_str(&error.to_string());
         cause = error.source();
     }
-    if reason.is_empty() { error.to_string() } else { reason }
+    redact_urls(&if reason.is_empty() { error.to_string() } else { reason })
 }

@@ -1,6 +1,7 @@
 //! What the methods and answers of the JSON-RPC contract are in the HTTP contract.
 
 use super::super::message::{METHOD_NOT_FOUND, RpcError};
+use denobridge_core::mask::Secrets;
 use serde_json::{Map, Value, json};
 
 /// A request that stands for a call.
@@ -107,7 +108,7 @@ impl Request {
     }
 
     /// The error of an answer that is no success.
-    pub(super) fn error(&self, status: u16, body: &str) -> RpcError {
+    pub(super) fn error(&self, status: u16, body: &str, secrets: &Secrets) -> RpcError {
         if status == NOT_FOUND && self.is_optional() {
             let message = format!("there is no /{}", self.path);
             return RpcError { code: METHOD_NOT_FOUND, message, data: None, object: None };
@@ -117,7 +118,7 @@ impl Request {
             Some(Value::String(text)) => text.clone(),
             Some(Value::Null) => String::new(),
             Some(other) => other.to_string(),
-            None => body.trim().chars().take(LONGEST_BODY).collect(),
+            None => secrets.mask(body).trim().chars().take(LONGEST_BODY).collect(),
         };
         let mut message = if said.is_empty() { format!("/{} answered with status {status}", self.path) } else { said };
         if status == UNPROCESSABLE && matches!(self.kind, Kind::Update { .. }) {

@@ -50,11 +50,12 @@ async fn every_method_of_the_life_cycle() {
     ];
     let lines: Arc<Mutex<Vec<String>>> = Arc::default();
     let kept = Arc::clone(&lines);
-    let progress =
+    let mut progress =
         CallOptions { progress: Some(Arc::new(move |line| kept.lock().unwrap().push(line))), ..CallOptions::default() };
+    progress.secrets.add_text("two");
     let params = json!({ "props": {} });
     answers.push(served.bench.pool.call(&served.spec, "invoke", &params, &progress).await.unwrap());
-    assert_eq!(*lines.lock().unwrap(), ["one", "two"]);
+    assert_eq!(*lines.lock().unwrap(), ["one", "(sensitive)"]);
     let answers: Vec<String> = answers.iter().map(Value::to_string).collect();
     insta::assert_snapshot!(answers.join("\n"), @r#"
     {"id":"k","state":{"made":true}}

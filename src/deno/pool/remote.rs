@@ -6,6 +6,7 @@ use super::super::log::LogLevel;
 use super::super::process::CallOptions;
 use super::super::script_log::ScriptLog;
 use super::{Pool, ScriptSpec};
+use denobridge_core::mask::Secrets;
 use serde_json::Value;
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -74,7 +75,7 @@ fn explained(kind: ScriptErrorKind, log: &ScriptLog) -> ScriptErrorKind {
             ScriptErrorKind::NotAdmitted { status: u16::try_from(error.code).unwrap_or_default() }
         }
         ScriptErrorKind::Refused { error, uncaught } => {
-            ScriptErrorKind::Refused { error: Box::new(log.masked_error(*error)), uncaught }
+            ScriptErrorKind::Refused { error: Box::new(log.masked_error(*error, &Secrets::default())), uncaught }
         }
         ScriptErrorKind::Unreachable { address, reason, is_remote } => {
             log.write(LogLevel::Debug, &format!("{address} cannot be reached: {reason}"));

@@ -75,9 +75,6 @@ impl Process {
             _ = self.shared.ended() => Err(self.shared.why_ended()),
         };
         match outcome {
-            Err(ScriptErrorKind::Refused { error, uncaught }) => {
-                Err(ScriptErrorKind::Refused { error: Box::new(self.shared.log.masked_error(*error)), uncaught })
-            }
             Err(unreachable @ ScriptErrorKind::Unreachable { .. }) => {
                 match tokio::time::timeout(END, self.shared.ended()).await {
                     Ok(_) => Err(self.shared.why_ended()),

@@ -5,7 +5,7 @@ use super::super::log::LogLevel;
 use super::super::message::{self, METHOD_NOT_FOUND, Message, RpcError};
 use super::super::object_id::{self, ReportedId};
 use super::super::script_log::ScriptLog;
-use super::super::stderr::Tail;
+use super::super::stderr::{self, Tail};
 use super::ProgressSink;
 use super::input::Input;
 use serde_json::{Value, json};
@@ -180,9 +180,10 @@ impl Shared {
     }
 
     pub(super) fn stderr_line(&self, level: LogLevel, line: &str) {
-        let line = self.log.masked(line);
-        self.log.write(level, &line);
-        self.stderr.push(line);
+        for piece in stderr::pieces(&self.log.masked(line)) {
+            self.log.write(level, piece);
+            self.stderr.push(piece.to_owned());
+        }
     }
 
     /// A line on stdout that is no message: remarked on, never a reason to fail while the answer can still come.
@@ -240,7 +241,7 @@ impl Shared {
         let call = self.state().calls.remove(&id);
         match call {
             // The caller may have gone in the meantime.
-            Some(call) => drop(call.reply.send(outcome.map_err(|error| self.refused(error)))),
+            Some(call) => drop(call.reply.send(outcome.map_err(refused))),
             // A call that waits in vain then shows it.
             None => {
                 let what = format!("(an answer with the id {id}, for which no call waits)");
@@ -257,17 +258,13 @@ impl Shared {
         let call = if state.calls.len() == 1 { state.calls.pop_first() } else { None };
         drop(state);
         match (call, outcome) {
-            (Some((_, call)), Err(error)) => drop(call.reply.send(Err(self.refused(error)))),
+            (Some((_, call)), Err(error)) => drop(call.reply.send(Err(refused(error)))),
             (Some((id, call)), Ok(_)) => {
                 self.state().calls.insert(id, call);
                 self.remark("ignored an answer without an id");
             }
             (None, _) => self.remark("ignored an answer without an id"),
         }
-    }
-
-    fn refused(&self, error: RpcError) -> ScriptErrorKind {
-        ScriptErrorKind::Refused { error: Box::new(self.log.masked_error(error)), uncaught: None }
     }
 
     /// Handles a notification from the script, and responds if it was sent as a request.
@@ -395,6 +392,11 @@ impl Drop for InFlight<'_> {
             self.shared.use_up();
         }
     }
+}
+
+/// The caller redacts the error, with the secrets of its own call.
+fn refused(error: RpcError) -> ScriptErrorKind {
+    ScriptErrorKind::Refused { error: Box::new(error), uncaught: None }
 }
 
 /// The id of a damaged message, if its beginning has one.

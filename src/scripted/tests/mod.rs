@@ -7,6 +7,7 @@ mod example;
 mod kinds;
 mod life;
 mod planning;
+mod redaction;
 mod reported_id;
 mod settings;
 mod unknown_settings;

@@ -10,6 +10,7 @@ use denobridge_framework::Context;
 
 use crate::deno::Permissions;
 use crate::scripted::Scripts;
+use crate::scripted::sensitive_fields::SensitiveFields;
 
 /// A script of a package.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,6 +21,8 @@ pub(in crate::typed) struct Script {
     pub location: String,
     /// The Deno configuration that it is run with.
     pub config_file: Option<String>,
+    /// The fields to redact from the trace log.
+    pub sensitive_fields: Arc<SensitiveFields>,
 }
 
 /// What components get from the configured provider.
@@ -34,7 +37,10 @@ impl Script {
     /// The circumstances of an operation as the generic component expects them.
     pub fn context(&self, context: &Context) -> Context {
         let data = context.provider_data::<PackageData>();
-        context.clone().with_provider_data(data.map(|data| Arc::clone(&data.scripts) as _))
+        context
+            .clone()
+            .with_extension(Arc::clone(&self.sensitive_fields))
+            .with_provider_data(data.map(|data| Arc::clone(&data.scripts) as _))
     }
 
     /// What a user of the generic component with this schema would write: which script it is, and `members`.

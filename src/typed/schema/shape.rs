@@ -75,6 +75,19 @@ pub(in crate::typed) struct Facts {
 }
 
 impl Property {
+    /// The script's name for this property if it is sensitive, or else those of the sensitive properties inside it.
+    pub fn sensitive_names(&self) -> Vec<Arc<str>> {
+        let mut shape = &self.shape;
+        while let Shape::List(element) | Shape::Map(element) = shape {
+            shape = element;
+        }
+        match shape {
+            _ if self.facts.sensitive => vec![Arc::clone(&self.script)],
+            Shape::Object(properties) => properties.iter().flat_map(Self::sensitive_names).collect(),
+            _ => Vec::new(),
+        }
+    }
+
     /// Puts words in front of its name in Terraform, where it is a property of a whole and cannot have its own.
     pub fn prefix_in_terraform(&mut self, words: &str) {
         self.terraform = format!("{words}_{}", self.terraform.trim_start_matches('_')).into();

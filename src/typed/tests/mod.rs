@@ -8,6 +8,7 @@ mod life;
 mod moved;
 mod names;
 mod planning;
+mod redaction;
 mod stored;
 
 use std::path::PathBuf;

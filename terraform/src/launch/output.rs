@@ -18,8 +18,11 @@ use crate::proto::plugin::grpc_stdio_client::GrpcStdioClient;
 /// Lines kept of the end. A Go panic of one goroutine has about as many.
 const KEPT_LINES: usize = 60;
 
-/// Longest line that is kept or logged in one piece, in bytes; the rest of it is a line of its own.
-const LONGEST_LINE: usize = 16 << 10;
+/// Longer lines are split. The log redacts each piece separately, so the limit must exceed any ordinary line.
+const LONGEST_LINE: usize = 1 << 20;
+
+/// Longer lines are omitted from errors. Truncating one before it is redacted could expose the start of a secret.
+const LONGEST_KEPT_LINE: usize = 16 << 10;
 
 /// How long output may still come after the process ended. What it started may hold the pipe open for ever.
 const SETTLE_LIMIT: Duration = Duration::from_millis(200);
@@ -79,18 +82,19 @@ impl Output {
             // Plugins that do not know the service are as good.
             let Ok(stream) = GrpcStdioClient::new(channel).stream_stdio(()).await else { return };
             let mut stream = stream.into_inner();
-            let mut rest = String::new();
+            // Decoded by line, because a chunk can end inside a character.
+            let mut line = Vec::new();
             while let Ok(Some(chunk)) = stream.message().await {
-                rest.push_str(&String::from_utf8_lossy(&chunk.data));
-                let complete = rest.rfind('\n').map_or(0, |end| end + 1);
-                rest[..complete].lines().for_each(|line| output.line(line.trim_end()));
-                rest.drain(..complete);
-                if rest.len() > LONGEST_LINE {
-                    output.line(&std::mem::take(&mut rest));
+                for part in chunk.data.split_inclusive(|byte| *byte == b'\n') {
+                    line.extend_from_slice(part);
+                    if line.ends_with(b"\n") || line.len() > LONGEST_LINE {
+                        output.line(String::from_utf8_lossy(&line).trim_end());
+                        line.clear();
+                    }
                 }
             }
-            if !rest.is_empty() {
-                output.line(&rest);
+            if !line.is_empty() {
+                output.line(&String::from_utf8_lossy(&line));
             }
         });
     }
@@ -148,7 +152,8 @@ impl Output {
             }
             kept.lines.pop_front();
         }
-        kept.lines.push_back(line.to_owned());
+        let fits = line.len() <= LONGEST_KEPT_LINE;
+        kept.lines.push_back(if fits { line.to_owned() } else { format!("(omitted a line of {} bytes)", line.len()) });
     }
 }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Value;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
-use denobridge_core::recording::{Begun, Exchange, Recorder, Side, error_to_json};
+use denobridge_core::recording::{Begun, Exchange, MarkedState, Recorder, Side, error_to_json};
 use denobridge_core::{Call, CallError, DynamicValue, Provider};
 use futures::StreamExt as _;
 use prost::Message as _;
@@ -107,7 +107,7 @@ impl Recording {
             name: Some(name.to_owned()).filter(|name| !name.is_empty()),
             subject: call.subject().map(str::to_owned),
             request: None,
-            marked: Vec::new(),
+            marked: call.extension::<MarkedState>().map(|state| state.0.clone()).into_iter().collect(),
         }
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use denobridge_core::DynamicValue;
-use denobridge_core::cty::Type;
+use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::is_sensitive;
 use denobridge_core::recording::{self, Placeholders};
 use denobridge_core::schema::{Attribute, AttributeType, Block};
@@ -21,23 +21,47 @@ pub(super) fn readable(shape: Option<&Shape<'_>>, mut json: Json, secrets: Optio
     }
     let Some((secrets, shape)) = secrets.zip(shape) else { return json };
     let Some(block) = shape.block() else { return json };
-    match bytes.and_then(|bytes| DynamicValue::Json(bytes).decode(&shape.ty()).ok()) {
-        Some(value) => {
-            // What is told here is found in the JSON when the line is written.
-            let _ = recording::to_json(&secrets.marked(shape, value), &shape.ty(), secrets.placeholders);
-        }
-        None => {
-            let mut names = BTreeSet::new();
-            collect(block, &mut names);
-            replace_named(&mut json, &names, secrets.placeholders);
-        }
+    if let Some(value) = bytes.and_then(|bytes| DynamicValue::Json(bytes).decode(&shape.ty()).ok()) {
+        let value = secrets.marked(shape, value);
+        // Registers the secrets and attribute names, as for any other value.
+        let _ = recording::to_json(&value, &shape.ty(), secrets.placeholders);
+        replace_marked(&mut json["json"], &value, &shape.ty(), secrets.placeholders);
+        return json;
     }
-    for attribute in block.attributes.iter().filter(|attribute| is_sensitive(attribute)) {
-        if let Some(stored) = json.get_mut("json").and_then(|state| state.get_mut(&*attribute.name)) {
-            replace(stored, &attribute.implied_type(), secrets.placeholders);
-        }
-    }
+    let mut names = BTreeSet::new();
+    collect(block, &mut names);
+    replace_named(&mut json, &names, secrets.placeholders);
     json
+}
+
+/// Replaces the parts of `stored` that are marked in `value`, its decoded form.
+fn replace_marked(stored: &mut Json, value: &Value, ty: &Type, placeholders: &Placeholders) {
+    if !value.marks().is_empty() {
+        return replace(stored, ty, placeholders);
+    }
+    match (ty, stored) {
+        (Type::Dynamic, stored) => {
+            if let Some(inner) = stored.get_mut("value") {
+                replace_marked(inner, value, &value.ty(), placeholders);
+            }
+        }
+        (_, Json::Array(items)) => {
+            let types: &[Type] = if let Type::Tuple(types) = ty { types } else { &[] };
+            let types = types.iter().chain(ty.element().into_iter().cycle());
+            for ((stored, item), ty) in items.iter_mut().zip(value.children()).zip(types) {
+                replace_marked(stored, item, ty, placeholders);
+            }
+        }
+        (_, Json::Object(fields)) => {
+            for (name, field) in value.as_entries().into_iter().flatten() {
+                let ty = ty.element().or_else(|| ty.as_object()?.attributes.get(name));
+                if let Some((stored, ty)) = fields.get_mut(&**name).zip(ty) {
+                    replace_marked(stored, field, ty, placeholders);
+                }
+            }
+        }
+        _ => {}
+    }
 }
 
 /// The names of everything that is secret in a block, however deep.

@@ -269,3 +269,16 @@ fn stored_state_stays_one_without_its_secrets() {
     let secret = "denobridge-secret-1";
     assert_eq!(oldest["flatmap"], json!({"name": "visible", "token": secret, "inner.0.token": secret}));
 }
+
+#[test]
+fn marked_parts_of_stored_state_are_replaced_at_any_length() {
+    let state = json!({"name": "7", "tags": {"note": "7"}}).to_string();
+    let raw_state = Some(pb::RawState { json: state.into_bytes().into(), ..pb::RawState::default() });
+    let request = pb::upgrade_resource_state::Request { raw_state, ..Default::default() };
+    let marked = entry(Value::string("a1"), "7", Value::string("7").with_marks(Marks::SECRET));
+    let secrets = Secrets { placeholders: &Placeholders::default(), marked: &[marked] };
+    let about = About { schema: &schema(), procedure: "UpgradeResourceState", name: "vault_entry" };
+    let input = messages::method(6, about.procedure).unwrap().input();
+    let json = messages::to_json(&request.encode_to_vec(), &input, about, Some(&secrets)).unwrap();
+    assert_eq!(json["raw_state"]["json"], json!({"name": "7", "tags": {"note": "denobridge-secret-1"}}));
+}

@@ -22,7 +22,7 @@ impl Operation {
         let answer = self.ask(|provider, call| provider.read_data_source(call, request)).await?;
         let found = self.decode(&answer.state, &schema.implied_type());
         if let Ok(found) = &found {
-            self.learn_from(&answer.diagnostics, found);
+            self.learn_from(found);
         }
         self.settle(&answer.diagnostics)?;
         self.require(&rules::deferral(false, answer.deferred))?;

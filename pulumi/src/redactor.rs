@@ -1,0 +1,91 @@
+//! The secrets to redact from messages for the engine.
+//!
+//! A provider may repeat one resource's secret in its log or in another resource's error, so long secrets are stored for
+//! the life of the process. Short ones apply only to the operation that received them.
+
+use std::sync::{Arc, PoisonError, RwLock};
+
+use denobridge_core::mask::Secrets;
+
+use crate::errors::PROPERTY_LABEL;
+use crate::property_value::{PropertyMap, PropertyValue};
+use crate::state::META;
+use crate::state::go_bridge::DELTA;
+use crate::state::own::SENSITIVE_META;
+
+/// Internal records are encrypted as a whole, but consist of keywords and copies of the other properties.
+const RECORDS: [&str; 3] = [META, SENSITIVE_META, DELTA];
+
+/// Clones share their secrets.
+#[derive(Clone, Default)]
+pub(crate) struct Redactor {
+    process: Arc<RwLock<Secrets>>,
+    operation: Option<Arc<RwLock<Secrets>>>,
+}
+
+impl Redactor {
+    /// A redactor that also stores the short secrets of one operation.
+    pub(crate) fn for_operation(&self) -> Self {
+        Self { process: Arc::clone(&self.process), operation: Some(Arc::default()) }
+    }
+
+    pub(crate) fn add_properties(&self, properties: &PropertyMap) {
+        let mut found = Secrets::default();
+        for (_, value) in properties.iter().filter(|(name, _)| !RECORDS.contains(&name.as_str())) {
+            collect(value, false, &mut found);
+        }
+        self.add(&found);
+    }
+
+    pub(crate) fn add(&self, secrets: &Secrets) {
+        self.process.write().unwrap_or_else(PoisonError::into_inner).extend(&secrets.long());
+        if let Some(operation) = &self.operation {
+            operation.write().unwrap_or_else(PoisonError::into_inner).extend(&secrets.short());
+        }
+    }
+
+    /// Redacts a message, but not the property names in the paths of its diagnostics.
+    pub(crate) fn redact(&self, message: &str) -> String {
+        let short = self.operation.as_ref().map(|short| short.read().unwrap_or_else(PoisonError::into_inner).clone());
+        let short = short.unwrap_or_default();
+        let long = self.process.read().unwrap_or_else(PoisonError::into_inner);
+        let mut redacted = String::with_capacity(message.len());
+        let mut rest = message;
+        while let Some((text, labelled)) = rest.split_once(PROPERTY_LABEL)
+            && let Some((path, _)) = labelled.split_once('`')
+        {
+            redacted.extend([&long.mask_with(&short, text), PROPERTY_LABEL, &long.mask_key(path)]);
+            rest = &labelled[path.len()..];
+        }
+        redacted.push_str(&long.mask_with(&short, rest));
+        redacted
+    }
+}
+
+/// Collects the strings and numbers in secrets, at any depth.
+fn collect(value: &PropertyValue, inside_secret: bool, found: &mut Secrets) {
+    let secret = inside_secret || value.is_secret();
+    match value.plain() {
+        PropertyValue::String(text) if secret => found.add_text(text),
+        PropertyValue::Number(number) if secret => found.add_text(&number.to_string()),
+        plain => plain.children().for_each(|child| collect(child, secret, found)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_long_secrets_reach_other_operations_and_names_are_unchanged() {
+        let process = Redactor::default();
+        let (own, other) = (process.for_operation(), process.for_operation());
+        let secrets = [("pin", "42"), ("user", "admin"), ("password", "password"), (DELTA, "object")];
+        let secrets =
+            secrets.map(|(name, text)| (name.to_owned(), PropertyValue::String(text.to_owned()).into_secret()));
+        own.add_properties(&secrets.into());
+        let message = "object 42 admin password (property `admin[42].password`)";
+        assert_eq!(own.redact(message), "object (sensitive) (sensitive) (sensitive) (property `admin[42].password`)");
+        assert_eq!(other.redact(message), "object 42 admin (sensitive) (property `admin[42].password`)");
+    }
+}

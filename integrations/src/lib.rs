@@ -20,6 +20,7 @@ pub mod protocol;
 pub mod redaction;
 pub mod report;
 pub mod run;
+mod saved_plan;
 mod state_file;
 pub mod wrapper;
 

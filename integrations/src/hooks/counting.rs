@@ -4,7 +4,7 @@ use crate::protocol::{Action, Counts};
 
 impl Counts {
     /// Counts what is to happen, or has happened, to one instance.
-    pub(super) fn add(&mut self, action: Action) {
+    pub(crate) fn add(&mut self, action: Action) {
         *match action {
             Action::Create => &mut self.create,
             Action::Update => &mut self.update,

@@ -133,7 +133,7 @@ pub struct Resource {
     pub address_source: AddressSource,
     /// The path of Terraform's module that it is in, where it is known.
     pub module_path: Option<Arc<str>>,
-    /// Terraform's key of a deposed object; never known to a provider.
+    /// Terraform's key of a deposed object; known only for saved plans.
     pub deposed_key: Option<Arc<str>>,
     /// Pulumi's URN.
     pub urn: Option<Arc<str>>,
@@ -151,7 +151,7 @@ pub struct Resource {
 pub enum AddressSource {
     /// Pulumi says it.
     Urn,
-    /// Terraform says it, in what it writes with `-json`.
+    /// From the JSON output of Terraform: a saved plan, or a command with `-json`.
     Stream,
     /// It is that of the only object in a local state file with this type and id: a guess.
     State,

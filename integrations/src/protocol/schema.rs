@@ -129,7 +129,10 @@ fn further(hook: Hook, generator: &mut SchemaGenerator, members: &mut Vec<(&'sta
         _ => {}
     }
     match hook {
-        Hook::PostPlan => members.push(("requires_replace", paths(), Sometimes)),
+        Hook::PostPlan => {
+            members.push(("requires_replace", paths(), Sometimes));
+            members.push(("action_reason", json!({ "type": "string" }), Sometimes));
+        }
         Hook::PreRefresh | Hook::PostRefresh => members.push(("import", json!({ "type": "boolean" }), Sometimes)),
         _ => {}
     }

@@ -27,6 +27,18 @@ impl HostProcess {
         Self { id, started: started(id).unwrap_or(0), arguments: arguments(id) }
     }
 
+    /// The running process with this [`name`](Self::name).
+    #[cfg(target_os = "linux")]
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        let id = name.split_once('-')?.0.parse().ok()?;
+        Some(Self { id, started: started(id)?, arguments: arguments(id) }).filter(|process| process.run_id() == name)
+    }
+
+    #[cfg(target_os = "linux")]
+    pub(crate) fn proc_directory(&self) -> std::path::PathBuf {
+        format!("/proc/{}", self.id).into()
+    }
+
     /// What tells this process from others, where processes know their parents.
     #[must_use]
     pub fn name(&self) -> Option<String> {

@@ -14,6 +14,7 @@
 mod endpoint;
 mod operation;
 mod remote;
+mod review;
 mod server;
 mod stream;
 mod wire;

@@ -23,12 +23,26 @@ use crate::Hook;
 use crate::configuration::FailMode;
 use crate::engine::{Engine, Label, Outcome, Question, Who};
 use crate::protocol::{Counts, Host, HostKind, Operation as AskedFor, Phase, Run, Stage, StageEvent};
+use crate::saved_plan::SavedPlan;
+
+/// Names of integrations, or source addresses of providers.
+type Names = BTreeSet<Arc<str>>;
 
 /// A provider process: its connection, and the host that it belongs to.
 #[derive(Clone, Debug)]
 pub(super) struct Peer {
     pub(super) connection: u64,
     pub(super) host: Arc<str>,
+}
+
+impl Peer {
+    /// Connections of provider processes are numbered from 1.
+    const SAVED_PLAN: u64 = 0;
+
+    /// Stands in for the providers of `host` while its saved plan is reviewed.
+    pub(super) fn saved_plan(host: &Arc<str>) -> Self {
+        Self { connection: Self::SAVED_PLAN, host: Arc::clone(host) }
+    }
 }
 
 /// The stages of a run.
@@ -101,6 +115,8 @@ struct Walk {
     /// Which have been through it.
     ended: BTreeSet<Arc<str>>,
     is_complete: bool,
+    /// The plan file of this stage, which is more exact than `counts`.
+    saved: Option<Arc<SavedPlan>>,
 }
 
 impl Walk {
@@ -113,6 +129,7 @@ impl Walk {
             open: BTreeSet::new(),
             ended: BTreeSet::new(),
             is_complete: false,
+            saved: None,
         }
     }
 
@@ -166,9 +183,11 @@ impl Operation {
         let host = by_process
             .entry(Arc::clone(&peer.host))
             .or_insert_with(|| OneHost::new(stage.run.clone(), stage.host.clone()));
-        host.connections.insert(peer.connection);
-        let all = self.engine.configuration().integrations.iter();
-        host.met.extend(all.filter(|one| one.is_for(&stage.provider)).map(|one| Arc::clone(&one.name)));
+        if peer.connection != Peer::SAVED_PLAN {
+            host.connections.insert(peer.connection);
+            let all = self.engine.configuration().integrations.iter();
+            host.met.extend(all.filter(|one| one.is_for(&stage.provider)).map(|one| Arc::clone(&one.name)));
+        }
         let provider = &stage.provider;
         let key = (peer.connection, Arc::clone(provider));
         match stage.hook {
@@ -209,6 +228,16 @@ impl Operation {
             }
             Hook::ApplyStageStart => {
                 self.complete_plan(host, refused).await;
+                if cfg!(not(target_os = "linux"))
+                    && host.run.host == HostKind::Terraform
+                    && host.plan.is_none()
+                    && host.apply.is_none()
+                {
+                    (self.tell)(&Diagnostic::warning(
+                        "integrations did not check the saved plan that this command applies",
+                        "hint: run `denobridge run -- terraform apply FILE` directly, not through a script",
+                    ));
+                }
                 let mut walk = host.apply.take().unwrap_or_else(|| Walk::new(1));
                 walk.open.insert(key);
                 let outcome = self.start(&mut walk.started, host, &stage, 1, log).await;
@@ -285,6 +314,34 @@ impl Operation {
         }
     }
 
+    /// The pass of a host's current plan stage.
+    pub(super) async fn plan_pass(&self, host: &str) -> u32 {
+        let hosts = self.hosts.lock().await;
+        hosts.by_process.get(host).and_then(|host| host.plan.as_ref()).map_or(1, |walk| walk.pass)
+    }
+
+    /// Completes a host's plan stage with the contents of its plan file. Returns whether the run is still free of refusals.
+    pub(super) async fn complete_saved_plan(&self, host: &str, plan: Arc<SavedPlan>) -> bool {
+        let mut hosts = self.hosts.lock().await;
+        let Hosts { by_process, refused } = &mut *hosts;
+        if let Some(host) = by_process.get_mut(host)
+            && let Some(walk) = &mut host.plan
+        {
+            walk.saved = Some(plan);
+            // A plan policy also guards providers that are not wrapped.
+            let hooks = [Hook::PrePlan, Hook::PostPlan, Hook::PlanStageComplete];
+            let checks_plans = |name: &&Arc<str>| hooks.iter().any(|hook| self.engine.subscribes(name, *hook));
+            host.met.extend(walk.started.told.iter().filter(checks_plans).cloned());
+            self.complete_plan(host, refused).await;
+        }
+        !*refused
+    }
+
+    /// Makes the run fail, even if its command succeeds.
+    pub(super) async fn refuse(&self) {
+        self.hosts.lock().await.refused = true;
+    }
+
     /// A provider process has ended.
     pub(super) async fn closed(&self, peer: &Peer) {
         let mut hosts = self.hosts.lock().await;
@@ -318,7 +375,7 @@ impl Operation {
 
     /// A hard integration that nothing was asked about guards nothing, which nobody may have meant.
     fn tell_of_absent(&self, hosts: &Hosts) {
-        if self.asked_for == AskedFor::Unknown {
+        if self.asked_for == AskedFor::Unknown || hosts.refused {
             return;
         }
         let is_met = |name: &Arc<str>| hosts.by_process.values().any(|host| host.met.contains(name));
@@ -360,7 +417,7 @@ impl Operation {
         if std::mem::replace(&mut walk.is_complete, true) {
             return walk;
         }
-        let event = StageEvent {
+        let event = || StageEvent {
             counts: Some(walk.counts),
             duration_ms: Some(u64::try_from(walk.began.elapsed().as_millis()).unwrap_or(u64::MAX)),
             summary: Some(walk.counts.summary(hook == Hook::ApplyStageComplete)),
@@ -371,10 +428,28 @@ impl Operation {
                 .filter(|_| hook == Hook::PlanStageComplete),
             ..self.event(host, hook, walk.pass)
         };
-        let outcome = self.ask(host, hook, &walk.started.told, &event, None).await;
-        outcome.diagnostics.iter().for_each(|said| (self.tell)(said));
-        *refused |= outcome.denied;
+        let events = match &walk.saved {
+            Some(plan) => {
+                let scopes = self.by_scope(plan, &walk.started.told).into_iter();
+                scopes.map(|(scope, names)| (names, plan.summarize(&scope, event()))).collect()
+            }
+            None => vec![(walk.started.told.clone(), event())],
+        };
+        for (names, event) in events {
+            let outcome = self.ask(host, hook, &names, &event, None).await;
+            outcome.diagnostics.iter().for_each(|said| (self.tell)(said));
+            *refused |= outcome.denied;
+        }
         walk
+    }
+
+    /// Groups integrations by the providers of `plan` that are in their scope. The report always gets the whole plan.
+    fn by_scope(&self, plan: &SavedPlan, names: &Names) -> BTreeMap<Names, Names> {
+        let mut groups = BTreeMap::from([(plan.providers.clone(), Names::new())]);
+        for integration in self.engine.configuration().integrations.iter().filter(|one| names.contains(&one.name)) {
+            groups.entry(plan.scope_of(integration)).or_default().insert(Arc::clone(&integration.name));
+        }
+        groups
     }
 
     fn event(&self, host: &OneHost, hook: Hook, pass: u32) -> StageEvent {
@@ -408,6 +483,7 @@ impl Operation {
             id: None,
             action: None,
             label: &Label::stage(hook),
+            secrets: None,
             repeated: false,
             log,
         };

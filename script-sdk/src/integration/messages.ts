@@ -58,7 +58,7 @@ export interface Resource {
   address_source: "urn" | "stream" | "state" | "none";
   /** The path of Terraform's module, where it is known. */
   module_path: string | null;
-  /** Terraform's key of a deposed object; never known to a provider. */
+  /** Terraform's key of a deposed object; known only for saved plans. */
   deposed_key: string | null;
   /** Pulumi's URN. */
   urn: string | null;
@@ -126,6 +126,8 @@ export interface PostPlan extends InstanceEvent, AfterCall {
   planned_state?: State;
   /** Paths whose change makes a replacement necessary. */
   requires_replace?: string[];
+  /** Saved plans only: Terraform's reason, such as `replace_by_request`. */
+  action_reason?: string;
 }
 
 /** A planned change is about to be made. */

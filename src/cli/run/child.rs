@@ -41,9 +41,12 @@ impl Ended {
 ///
 /// # Errors
 /// It cannot be started.
-pub(super) async fn run(mut command: Command, mut pipe: Option<Pipe>, interrupted: impl Fn()) -> io::Result<Ended> {
-    // Before the command is there, so that none of them ends us and leaves it behind.
-    let mut signals = Signals::new()?;
+pub(super) async fn run(
+    mut command: Command,
+    mut pipe: Option<Pipe>,
+    signals: &mut Signals,
+    interrupted: impl Fn(),
+) -> io::Result<Ended> {
     if let Some(pipe) = &mut pipe {
         pipe.given_to(&mut command);
     }
@@ -123,11 +126,30 @@ impl Signal {
 
 /// The signals that are passed on; none of a kind that is ignored, since `nohup` and shells start so what is to outlive them.
 #[cfg(unix)]
-struct Signals {
+pub(super) struct Signals {
     interrupt: Option<tokio::signal::unix::Signal>,
     quit: Option<tokio::signal::unix::Signal>,
     terminate: Option<tokio::signal::unix::Signal>,
     hang_up: Option<tokio::signal::unix::Signal>,
+}
+
+impl Signals {
+    /// Awaits `work` while the command is not running. A signal calls `interrupt`, which must make `work` finish soon.
+    ///
+    /// # Errors
+    /// A signal arrived.
+    pub(super) async fn during<T>(&mut self, work: impl Future<Output = T>, interrupt: impl Fn()) -> Result<T, Ended> {
+        tokio::pin!(work);
+        tokio::select! {
+            biased;
+            result = &mut work => Ok(result),
+            signal = self.next() => {
+                interrupt();
+                work.await;
+                Err(Ended::By(signal.number))
+            }
+        }
+    }
 }
 
 /// Whether this process was started with a signal ignored.
@@ -154,7 +176,7 @@ async fn received(signals: &mut Option<tokio::signal::unix::Signal>) {
 
 #[cfg(unix)]
 impl Signals {
-    fn new() -> io::Result<Self> {
+    pub(super) fn new() -> io::Result<Self> {
         use tokio::signal::unix::{SignalKind, signal};
         let heeded = |kind: SignalKind| match is_ignored(kind.as_raw_value()) {
             true => Ok(None),
@@ -181,12 +203,12 @@ impl Signals {
 }
 
 #[cfg(not(unix))]
-struct Signals;
+pub(super) struct Signals;
 
 #[cfg(not(unix))]
 impl Signals {
     #[allow(clippy::unnecessary_wraps)]
-    fn new() -> io::Result<Self> {
+    pub(super) fn new() -> io::Result<Self> {
         Ok(Self)
     }
 
@@ -205,13 +227,13 @@ mod tests {
     async fn run_shell(script: &str) -> io::Result<Ended> {
         let mut command = Command::new("sh");
         command.args(["-c", script]);
-        run(command, None, || {}).await
+        run(command, None, &mut Signals::new()?, || {}).await
     }
 
     #[tokio::test]
     async fn the_end_of_a_command_is_told_as_a_shell_does() {
         assert_eq!(run_shell("exit 3").await.unwrap(), Ended::With(3));
         assert_eq!(run_shell("kill -TERM $$").await.unwrap().code(), 143);
-        assert!(run(Command::new("no-such-program"), None, || {}).await.is_err());
+        assert!(run(Command::new("no-such-program"), None, &mut Signals::new().unwrap(), || {}).await.is_err());
     }
 }

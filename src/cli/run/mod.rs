@@ -13,14 +13,14 @@ use std::sync::Arc;
 
 use clap::Args;
 use denobridge_core::{Diagnostic, Severity};
-use denobridge_integrations::configuration::{Configuration, ConfigurationErrors, VARIABLE};
+use denobridge_integrations::configuration::{ConfigurationErrors, ConfigurationFile, VARIABLE};
 use denobridge_integrations::run::{HostProcess, RUN_VARIABLE, RunFolder};
 use denobridge_integrations::wrapper::{Wrapper, WrapperOptions};
 use rand::Rng as _;
 use thiserror::Error;
 
 use crate::integrations::engine_options;
-use child::Ended;
+use child::{Ended, Signals};
 use pipe::Pipe;
 use search::SearchError;
 
@@ -83,7 +83,7 @@ async fn wrapped(arguments: Arguments) -> Result<u8, RunError> {
     let Arguments { integrations, command } = arguments;
     let words: Vec<String> = command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let file = search::find(integrations.as_deref(), &words)?;
-    let configuration = Configuration::read(&file)?;
+    let configuration = ConfigurationFile::read(&file)?;
     let folder = RunFolder::begin(&HostProcess::this_process()).map_err(RunError::Folder)?;
     let code = in_folder(&folder, configuration, &file, &command, &words).await;
     folder.remove();
@@ -92,33 +92,55 @@ async fn wrapped(arguments: Arguments) -> Result<u8, RunError> {
 
 async fn in_folder(
     folder: &RunFolder,
-    configuration: Configuration,
+    ConfigurationFile { configuration, report, .. }: ConfigurationFile,
     file: &Path,
     command: &[OsString],
     words: &[String],
 ) -> Result<u8, RunError> {
     let Some((program, arguments)) = command.split_first() else { return Ok(NOT_STARTED) };
     let pipe = if search::writes_events(words) { Pipe::new().map_err(RunError::Pipe)? } else { None };
-    let wrapper = Wrapper::start(WrapperOptions {
+    let options = WrapperOptions {
         engine: engine_options(configuration, folder.clone()),
         arguments: words.get(1..).unwrap_or_default().to_vec(),
         token: format!("{:032x}", rand::rng().random::<u128>()),
         tell: Arc::new(tell),
         stream: pipe.as_ref().map(Pipe::source),
-    });
-    let wrapper = wrapper.await.map_err(RunError::Folder)?;
+    };
+    let wrapper = Wrapper::start_with_report(options, report).await.map_err(RunError::Folder)?;
     let mut started = std::process::Command::new(program);
     // Providers need not look for the file, nor be allowed to find it.
     started.args(arguments).env(RUN_VARIABLE, folder.path()).env(VARIABLE, file);
-    let ended = match child::run(started, pipe, || wrapper.interrupt()).await {
-        Ok(ended) => ended,
-        Err(reason) => {
-            wrapper.finish().await;
-            return Err(RunError::Program { program: program.clone(), reason });
-        }
-    };
+    let ended = supervise(&wrapper, started, pipe).await;
     let is_refused = wrapper.finish().await;
+    let Some(ended) = ended.map_err(|reason| RunError::Program { program: program.clone(), reason })? else {
+        show("denobridge run: the saved plan was not applied (see above)");
+        return Ok(1);
+    };
     Ok(code(ended, is_refused))
+}
+
+/// Runs the command between the checks of its saved plan. Returns `None` if the plan was refused before the command started.
+async fn supervise(
+    wrapper: &Wrapper,
+    command: std::process::Command,
+    pipe: Option<Pipe>,
+) -> std::io::Result<Option<Ended>> {
+    let interrupt = || wrapper.interrupt();
+    // Installed before any child starts, so that a signal never leaves one behind.
+    let mut signals = Signals::new()?;
+    let arguments: Vec<String> = command.get_args().map(|word| word.to_string_lossy().into_owned()).collect();
+    match signals.during(wrapper.admit_command(Path::new(command.get_program()), &arguments), interrupt).await {
+        Ok(true) => {}
+        Ok(false) => return Ok(None),
+        Err(interrupted) => return Ok(Some(interrupted)),
+    }
+    let ended = child::run(command, pipe, &mut signals, interrupt).await?;
+    if matches!(ended, Ended::With(0 | HAS_CHANGES))
+        && let Err(interrupted) = signals.during(wrapper.command_succeeded(), interrupt).await
+    {
+        return Ok(Some(interrupted));
+    }
+    Ok(Some(ended))
 }
 
 /// The exit code of all of it.

@@ -1,0 +1,156 @@
+//! Runs `show -json` with the program, directory and environment of the command that uses a plan file.
+
+use std::collections::HashMap;
+use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+use serde::de::DeserializeOwned;
+
+use super::SavedPlan;
+use super::arguments::{Arguments, Usage};
+use super::document::Document;
+use super::schemas::Schemas;
+use crate::configuration::VARIABLE;
+use crate::protocol::HostKind;
+use crate::run::{Place, RUN_VARIABLE};
+
+/// Prefixes of environment variables that apply to the user's command only.
+const NOT_INHERITED: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
+
+type Environment = HashMap<OsString, OsString>;
+
+/// A Terraform or OpenTofu command that writes or applies a plan file.
+pub(crate) struct PlanCommand {
+    program: PathBuf,
+    directory: PathBuf,
+    environment: Environment,
+    arguments: Arguments,
+}
+
+impl PlanCommand {
+    /// Describes a command that this process is about to start.
+    pub(crate) fn of_child(program: &Path, arguments: &[String]) -> Option<Self> {
+        let name = program.file_stem()?.to_str()?;
+        let unversioned = name.trim_end_matches(|c: char| c.is_ascii_digit() || "-_.v".contains(c));
+        if !matches!(unversioned, "terraform" | "tofu" | "opentofu") {
+            return None;
+        }
+        Self::new(program.to_owned(), arguments, std::env::current_dir().ok()?, std::env::vars_os().collect())
+    }
+
+    /// Describes the running host of a provider, which a script started. `host` is its [`name`](crate::run::HostProcess::name).
+    #[cfg(target_os = "linux")]
+    pub(crate) fn of_host(host: &str) -> Option<Self> {
+        use std::os::unix::ffi::OsStrExt as _;
+
+        let host = crate::run::HostProcess::named(host)?;
+        let process = host.proc_directory();
+        let variable = |entry: &[u8]| {
+            let mut parts = entry.splitn(2, |byte| *byte == b'=').map(|part| OsStr::from_bytes(part).to_owned());
+            parts.next().zip(parts.next())
+        };
+        let environment = std::fs::read(process.join("environ")).ok()?;
+        let environment = environment.split(|byte| *byte == 0).filter_map(variable).collect();
+        // The process has already changed its directory.
+        let arguments: Vec<_> = host.arguments().iter().filter(|word| !word.starts_with("-chdir=")).cloned().collect();
+        let link = |name| process.join(name).read_link().ok();
+        Self::new(link("exe")?, &arguments, link("cwd")?, environment)
+    }
+
+    #[cfg(not(target_os = "linux"))]
+    pub(crate) fn of_host(_: &str) -> Option<Self> {
+        None
+    }
+
+    fn new(program: PathBuf, arguments: &[String], directory: PathBuf, environment: Environment) -> Option<Self> {
+        let arguments = Arguments::parse(arguments, |name| variable(&environment, name))?;
+        let command = Self { program, directory, environment, arguments };
+        // `-out=/dev/null` saves nothing that could be read back.
+        let is_discarded =
+            command.usage() == Usage::Writes && command.path().metadata().is_ok_and(|file| !file.is_file());
+        (!is_discarded).then_some(command)
+    }
+
+    pub(crate) fn usage(&self) -> Usage {
+        self.arguments.usage
+    }
+
+    /// The plan file as the user spelled it.
+    pub(crate) fn file(&self) -> &str {
+        &self.arguments.file
+    }
+
+    /// The absolute path of the plan file.
+    pub(crate) fn path(&self) -> PathBuf {
+        self.root_module().join(self.file())
+    }
+
+    /// The name of the program.
+    pub(crate) fn tool(&self) -> String {
+        self.program.file_stem().unwrap_or_default().to_string_lossy().into_owned()
+    }
+
+    pub(crate) fn place(&self) -> Place {
+        let root = self.root_module();
+        Place::of(HostKind::Terraform, &root.canonicalize().unwrap_or(root), |name| variable(&self.environment, name))
+    }
+
+    fn root_module(&self) -> PathBuf {
+        self.directory.join(self.arguments.chdir.as_deref().unwrap_or_default())
+    }
+
+    /// Reads the plan file. The error explains why that failed.
+    pub(crate) async fn read(&self) -> Result<SavedPlan, String> {
+        let (document, schemas) = tokio::join!(
+            self.query::<Document>(&["show"], Some(self.file())),
+            self.query::<Schemas>(&["providers", "schema"], None),
+        );
+        // A plan can be applied without the configuration, but `providers schema` needs it.
+        document?.decode(&schemas.unwrap_or_default())
+    }
+
+    async fn query<T: DeserializeOwned>(&self, subcommand: &[&str], file: Option<&str>) -> Result<T, String> {
+        let mut output = self.output(subcommand, &[], file).await;
+        // OpenTofu may need variables to decrypt a plan. Other versions reject these flags.
+        if output.is_err() && !self.arguments.variables.is_empty() {
+            output = self.output(subcommand, &self.arguments.variables, file).await.or(output);
+        }
+        let name = format!("`{} {} -json`", self.tool(), subcommand.join(" "));
+        let output = output.map_err(|reason| format!("{name} failed: {reason}"))?;
+        // Version managers and CI wrappers print lines of their own.
+        let json = output.split(|byte| *byte == b'\n').find(|line| line.starts_with(b"{")).unwrap_or_default();
+        // The parser's message can quote a sensitive value.
+        serde_json::from_slice(json)
+            .map_err(|error| format!("{name} printed unexpected output at byte {}", error.column()))
+    }
+
+    async fn output(&self, subcommand: &[&str], flags: &[String], file: Option<&str>) -> Result<Vec<u8>, String> {
+        let is_inherited =
+            |name: &OsStr| !NOT_INHERITED.iter().any(|prefix| name.to_string_lossy().starts_with(prefix));
+        let output = tokio::process::Command::new(&self.program)
+            .args(self.arguments.chdir.iter().map(|directory| format!("-chdir={directory}")))
+            .args(subcommand)
+            .args(["-json", "-no-color"])
+            .args(flags)
+            .args(file.into_iter().flat_map(|file| ["--", file]))
+            .current_dir(&self.directory)
+            .env_clear()
+            .envs(self.environment.iter().filter(|(name, _)| is_inherited(name)))
+            // Providers are started for their schemas only, and need no integrations.
+            .env(VARIABLE, "")
+            .stdin(Stdio::null())
+            .kill_on_drop(true)
+            .output()
+            .await
+            .map_err(|error| error.to_string())?;
+        if output.status.success() {
+            return Ok(output.stdout);
+        }
+        Err(format!("{}\n{}", output.status, String::from_utf8_lossy(&output.stderr).trim()))
+    }
+}
+
+fn variable(environment: &Environment, name: &str) -> Option<String> {
+    environment.get(OsStr::new(name)).map(|value| value.to_string_lossy().into_owned())
+}

@@ -1,0 +1,185 @@
+//! The output of `show -json` for a plan file.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::schema::Block;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::{Map, Value as Json};
+
+use super::schemas::{Schemas, dynamic_block};
+use super::values::{self, Encoded};
+use super::{Change, SavedPlan};
+use crate::protocol::{Action, AddressSource, Resource};
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Document {
+    format_version: String,
+    terraform_version: Option<String>,
+    /// Absent for a state file, which `show` also accepts.
+    planned_values: Option<IgnoredAny>,
+    resource_changes: Vec<ResourceChange>,
+    variables: Map<String, Json>,
+    configuration: Json,
+    prior_state: Json,
+}
+
+#[derive(Deserialize)]
+struct ResourceChange {
+    address: Arc<str>,
+    module_address: Option<Arc<str>>,
+    mode: String,
+    #[serde(rename = "type")]
+    type_name: Arc<str>,
+    name: Arc<str>,
+    provider_name: Arc<str>,
+    deposed: Option<Arc<str>>,
+    action_reason: Option<String>,
+    change: Diff,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Diff {
+    actions: Vec<String>,
+    before: Json,
+    after: Json,
+    after_unknown: Json,
+    before_sensitive: Json,
+    after_sensitive: Json,
+    replace_paths: Vec<Vec<Json>>,
+}
+
+impl Document {
+    /// Decodes the plan. An unsupported format or action is an error, because policies could miss a change.
+    pub(super) fn decode(&self, schemas: &Schemas) -> Result<SavedPlan, String> {
+        if self.planned_values.is_none() {
+            return Err("the file is not a plan".to_owned());
+        }
+        if !matches!(self.format_version.split('.').next(), Some("0" | "1")) {
+            return Err(format!("version {:?} of the JSON plan format is not supported", self.format_version));
+        }
+        let mut configured = HashMap::new();
+        index_resources(&self.configuration["root_module"], "", &mut configured);
+        let mut blocks = HashMap::new();
+        let mut changes = Vec::new();
+        // Forgetting an object changes only the state.
+        for resource in self.resource_changes.iter().filter(|resource| resource.change.actions != ["forget"]) {
+            let ResourceChange { provider_name, type_name, mode, change, .. } = resource;
+            let block = blocks
+                .entry((provider_name, type_name, mode))
+                .or_insert_with(|| schemas.block(provider_name, type_name, mode != "managed").map(Arc::new))
+                .clone()
+                .unwrap_or_else(|| Arc::new(dynamic_block([&change.before, &change.after, &change.after_unknown])));
+            let expressions = configured.get(&without_instance_keys(&resource.address)).copied();
+            changes.push(Arc::new(resource.decode(block, expressions)?));
+        }
+        // An integration that stores changes by address ends up with the current object, not a deposed one.
+        changes.sort_by_key(|change| change.resource.deposed_key.is_none());
+        let configurations = self.configuration["provider_config"].as_object().into_iter().flat_map(Map::values);
+        let providers = configurations.filter_map(|provider| provider["full_name"].as_str().map(Arc::from));
+        Ok(SavedPlan {
+            version: self.terraform_version.clone(),
+            providers: providers.chain(changes.iter().map(|change| Arc::clone(&change.resource.provider))).collect(),
+            changes,
+            other_values: self.other_values(),
+        })
+    }
+
+    fn other_values(&self) -> Vec<Value> {
+        let decode =
+            |known, flags| Encoded { known, unknown: &Json::Null, sensitive: [flags; 2] }.decode(&Type::Dynamic);
+        let declared = &self.configuration["root_module"]["variables"];
+        let mut values: Vec<Value> = self
+            .variables
+            .iter()
+            .map(|(name, variable)| decode(&variable["value"], &declared[name]["sensitive"]))
+            .collect();
+        let mut modules = vec![&self.prior_state["values"]["root_module"]];
+        while let Some(module) = modules.pop() {
+            modules.extend(module["child_modules"].as_array().into_iter().flatten());
+            let resources = module["resources"].as_array().into_iter().flatten();
+            values.extend(resources.map(|resource| decode(&resource["values"], &resource["sensitive_values"])));
+        }
+        values
+    }
+}
+
+impl ResourceChange {
+    fn decode(&self, block: Arc<Block>, expressions: Option<&Json>) -> Result<Change, String> {
+        let (diff, ty) = (&self.change, block.implied_type());
+        let sensitive = [&diff.before_sensitive, &diff.after_sensitive];
+        let prior = Encoded { known: &diff.before, unknown: &Json::Null, sensitive }.decode(&ty);
+        let planned = Encoded { known: &diff.after, unknown: &diff.after_unknown, sensitive }.decode(&ty);
+        Ok(Change {
+            resource: Resource {
+                type_name: Arc::clone(&self.type_name),
+                name: Some(Arc::clone(&self.name)),
+                address: Some(Arc::clone(&self.address)),
+                address_source: AddressSource::Stream,
+                module_path: self.module_address.clone(),
+                deposed_key: self.deposed.clone(),
+                urn: None,
+                id: None,
+                identity: None,
+                provider: Arc::clone(&self.provider_name),
+            },
+            action: if self.mode == "managed" { Some(self.action()?) } else { None },
+            reason: self.action_reason.clone(),
+            proposed: proposed(&block, &prior, &planned, expressions),
+            requires_replace: diff.replace_paths.iter().map(|steps| values::path(steps, &ty)).collect(),
+            block,
+            prior,
+            planned,
+        })
+    }
+
+    fn action(&self) -> Result<Action, String> {
+        let actions: Vec<&str> = self.change.actions.iter().map(String::as_str).collect();
+        Ok(match actions[..] {
+            ["no-op"] => Action::NoOp,
+            ["create"] | ["create", "forget"] | ["forget", "create"] => Action::Create,
+            ["update"] => Action::Update,
+            ["delete"] => Action::Delete,
+            ["delete", "create"] | ["create", "delete"] => Action::Replace,
+            _ => return Err(format!("the planned action {actions:?} for {} is not supported", self.address)),
+        })
+    }
+}
+
+/// Reconstructs the proposed state, which a plan file lacks: the planned state without the top-level attributes that the
+/// provider filled in.
+fn proposed(block: &Block, prior: &Value, planned: &Value, expressions: Option<&Json>) -> Value {
+    let Some(expressions) = expressions.filter(|_| !planned.is_null()) else { return planned.clone() };
+    let omitted = block.attributes.iter().filter(|attribute| expressions.get(&*attribute.name).is_none());
+    omitted.fold(planned.clone(), |proposed, attribute| {
+        // `expressions` omits `dynamic` blocks, which can also set an attribute that holds objects.
+        let elements = planned.attribute(&attribute.name).and_then(Value::as_elements).unwrap_or_default();
+        if elements.iter().any(|element| element.as_entries().is_some()) {
+            return proposed;
+        }
+        let kept = prior.attribute(&attribute.name).filter(|_| attribute.computed).cloned();
+        proposed
+            .with_attribute(Arc::clone(&attribute.name), kept.unwrap_or_else(|| Value::null(attribute.implied_type())))
+    })
+}
+
+/// Collects the expressions of every resource block, by address.
+fn index_resources<'a>(module: &'a Json, prefix: &str, index: &mut HashMap<String, &'a Json>) {
+    for resource in module["resources"].as_array().into_iter().flatten() {
+        index.insert(format!("{prefix}{}", resource["address"].as_str().unwrap_or_default()), &resource["expressions"]);
+    }
+    for (name, call) in module["module_calls"].as_object().into_iter().flatten() {
+        index_resources(&call["module"], &format!("{prefix}module.{name}."), index);
+    }
+}
+
+/// Turns `module.a["x"].b.c[0]` into `module.a.b.c`.
+fn without_instance_keys(address: &str) -> String {
+    let unescaped = address.replace(r"\\", "").replace("\\\"", "");
+    let unquoted: String = unescaped.split('"').step_by(2).collect();
+    unquoted.split(['[', ']']).step_by(2).collect()
+}

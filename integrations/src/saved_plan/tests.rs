@@ -1,0 +1,110 @@
+use serde_json::{Value as Json, json};
+
+use super::SavedPlan;
+use super::arguments::{Arguments, Usage};
+use super::document::Document;
+use crate::protocol::Action;
+use crate::redaction::path_text;
+
+fn plan_file(line: &str, environment: &[(&str, &str)]) -> Option<(Usage, String)> {
+    let variable =
+        |name: &str| environment.iter().find(|(other, _)| *other == name).map(|(_, value)| (*value).to_owned());
+    Arguments::parse(&shlex::split(line).unwrap(), variable).map(|arguments| (arguments.usage, arguments.file))
+}
+
+#[test]
+fn every_flag_spelling_finds_the_plan_file() {
+    for line in ["plan -out p", "plan -out=p", "plan --out p", "-chdir=apply plan --out=p -json", "plan -out=q -out p"]
+    {
+        assert_eq!(plan_file(line, &[]), Some((Usage::Writes, "p".into())), "{line}");
+    }
+    for line in
+        ["apply p", "apply -lock p", "apply --parallelism 1 p", "apply p -no-color", "apply -- p", "apply -new 1 p"]
+    {
+        assert_eq!(plan_file(line, &[]), Some((Usage::Applies, "p".into())), "{line}");
+    }
+    for line in ["", "plan", "plan -out=", "plan -var -out=p", "apply -replace a.b", "-help apply p", "show p"] {
+        assert_eq!(plan_file(line, &[]), None, "{line}");
+    }
+}
+
+#[test]
+fn environment_arguments_have_terraforms_precedence() {
+    let environment = [("TF_CLI_ARGS_plan", "-out 'a b'"), ("TF_CLI_ARGS_apply", "p"), ("TF_CLI_ARGS", "-out=all")];
+    assert_eq!(plan_file("plan", &environment[..2]).unwrap().1, "a b");
+    assert_eq!(plan_file("apply", &environment[..2]).unwrap().1, "p");
+    assert_eq!(plan_file("plan", &environment).unwrap().1, "all");
+    assert_eq!(plan_file("plan -out=own", &environment).unwrap().1, "own");
+}
+
+fn document(change: &Json) -> Json {
+    let module = json!({"resources": [{"address": "box.a", "expressions": {"tags": {}, "ports": {}}}]});
+    json!({
+        "format_version": "1.2",
+        "planned_values": {},
+        "configuration": {"root_module": {"module_calls": {"m": {"module": module}}}},
+        "resource_changes": [{
+            "address": r#"module.m["x\"]."].box.a[0]"#, "mode": "managed", "type": "box", "name": "a",
+            "provider_name": "acme", "change": change,
+        }],
+    })
+}
+
+fn decode(document: &Json) -> Result<SavedPlan, String> {
+    let schemas = json!({"provider_schemas": {"acme": {"resource_schemas": {"box": {"block": {"attributes": {
+        "id": {"type": "string", "computed": true},
+        "tags": {"type": ["map", "string"]},
+        "ports": {"type": ["list", "number"]},
+    }}}}}}});
+    serde_json::from_value::<Document>(document.clone()).unwrap().decode(&serde_json::from_value(schemas).unwrap())
+}
+
+fn replacement() -> SavedPlan {
+    decode(&document(&json!({
+        "actions": ["create", "delete"],
+        "before": {"id": "old", "tags": {"pin": "1"}},
+        "after": {"tags": {"pin": "1", "team": "web"}, "ports": [80, 7]},
+        "after_unknown": {"id": true, "tags": {"later": true}},
+        "after_sensitive": {"tags": {"pin": true, "later": true}, "ports": [false, true]},
+        "replace_paths": [["tags", "team"], ["ports", 0]],
+    })))
+    .unwrap()
+}
+
+#[test]
+fn a_change_has_the_shape_of_a_providers_plan() {
+    let change = &replacement().changes[0];
+    assert_eq!(change.action, Some(Action::Replace));
+    assert_eq!(change.requires_replace.iter().map(path_text).collect::<Vec<_>>(), [r#"tags["team"]"#, "ports[0]"]);
+    assert!(!change.planned.attribute("id").unwrap().is_known());
+    assert_eq!(change.proposed.attribute("id").unwrap().as_str(), Some("old"));
+    assert_eq!(change.proposed.attribute("tags"), change.planned.attribute("tags"));
+}
+
+#[test]
+fn marks_redact_later_events_by_position() {
+    let change = &replacement().changes[0];
+    let mut params = json!({
+        "prior_state": {"id": "old", "tags": {"pin": "1"}},
+        "new_state": {"id": "new", "tags": {"later": "2", "pin": "1", "team": "web"}, "ports": [80, 7]},
+        "redacted": {"prior_state": [], "new_state": []},
+    });
+    assert!(change.matches(Some(Action::Create), &params));
+    assert!(!change.matches(Some(Action::Update), &params));
+    assert!(!change.matches(None, &json!({"new_state": {"ports": [81]}})));
+    change.redact(&mut params);
+    assert_eq!(params["prior_state"], json!({"id": "old", "tags": {}}));
+    assert_eq!(params["new_state"], json!({"id": "new", "tags": {"team": "web"}, "ports": [80, null]}));
+    assert_eq!(params["redacted"]["new_state"], json!([r#"tags["later"]"#, r#"tags["pin"]"#, "ports[1]"]));
+}
+
+#[test]
+fn unsupported_documents_are_errors() {
+    for (document, expected) in [
+        (json!({"format_version": "1.0", "values": {}}), "not a plan"),
+        (json!({"format_version": "2.0", "planned_values": {}}), "\"2.0\""),
+        (document(&json!({"actions": ["rebuild"]})), "rebuild"),
+    ] {
+        assert!(decode(&document).err().unwrap().contains(expected), "{expected}");
+    }
+}

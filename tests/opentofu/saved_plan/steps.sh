@@ -1,0 +1,7 @@
+# shellcheck shell=bash
+# Saved plans under OpenTofu, which does not tell providers that it is applying.
+shared=$PROJECT/tests/cases/integrations/saved_plan
+cp -r "$shared"/{root,gate.py,events.py,integrations.toml} .
+export host=tofu
+# shellcheck source=/dev/null
+. "$shared/steps.sh"

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
-use denobridge_integrations::configuration::{Configuration, Discovery, Search};
+use denobridge_integrations::configuration::{Configuration, ConfigurationFile, Discovery, Search};
 use denobridge_integrations::process::Limits;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run::{HostProcess, RunFolder};
@@ -81,8 +81,8 @@ impl Integrations {
     fn of(kind: HostKind, file: Result<PathBuf, String>) -> Arc<Self> {
         let directory = std::env::current_dir().unwrap_or_default();
         let host = HostProcess::of_process();
-        let engine = file.and_then(|file| Configuration::read(&file).map_err(|errors| errors.to_string()));
-        let engine = engine.and_then(|configuration| {
+        let engine = file.and_then(|file| ConfigurationFile::read(&file).map_err(|errors| errors.to_string()));
+        let engine = engine.and_then(|ConfigurationFile { configuration, report, .. }| {
             let run = RunFolder::of_process(&host);
             let run = run.map_err(|error| format!("the folder that the processes of a run share: {error}"))?;
             let around = Endpoint::of(&run);
@@ -90,9 +90,13 @@ impl Integrations {
             Ok(match around {
                 Some(endpoint) => {
                     let (host, patience) = (host.clone(), patience(std::env::var(PATIENCE).ok().as_deref())?);
-                    Engine::within(endpoint, WithinOptions { configuration, run, host, kind, patience })
+                    Engine::within_with_report(
+                        endpoint,
+                        WithinOptions { configuration, run, host, kind, patience },
+                        report,
+                    )
                 }
-                None => Engine::new(engine_options(configuration, run)),
+                None => Engine::with_report(engine_options(configuration, run), report),
             })
         });
         let engine = engine.map_err(Into::into);

@@ -12,7 +12,7 @@ use serde_json::{Map, Value as Json};
 use super::document::{Kind, Member, Table, Value};
 use super::error::{Fault, Faults};
 use super::{
-    Configuration, DEFAULT_GIVE_UP_AFTER, DEFAULT_TIMEOUT, Dynamic, Environment, FailMode, Integration,
+    ConfigurationFile, DEFAULT_GIVE_UP_AFTER, DEFAULT_TIMEOUT, Dynamic, Environment, FailMode, Integration,
     MAXIMUM_TIMEOUT, Program, Values, duration, permissions, scope,
 };
 use crate::Hook;
@@ -40,26 +40,55 @@ const OF_INTEGRATION: &[&str] = &[
     "settings",
 ];
 
+/// The keys of the `report` table.
+const OF_REPORT: &[&str] = &["directory", "values"];
+
 /// What a scope can have.
 const OF_SCOPE: &[&str] = &["providers"];
 
 /// Reads a document; `directory` is that of its file.
-pub(super) fn decode(table: &Table, directory: &Path, faults: &mut Faults) -> Configuration {
-    let mut configuration = Configuration::default();
+pub(super) fn decode(table: &Table, directory: &Path, faults: &mut Faults) -> ConfigurationFile {
+    let mut file = ConfigurationFile::default();
     let mut names: BTreeMap<String, usize> = BTreeMap::new();
     for member in &table.members {
         match member.key.as_str() {
             "integration" => {
                 for value in list(member, "integration", faults) {
                     let integration = decode_integration(value, directory, &mut names, faults);
-                    configuration.integrations.extend(integration.map(Arc::new));
+                    file.configuration.integrations.extend(integration.map(Arc::new));
                 }
             }
-            "report" => configuration.report = text(member, "report", faults).map(|report| directory.join(report)),
+            "report" => decode_report(member, directory, &mut file, faults),
             _ => unknown(member, "the file", OF_FILE, faults),
         }
     }
-    configuration
+    file
+}
+
+/// Decodes `report`, which is either a directory or a table.
+fn decode_report(member: &Member, base: &Path, file: &mut ConfigurationFile, faults: &mut Faults) {
+    let table = match &member.value.kind {
+        Kind::Table(table) => table,
+        Kind::Text(directory) => {
+            file.configuration.report = Some(base.join(directory));
+            return;
+        }
+        _ => return faults.add_type(member.line, "report", "a directory or a table", &member.value),
+    };
+    for setting in &table.members {
+        let what = format!("report.{}", setting.key);
+        match setting.key.as_str() {
+            "directory" => file.configuration.report = text(setting, &what, faults).map(|path| base.join(path)),
+            "values" => {
+                let choices = &[("none", Values::None), ("redacted", Values::Redacted)];
+                file.report.values = Some(choice(setting, what, choices, &["none", "redacted"], faults));
+            }
+            _ => unknown(setting, "report", OF_REPORT, faults),
+        }
+    }
+    if !table.members.iter().any(|setting| setting.key == "directory") {
+        faults.add(member.line, Fault::Type { what: "report.directory".into(), expected: "set", found: "omitted" });
+    }
 }
 
 /// One without a usable name or program is read for its other faults only. `names` has those that there were before, with

@@ -55,6 +55,41 @@ impl Configuration {
     /// # Errors
     /// It cannot be read, or says what cannot be meant: everything that is wrong with it.
     pub fn read(path: &Path) -> Result<Self, ConfigurationErrors> {
+        ConfigurationFile::read(path).map(|file| file.configuration)
+    }
+
+    /// Parses the text of a file.
+    ///
+    /// # Errors
+    /// As for [`read`](Self::read).
+    pub fn parse(path: &Path, text: &str) -> Result<Self, ConfigurationErrors> {
+        ConfigurationFile::parse(path, text).map(|file| file.configuration)
+    }
+}
+
+/// The report's settings, apart from its directory.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ReportOptions {
+    /// Overrides the limits inherited from the integrations. Never [`Values::Full`].
+    pub(crate) values: Option<Values>,
+}
+
+/// A [`Configuration`] together with the report's settings.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct ConfigurationFile {
+    /// The integrations and the report directory.
+    pub configuration: Configuration,
+    /// The report's other settings.
+    pub report: ReportOptions,
+}
+
+impl ConfigurationFile {
+    /// Reads a file in the syntax that its extension indicates.
+    ///
+    /// # Errors
+    /// The file is unreadable or invalid. The error lists every problem.
+    pub fn read(path: &Path) -> Result<Self, ConfigurationErrors> {
         match std::fs::read_to_string(path) {
             Ok(text) => Self::parse(path, &text),
             Err(error) => {

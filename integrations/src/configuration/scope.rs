@@ -1,42 +1,63 @@
-//! Which providers an integration is asked about.
+//! Matches providers against an integration's scope.
 
 use super::Integration;
 
-/// The registries whose providers go without a host in an address.
-const DEFAULT_HOSTS: [&str; 2] = ["registry.terraform.io", "registry.opentofu.org"];
+/// Terraform's and OpenTofu's registries, which publish the same providers.
+const PUBLIC_HOSTS: [&str; 2] = ["registry.terraform.io", "registry.opentofu.org"];
+
+/// The namespace of a script package that was built without an address.
+const PLACEHOLDER_NAMESPACE: &str = "local";
+
+/// The embedded provider, which cannot tell under which address it was installed.
+const EMBEDDED: &str = "denobridge";
 
 impl Integration {
-    /// Whether it is asked about a provider, given by its source address (`registry.terraform.io/hashicorp/random`).
+    /// Whether the scope includes a provider, given by its source address or, if that is unknown, by its name.
     ///
-    /// Without a scope it is asked about all. A name fits every provider that is called so; `namespace/name` fits those of
-    /// the public registries, as in Terraform's own `required_providers`; with a host only that one fits.
+    /// An empty scope includes every provider. If either side has no known publisher, the names alone are compared, so an
+    /// incomplete address never exempts a provider from a policy.
     #[must_use]
     pub fn is_for(&self, provider: &str) -> bool {
-        self.providers.is_empty() || self.providers.iter().any(|entry| fits(entry, provider))
+        self.providers.is_empty() || self.providers.iter().any(|entry| matches(entry, provider))
     }
 }
 
-fn fits(entry: &str, provider: &str) -> bool {
-    let (entry, provider) = (segments(entry), segments(provider));
-    match (entry.as_slice(), provider.as_slice()) {
-        ([name], [.., of]) => name == of,
-        ([namespace, name], [host, of_namespace, of]) => {
-            DEFAULT_HOSTS.contains(&host.as_str()) && namespace == of_namespace && name == of
-        }
-        (entry @ [_, _], provider @ [_, _]) | (entry @ [_, _, _], provider @ [_, _, _]) => entry == provider,
-        ([host, namespace, name], [of_namespace, of]) => {
-            DEFAULT_HOSTS.contains(&host.as_str()) && namespace == of_namespace && name == of
-        }
-        _ => false,
+fn matches(entry: &str, provider: &str) -> bool {
+    let (entry, provider) = (entry.to_lowercase(), provider.to_lowercase());
+    let entry = Identity::parse(&entry);
+    if !provider.contains('/') {
+        // The name may come from an executable, where Terraform allows a suffix: `terraform-provider-random_linux`.
+        return provider.strip_prefix(entry.name).is_some_and(|rest| rest.is_empty() || rest.starts_with(['_', '.']));
+    }
+    let provider = Identity::parse(&provider);
+    entry.name == provider.name && entry.publisher.zip(provider.publisher).is_none_or(|(left, right)| left == right)
+}
+
+/// A provider address in a form that does not depend on the host or the installation method.
+struct Identity<'a> {
+    name: &'a str,
+    /// The registry host and the namespace, if known.
+    publisher: Option<(&'a str, &'a str)>,
+}
+
+impl<'a> Identity<'a> {
+    fn parse(address: &'a str) -> Self {
+        let mut segments = address.rsplitn(3, '/');
+        let (name, namespace) = (segments.next().unwrap_or_default(), segments.next());
+        let host = segments.next().map(|host| host.strip_suffix(":443").unwrap_or(host));
+        let private_host = host.filter(|host| !PUBLIC_HOSTS.contains(host));
+        let publisher = match (private_host, namespace) {
+            _ if name == EMBEDDED => None,
+            (_, None) | (None, Some(PLACEHOLDER_NAMESPACE)) => None,
+            // OpenTofu publishes its builds of HashiCorp's providers under both namespaces.
+            (None, Some("opentofu")) => Some((PUBLIC_HOSTS[0], "hashicorp")),
+            (host, Some(namespace)) => Some((host.unwrap_or(PUBLIC_HOSTS[0]), namespace)),
+        };
+        Self { name, publisher }
     }
 }
 
-/// Addresses are the same in capital letters.
-fn segments(address: &str) -> Vec<String> {
-    address.split('/').map(str::to_lowercase).collect()
-}
-
-/// Whether a text can be the name or the source address of a provider.
+/// Whether a string is a valid provider name or source address.
 pub(super) fn is_provider(text: &str) -> bool {
     let is_segment = |segment: &str| {
         !segment.is_empty() && segment.chars().all(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | ':'))
@@ -50,18 +71,31 @@ mod tests {
 
     #[test]
     fn m03_a_provider_is_known_by_its_name_or_its_address() {
-        let random = "registry.terraform.io/hashicorp/random";
-        for entry in ["random", "Random", "hashicorp/random", random] {
-            assert!(fits(entry, random), "{entry}");
+        let spellings = [
+            "random",
+            "HashiCorp/Random",
+            "opentofu/random",
+            "registry.terraform.io/hashicorp/random",
+            "registry.terraform.io:443/hashicorp/random",
+            "registry.opentofu.org/hashicorp/random",
+            "registry.opentofu.org/local/random",
+        ];
+        for entry in spellings {
+            for provider in spellings {
+                assert!(matches(entry, provider), "{entry} must match {provider}");
+            }
+            assert!(matches(entry, "random_v3") && !matches(entry, "random-beta"), "{entry}");
+            assert!(!matches(entry, "rand") && !matches(entry, "hashicorp/time"), "{entry}");
         }
-        for entry in ["rand", "hashicorp/time", "other/random", "example.com/hashicorp/random"] {
-            assert!(!fits(entry, random), "{entry}");
+    }
+
+    #[test]
+    fn publishers_are_compared_only_when_both_are_known() {
+        for entry in ["other/random", "example.com/hashicorp/random", "example.com/local/random"] {
+            assert!(!matches(entry, "registry.terraform.io/hashicorp/random"), "{entry}");
+            assert!(matches(entry, entry) && matches(entry, "random"), "{entry}");
         }
-        assert!(fits("hashicorp/random", "registry.opentofu.org/hashicorp/random"), "OpenTofu's address of the same");
-        assert!(!fits("hashicorp/random", "example.com/hashicorp/random"), "somebody else's hashicorp");
-        assert!(fits("example.com/hashicorp/random", "example.com/hashicorp/random"));
-        assert!(fits("hashicorp/random", "hashicorp/random") && fits(random, "hashicorp/random"));
-        assert!(fits("denobridge", "denobridge") && !fits("a/denobridge", "denobridge"));
+        assert!(matches("example.com/team/denobridge", "registry.terraform.io/brad-jones/denobridge"));
     }
 
     #[test]

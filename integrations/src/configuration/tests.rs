@@ -337,3 +337,30 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn the_report_table_is_read_in_every_syntax() {
+    for (path, text) in [
+        ("/p/i.toml", "[report]\ndirectory = 'out'\nvalues = 'none'"),
+        ("/p/i.json", r#"{"report": {"directory": "out", "values": "none"}}"#),
+        ("/p/i.hcl", "report {\n directory = \"out\"\n values = \"none\"\n}"),
+        ("/p/i.hcl", r#"report = { directory = "out", values = "none" }"#),
+    ] {
+        let file = ConfigurationFile::parse(Path::new(path), text).unwrap();
+        assert!(file.configuration.report.unwrap().ends_with("p/out"), "{text}");
+        assert_eq!(file.report.values, Some(Values::None), "{text}");
+    }
+}
+
+#[test]
+fn invalid_report_settings_are_rejected() {
+    for (text, expected) in [
+        ("report = true", "report must be a directory or a table"),
+        ("report.values = 'none'", "report.directory must be set"),
+        ("report = { directory = 'out', values = 'full' }", "report.values"),
+        ("report = { directory = 'out', value = 'none' }", "report has no \"value\""),
+    ] {
+        let error = ConfigurationFile::parse(Path::new("i.toml"), text).unwrap_err().to_string();
+        assert!(error.contains(expected), "{error}");
+    }
+}

@@ -20,10 +20,11 @@ use denobridge_core::{Call, Diagnostic, Diagnostics};
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
-use crate::configuration::{Configuration, Dynamic, FailMode, Integration, Values};
+use crate::configuration::{Configuration, FailMode, Integration, ReportOptions};
 use crate::process::{Launcher, Limits};
 use crate::protocol::{Action, Event, Host, HostKind, Run, ShutdownReason, StageEvent};
 use crate::redaction::{Known, View};
+use crate::report::ValueLimits;
 use crate::run::{HostProcess, RunFolder, Verdict};
 use crate::wrapper::{Endpoint, Remote};
 use crate::{Hook, Moment, Subject};
@@ -32,9 +33,6 @@ pub(crate) use label::Label;
 use outcome::Place;
 use own::Own;
 use work::{UnderWay, Work};
-
-/// What reports are told of values: as much as an integration that asks for nothing special.
-pub(crate) const REPORTED: View<'static> = View { values: Values::Redacted, attributes: None, dynamic: Dynamic::Walk };
 
 /// Everything that an engine needs from outside.
 pub struct EngineOptions {
@@ -67,6 +65,7 @@ pub struct WithinOptions {
 /// The integrations of one provider process, or of a whole run.
 pub struct Engine {
     configuration: Arc<Configuration>,
+    report_limits: ValueLimits,
     run: RunFolder,
     known: Known,
     /// Whoever is being asked has little time left.
@@ -99,6 +98,8 @@ pub(crate) struct Question<'a> {
     pub(crate) action: Option<Action>,
     /// What the user would call it.
     pub(crate) label: &'a Label,
+    /// The request's scoped secrets, which are redacted from the integrations' responses.
+    pub(crate) secrets: Option<&'a Known>,
     /// Whether it repeats what was asked in the plan: only for integrations that want that.
     pub(crate) repeated: bool,
     /// Where goes what integrations let pass; none once nobody asks the provider any more.
@@ -115,13 +116,16 @@ pub(crate) enum Who<'a> {
 }
 
 impl Question<'_> {
-    /// Whether it is for an integration, as far as the file says it.
-    pub(crate) fn may_concern(&self, integration: &Integration) -> bool {
-        let is_meant = match self.who {
+    fn is_in_scope(&self, integration: &Integration) -> bool {
+        match self.who {
             Who::Of(provider) => integration.is_for(provider),
             Who::Named(names) => names.contains(&integration.name),
-        };
-        is_meant
+        }
+    }
+
+    /// Whether it is for an integration, as far as the file says it.
+    pub(crate) fn may_concern(&self, integration: &Integration) -> bool {
+        self.is_in_scope(integration)
             && (!self.repeated || integration.replan_events)
             && integration.hooks.as_ref().is_none_or(|hooks| hooks.contains(&self.hook))
     }
@@ -140,26 +144,52 @@ impl Engine {
     /// One with integrations of its own. Nothing is started yet.
     #[must_use]
     pub fn new(options: EngineOptions) -> Arc<Self> {
+        Self::with_report(options, ReportOptions::default())
+    }
+
+    /// Like [`new`](Self::new), with explicit report settings.
+    #[must_use]
+    pub fn with_report(options: EngineOptions, report: ReportOptions) -> Arc<Self> {
         let (run, known, interruption) = (options.run.clone(), Known::default(), CancellationToken::new());
         let configuration = Arc::new(options.configuration.clone());
         let own = Own::new(options, Arc::clone(&configuration), known.clone(), interruption.clone());
         let (work, asking) = (Work::default(), Asking::Own(Box::new(own)));
-        Arc::new(Self { configuration, run, known, interruption, work, asking })
+        let report_limits = ValueLimits::new(report, &configuration.integrations);
+        Arc::new(Self { configuration, report_limits, run, known, interruption, work, asking })
     }
 
     /// One whose questions the program around the host asks, which listens there.
     #[must_use]
     pub fn within(endpoint: Endpoint, options: WithinOptions) -> Arc<Self> {
+        Self::within_with_report(endpoint, options, ReportOptions::default())
+    }
+
+    /// Like [`within`](Self::within), with explicit report settings.
+    #[must_use]
+    pub fn within_with_report(endpoint: Endpoint, options: WithinOptions, report: ReportOptions) -> Arc<Self> {
         let WithinOptions { configuration, run, host, kind, patience } = options;
-        let (configuration, known) = (Arc::new(configuration), Known::with_news());
+        let (configuration, known) = (Arc::new(configuration), Known::default());
         let remote = Remote::new(endpoint, Arc::clone(&configuration), known.clone(), &host, (kind, patience));
         let (interruption, work, asking) = (CancellationToken::new(), Work::default(), Asking::Wrapper(remote));
-        Arc::new(Self { configuration, run, known, interruption, work, asking })
+        let report_limits = ValueLimits::new(report, &configuration.integrations);
+        Arc::new(Self { configuration, report_limits, run, known, interruption, work, asking })
     }
 
     /// The secrets that this process has seen.
     pub(crate) fn known(&self) -> &Known {
         &self.known
+    }
+
+    /// Whether this is a provider process under `denobridge run`.
+    pub(crate) fn shares_secrets(&self) -> bool {
+        matches!(self.asking, Asking::Wrapper(_))
+    }
+
+    /// Exchanges secrets with the other providers of the run.
+    pub(crate) async fn sync_secrets(&self) {
+        if let Asking::Wrapper(remote) = &self.asking {
+            remote.sync_secrets().await;
+        }
     }
 
     pub(crate) fn run(&self) -> &RunFolder {
@@ -168,6 +198,24 @@ impl Engine {
 
     pub(crate) fn configuration(&self) -> &Configuration {
         &self.configuration
+    }
+
+    /// The values of an event that the report may contain, or `None` if there is no report.
+    pub(crate) fn report_view(&self, question: &Question<'_>) -> Option<View<'_>> {
+        self.configuration.report.as_ref()?;
+        let in_scope = self.configuration.integrations.iter().any(|integration| question.is_in_scope(integration));
+        Some(self.report_limits.view(in_scope))
+    }
+
+    /// A warning if this process could not write the report.
+    pub(crate) fn report_error(&self) -> Option<&Diagnostic> {
+        let Asking::Own(own) = &self.asking else { return None };
+        own.report_error()
+    }
+
+    /// Whether this process has started the named integration and it subscribes to the hook.
+    pub(crate) fn subscribes(&self, name: &str, hook: Hook) -> bool {
+        matches!(&self.asking, Asking::Own(own) if own.subscribes(name, hook))
     }
 
     /// Where goes what is about no call; otherwise that is the log of the first call.
@@ -189,9 +237,9 @@ impl Engine {
     /// Asks all that want to be asked. `params` makes them as far as a view lets them out.
     pub(crate) async fn ask<P: Serialize>(&self, question: &Question<'_>, params: impl Fn(&View<'_>) -> P) -> Outcome {
         match &self.asking {
-            Asking::Own(own) => own.ask(question, params).await,
+            Asking::Own(own) => own.ask(question, self.report_view(question), params).await,
             Asking::Wrapper(remote) => {
-                let answer = remote.ask(question, params).await;
+                let answer = remote.ask(question, self.report_view(question), params).await;
                 answer.unwrap_or_else(|reason| self.unanswered(question, &reason))
             }
         }
@@ -200,7 +248,7 @@ impl Engine {
     /// Asks about a stage of one provider. The program around the host makes one stage of those of all providers.
     pub(crate) async fn ask_about_stage(&self, question: &Question<'_>, event: &StageEvent) -> Outcome {
         match &self.asking {
-            Asking::Own(own) => own.ask(question, |_| Event::Stage(event.clone())).await,
+            Asking::Own(own) => own.ask(question, self.report_view(question), |_| Event::Stage(event.clone())).await,
             Asking::Wrapper(remote) => {
                 let answer = remote.stage(question, event.counts).await;
                 answer.unwrap_or_else(|reason| self.unanswered(question, &reason))

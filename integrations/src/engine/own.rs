@@ -17,13 +17,13 @@ use super::label::{Label, Lines};
 use super::late_log::LateLog;
 use super::metadata::Metadata;
 use super::outcome::{Effect, Place, effect};
-use super::{EngineOptions, Outcome, Question, REPORTED, Who, halted};
+use super::{EngineOptions, Outcome, Question, Who, halted};
 use crate::Hook;
 use crate::configuration::{Configuration, FailMode, Integration, Values};
 use crate::process::{Client, Failure, Launcher, Limits};
 use crate::protocol::{HookResult, Initialize, PROTOCOL_VERSION, ShutdownReason, Status};
 use crate::redaction::{Known, View};
-use crate::report::{Answer, Report};
+use crate::report::{self, Answer, Report};
 use crate::run::{RunFolder, Verdict};
 
 /// Integrations that this process has started, or will when they are needed.
@@ -93,7 +93,14 @@ impl Own {
                     settings: integration.settings.clone(),
                 };
                 let (launcher, log) = (Arc::clone(&self.launcher), Arc::clone(&self.log) as _);
-                Client::new(Arc::clone(integration), launcher, hello, self.limits.clone(), log)
+                Client::redacting(
+                    Arc::clone(integration),
+                    launcher,
+                    hello,
+                    self.limits.clone(),
+                    log,
+                    self.known.clone(),
+                )
             };
             self.configuration.integrations.iter().map(client).collect()
         });
@@ -101,19 +108,25 @@ impl Own {
     }
 
     /// Asks all that want to be asked. `params` makes them as far as a view lets them out.
-    pub(super) async fn ask<P: Serialize>(&self, question: &Question<'_>, params: impl Fn(&View<'_>) -> P) -> Outcome {
+    pub(super) async fn ask<P: Serialize>(
+        &self,
+        question: &Question<'_>,
+        report_view: Option<View<'_>>,
+        params: impl Fn(&View<'_>) -> P,
+    ) -> Outcome {
         let mut messages = Messages { params, made: Vec::new() };
-        if let Some(report) = &self.report {
-            let params = (messages.params)(&REPORTED);
-            report.event(question.hook, question.label.text(), &params);
-            messages.made.push((REPORTED, text(&params)));
+        let mut subject = String::new();
+        if let Some((report, view)) = self.report.as_ref().zip(report_view) {
+            let params = (messages.params)(&view);
+            subject = report::subject(question.label.text(), &view, &params);
+            report.event(question.hook, question.number, &subject, &params);
+            messages.made.push((view, text(&params)));
         }
         if let Some(log) = question.log {
             self.log.begin(log);
         }
         let place = Place::of(question.hook);
         let mut outcome = Outcome::default();
-        self.complain(place, &mut outcome);
         if place == Place::Before
             && question.hook.subject() == crate::Subject::Instance
             && let Some(halt) = self.run.halted()
@@ -123,7 +136,7 @@ impl Own {
             return outcome;
         }
         let awaited = self.await_verdict(question);
-        let asked = self.choose(question, messages, awaited.as_ref(), &mut outcome).await;
+        let asked = self.choose(question, &subject, messages, awaited.as_ref(), &mut outcome).await;
         let calls = asked.iter().map(|(client, text)| async {
             let began = Instant::now();
             let answer = client.call(question.hook, text).await;
@@ -141,9 +154,10 @@ impl Own {
             }
         };
         for ((client, _), (answer, took)) in asked.iter().zip(answers) {
-            self.take(question, place, client.integration(), answer, took, &mut outcome);
+            self.take(question, &subject, client.integration(), answer, took, &mut outcome);
             self.remark(client, place, &mut outcome);
         }
+        self.warn_about_report(place, &mut outcome);
         // What they have said is written down.
         if let Some(awaited) = &awaited {
             awaited.answered();
@@ -155,22 +169,34 @@ impl Own {
     async fn choose<'a, P: Serialize>(
         &'a self,
         question: &Question<'_>,
+        subject: &str,
         mut messages: Messages<'a, impl Fn(&View<'_>) -> P>,
         awaited: Option<&Awaited>,
         outcome: &mut Outcome,
     ) -> Vec<(&'a Arc<Client>, Arc<str>)> {
+        let place = Place::of(question.hook);
         let mut asked = Vec::new();
         for client in self.clients(question).await {
             let integration = client.integration();
+            // This ignores `hooks` in the file, which may come after the first change or never.
+            if place == Place::Before
+                && question.is_in_scope(integration)
+                && let Some(denial) = client.unenforceable().await
+            {
+                self.take(question, subject, integration, Ok(denial), Duration::ZERO, outcome);
+                continue;
+            }
             if !question.may_concern(integration) {
                 continue;
             }
             match client.wants(question.hook, question.type_name, question.action).await {
                 Ok(true) => asked.push((client, messages.seen_by(View::from(&**integration)))),
-                Ok(false) => settle(awaited, integration),
+                Ok(false) => {
+                    Self::warn_about_hooks(client, place, outcome);
+                    settle(awaited, integration);
+                }
                 Err(failure) => {
-                    let place = Place::of(question.hook);
-                    self.take(question, place, integration, Err(failure), Duration::ZERO, outcome);
+                    self.take(question, subject, integration, Err(failure), Duration::ZERO, outcome);
                     settle(awaited, integration);
                 }
             }
@@ -198,14 +224,20 @@ impl Own {
         }
     }
 
-    /// Says once that the report cannot be written. Nobody can be told anything at the end of a stage.
-    fn complain(&self, place: Place, outcome: &mut Outcome) {
-        if place.is_end_of_stage() {
-            return;
+    /// Warns once if the report cannot be written. The host accepts no diagnostics at the end of a stage.
+    fn warn_about_report(&self, place: Place, outcome: &mut Outcome) {
+        if !place.is_end_of_stage() {
+            outcome.diagnostics.extend(self.report.as_ref().and_then(Report::take_warning));
         }
-        if let Some(complaint) = self.report.as_ref().and_then(Report::take_complaint) {
-            outcome.diagnostics.push(Diagnostic::warning(format!("integrations: {complaint}"), ""));
-        }
+    }
+
+    pub(super) fn report_error(&self) -> Option<&Diagnostic> {
+        self.report.as_ref()?.error()
+    }
+
+    pub(super) fn subscribes(&self, name: &str, hook: Hook) -> bool {
+        let mut clients = self.clients.get().into_iter().flatten();
+        clients.any(|client| *client.integration().name == *name && client.subscribes(hook))
     }
 
     /// Where hard integrations are asked what is to become of the apply, that is denied until they have answered: the host may end
@@ -236,19 +268,21 @@ impl Own {
     fn take(
         &self,
         question: &Question<'_>,
-        place: Place,
+        subject: &str,
         integration: &Integration,
         answer: Result<HookResult, Failure>,
         took: Duration,
         outcome: &mut Outcome,
     ) {
+        let place = Place::of(question.hook);
         let effect = effect(integration, place, &answer);
         let is_agreement = matches!(&answer, Ok(HookResult { status: Status::Pass, action: None, .. }));
-        let lines = self.lines.of(integration, question.hook, &answer, &self.known);
+        let known = question.secrets.unwrap_or(&self.known);
+        let lines = self.lines.of(integration, question.hook, &answer, known);
         if let Some(report) = &self.report {
             let metadata = answer.as_ref().ok().and_then(|result| result.metadata.clone());
             // An integration that sees full values may give them back.
-            let metadata = metadata.map(|metadata| match self.known.scrub_json(Json::Object(metadata)) {
+            let metadata = metadata.map(|metadata| match known.scrub_json(Json::Object(metadata)) {
                 Json::Object(metadata) => metadata,
                 _ => Map::new(),
             });
@@ -259,7 +293,8 @@ impl Own {
             report.answer(&Answer {
                 run: question.run,
                 hook: question.hook,
-                subject: question.label.text(),
+                request: question.number,
+                subject,
                 integration: &integration.name,
                 status: answer.as_ref().ok().map(|result| result.status),
                 effect: effect.name(),
@@ -325,12 +360,18 @@ impl Own {
             return;
         }
         let integration = client.integration();
-        let mut remarks = client.take_remarks();
+        Self::warn_about_hooks(client, place, outcome);
         if insert(&self.remarked, &integration.name) && integration.values == Values::Full {
-            remarks.push("sees sensitive values in the clear (`values = \"full\"`)".to_owned());
+            let summary = format!("[{}] sees sensitive values in the clear (`values = \"full\"`)", integration.name);
+            outcome.diagnostics.push(Diagnostic::warning(summary, ""));
         }
-        for remark in remarks {
-            outcome.diagnostics.push(Diagnostic::warning(format!("[{}] {remark}", integration.name), ""));
+    }
+
+    /// Warns once about each subscription that has no effect.
+    fn warn_about_hooks(client: &Client, place: Place, outcome: &mut Outcome) {
+        if !place.is_end_of_stage() {
+            let warning = |remark| Diagnostic::warning(format!("[{}] {remark}", client.integration().name), "");
+            outcome.diagnostics.extend(client.take_remarks().into_iter().map(warning));
         }
     }
 

@@ -1,16 +1,16 @@
 //! Around PlanResourceChange.
 
-use denobridge_core::call::Speculative;
+use denobridge_core::call::{PulumiMethod, Speculative};
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, decide_action};
 use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeResponse};
 use denobridge_core::{Call, CallError, Diagnostics};
 
 use super::repeats::Kind;
-use super::{About, ComponentKind, Hooks, Pending, previews, pulumi_step};
+use super::{About, ComponentKind, Hooks, Pending, previews};
 use crate::Hook;
 use crate::protocol::{Action, HostKind, InstanceEvent, Phase};
-use crate::redaction::{View, path_text};
+use crate::redaction::{View, scrubbed_path};
 
 /// A plan that integrations have agreed to.
 pub(crate) struct Planning(Option<Asked>);
@@ -45,12 +45,12 @@ impl Hooks {
             return self.refused(Hook::PrePlan, name, "its schema is not known").map(|_| Planning(None));
         };
         let values = [&request.prior_state, &request.proposed_new_state, &request.config];
-        let [prior, proposed, _] = match self.read(&component, values) {
+        let (scope, [prior, proposed, _]) = match self.read(component, values).await {
             Ok(values) => values,
             Err(reason) => return self.refused(Hook::PrePlan, name, &reason).map(|_| Planning(None)),
         };
-        let identity = self.identity(name, request.prior_identity.as_ref());
-        let mut about = self.about(call, name, component, &[&prior, &proposed], identity);
+        let identity = request.prior_identity.as_ref();
+        let mut about = self.about(call, name, scope, &[&prior, &proposed], identity);
         about.repeated =
             self.phase() == Phase::Apply && (self.kind == HostKind::Terraform || self.previews.has(plan.as_ref()));
         let event = |about: &About, view: &View<'_>| InstanceEvent {
@@ -72,17 +72,14 @@ impl Hooks {
     ) -> Diagnostics {
         let Some(Asked { pending, prior, plan }) = planning.0 else { return Diagnostics::new() };
         let duration_ms = pending.milliseconds();
-        let Pending { about, mut said, .. } = pending;
+        let Pending { mut about, mut said, .. } = pending;
         let failed = super::failed(answer, |answer| &answer.diagnostics);
-        let planned = answer.ok().and_then(|answer| answer.planned_state.decode(about.ty()).ok());
+        let planned = self.read_response(&mut about, answer.ok().map(|answer| &answer.planned_state)).await;
         let planned = planned.filter(|_| !failed || answer.is_ok_and(|answer| !answer.planned_state.is_null()));
         let decision = planned.as_ref().map(|planned| {
             let paths = answer.map(|answer| answer.requires_replace.as_slice()).unwrap_or_default();
             decide_action(about.block(), &prior, planned, paths)
         });
-        if let Some(planned) = &planned {
-            self.engine.known().learn(about.block(), planned);
-        }
         let action = decision.as_ref().map(|decision| Action::from(decision.action));
         let is_repeated = self.phase() == Phase::Apply;
         self.stages().count(|counts| match action {
@@ -94,12 +91,15 @@ impl Hooks {
         if action == Some(Action::Replace) {
             self.repeats.expect(Kind::Creation, &request.type_name, self.subject(call), &request.config);
         }
-        if pulumi_step(call) == Some("diff") {
+        if pulumi_method(call) == Some(PulumiMethod::Diff) {
             self.repeats.expect(Kind::Preview, &request.type_name, self.subject(call), &request.config);
         }
-        let requires_replace: Vec<String> =
-            decision.iter().flat_map(|decision| &decision.requires_replace).map(path_text).collect();
-        let diagnostics = self.diagnostics_of(answer, |answer| &answer.diagnostics);
+        let requires_replace: Vec<String> = decision
+            .iter()
+            .flat_map(|decision| &decision.requires_replace)
+            .map(|path| scrubbed_path(path, about.known()))
+            .collect();
+        let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
             action,
             prior_state: Some(self.state(&about, &prior, view)),
@@ -126,15 +126,22 @@ impl Hooks {
         if is_creation && self.repeats.take(Kind::Creation, name, self.subject(call), config) {
             return true;
         }
-        match pulumi_step(call) {
-            Some("read") => true,
+        match pulumi_method(call) {
+            Some(PulumiMethod::Read) => true,
             // Of what was not in the preview, or not so, this is the only plan.
-            Some("create") if !call.preview() => self.previews.has(plan),
-            Some("update" | "delete") if !call.preview() => true,
-            Some("create" | "update") => self.repeats.take(Kind::Preview, name, self.subject(call), config),
+            Some(PulumiMethod::Create) if !call.preview() => self.previews.has(plan),
+            Some(PulumiMethod::Update | PulumiMethod::Delete) if !call.preview() => true,
+            Some(PulumiMethod::Create | PulumiMethod::Update) => {
+                self.repeats.take(Kind::Preview, name, self.subject(call), config)
+            }
             _ => false,
         }
     }
+}
+
+/// The Pulumi request that a call serves, or `None` under Terraform.
+fn pulumi_method(call: &Call) -> Option<PulumiMethod> {
+    call.extension::<PulumiMethod>().map(|method| *method)
 }
 
 impl Action {

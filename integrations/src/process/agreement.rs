@@ -5,14 +5,17 @@ use serde_json::Value as Json;
 
 use super::failure::Failure;
 use super::incoming::{RpcError, excerpt};
-use crate::Hook;
 use crate::configuration::Integration;
 use crate::protocol::{Action, Filter, Initialize, Initialized, PROTOCOL_VERSION};
+use crate::redaction::Known;
+use crate::{Hook, Subject};
 
 /// The hooks that an integration is asked at, and what about.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Agreement {
     hooks: Hooks,
+    /// Subscriptions that `hooks` in the configuration excludes.
+    excluded: Vec<Hook>,
     filter: Filter,
     /// Names among its subscriptions that we do not know.
     pub(super) unknown: Vec<String>,
@@ -51,27 +54,57 @@ impl Agreement {
     ///
     /// # Errors
     /// It is of another version, refuses, or does not answer what it was asked.
-    pub(super) fn of(answer: Result<Json, RpcError>, possible: Hooks) -> Result<Self, Failure> {
-        let answer = answer.map_err(|error| Failure::Refused { reason: error.text().into() })?;
+    pub(super) fn of(answer: Result<Json, RpcError>, possible: Hooks, known: &Known) -> Result<Self, Failure> {
+        let answer = answer.map_err(|error| Failure::Refused { reason: error.text(known).into() })?;
         // Not part of the answer, but whoever speaks another version may say so.
         let version =
             answer.get("protocol_version").filter(|version| version.as_u64() != Some(PROTOCOL_VERSION.into()));
         if let Some(version) = version.filter(|version| !version.is_null()) {
-            return Err(Failure::Version { theirs: excerpt(version.to_string().as_bytes()).into() });
+            return Err(Failure::Version { theirs: excerpt(version.to_string().as_bytes(), known).into() });
         }
         let initialized = Initialized::deserialize(&answer).map_err(|error| {
-            let what = format!("its answer to `initialize` is not one: {}", excerpt(error.to_string().as_bytes()));
+            let what =
+                format!("its answer to `initialize` is not one: {}", excerpt(error.to_string().as_bytes(), known));
             Failure::Protocol { what: what.into() }
         })?;
-        let (mut hooks, mut unknown) = (Hooks::default(), Vec::new());
+        let (mut hooks, mut excluded, mut unknown) = (Hooks::default(), Vec::new(), Vec::new());
         for name in &initialized.subscribed_hooks {
             match Hook::parse(name) {
                 Some(hook) if possible.contains(hook) => hooks.insert(hook),
-                Some(_) => {}
-                None => unknown.push(excerpt(name.as_bytes())),
+                Some(hook) => excluded.push(hook),
+                None => unknown.push(excerpt(name.as_bytes(), known)),
             }
         }
-        Ok(Self { hooks, filter: initialized.filter.unwrap_or_default(), unknown })
+        Ok(Self { hooks, excluded, filter: initialized.filter.unwrap_or_default(), unknown })
+    }
+
+    /// The subscribed hooks at which some event can pass the filter.
+    pub(super) fn usable(&self) -> impl Iterator<Item = Hook> {
+        let no_types = self.filter.types.as_ref().is_some_and(Vec::is_empty);
+        let no_actions = self.filter.actions.as_ref().is_some_and(Vec::is_empty);
+        Hook::ALL.iter().copied().filter(|hook| self.hooks.contains(*hook)).filter(move |hook| match hook {
+            Hook::PostPlan | Hook::PreApply | Hook::PostApply => !no_types && !no_actions,
+            _ => !no_types || hook.subject() == Subject::Stage,
+        })
+    }
+
+    /// If no hook is usable, the cause and a fix.
+    pub(super) fn why_unusable(&self) -> Option<(String, &'static str)> {
+        if self.usable().next().is_some() {
+            return None;
+        }
+        let subscribe = "subscribe to a hook such as `pre-plan` or `pre-apply` in the response to `initialize`";
+        Some(if self.hooks != Hooks::default() {
+            ("its filter matches nothing".to_owned(), "remove the empty `types` or `actions` list from the filter")
+        } else if !self.unknown.is_empty() {
+            (format!("it subscribes to unknown hooks (`{}`)", self.unknown.join("`, `")), subscribe)
+        } else if !self.excluded.is_empty() {
+            let names: Vec<&str> = self.excluded.iter().map(|hook| hook.configured()).collect();
+            let cause = format!("`hooks` excludes all of its subscriptions (`{}`)", names.join("`, `"));
+            (cause, "add one of them to `hooks` in the configuration, or remove `hooks`")
+        } else {
+            ("it subscribes to no hooks".to_owned(), subscribe)
+        })
     }
 
     /// Whether it wants to be asked at this hook about this type and action.
@@ -112,7 +145,7 @@ mod tests {
 
     fn agreed(subscribed: &Json, possible: &[Hook]) -> Agreement {
         let answer = json!({"name": "x", "version": "1", "subscribed_hooks": subscribed});
-        Agreement::of(Ok(answer), possible.iter().copied().collect()).unwrap()
+        Agreement::of(Ok(answer), possible.iter().copied().collect(), &Known::default()).unwrap()
     }
 
     fn asked(agreement: &Agreement) -> Vec<Hook> {
@@ -135,7 +168,11 @@ mod tests {
         let answer = |filter| json!({"name": "x", "version": "1", "subscribed_hooks": ["pre-apply"], "filter": filter});
         let wants = |filter, type_name, action| {
             let possible = [Hook::PreApply].into_iter().collect();
-            Agreement::of(Ok(answer(filter)), possible).unwrap().wants(Hook::PreApply, type_name, action)
+            Agreement::of(Ok(answer(filter)), possible, &Known::default()).unwrap().wants(
+                Hook::PreApply,
+                type_name,
+                action,
+            )
         };
         let types = json!({"types": ["a", "b"]});
         assert!(wants(types.clone(), Some("b"), Some(Action::Create)));
@@ -151,7 +188,7 @@ mod tests {
 
     #[test]
     fn m10_answers_that_are_none() {
-        let failure = |answer| Agreement::of(answer, Hooks::default()).unwrap_err().to_string();
+        let failure = |answer| Agreement::of(answer, Hooks::default(), &Known::default()).unwrap_err().to_string();
         let error = RpcError { code: -32000, message: "no licence".into() };
         let told = [
             failure(Ok(json!({"name": "x", "version": "1", "subscribed_hooks": [], "protocol_version": 2}))),

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_core::url::redact_urls;
 use futures::future::{BoxFuture, FutureExt, Shared};
 use serde_json::Value as Json;
 use tokio::sync::Semaphore;
@@ -23,6 +24,7 @@ use super::session::{Lost, Session};
 use crate::Hook;
 use crate::configuration::{FailMode, Integration};
 use crate::protocol::{Action, HookResult, Initialize, ShutdownReason, Status};
+use crate::redaction::Known;
 
 /// One integration.
 pub struct Client {
@@ -92,6 +94,18 @@ impl Client {
         limits: Limits,
         log: Arc<dyn LogSink>,
     ) -> Arc<Self> {
+        Self::redacting(integration, launcher, hello, limits, log, Known::default())
+    }
+
+    /// Like [`new`](Self::new), but redacts `known` from the integration's log and failures.
+    pub(crate) fn redacting(
+        integration: Arc<Integration>,
+        launcher: Arc<dyn Launcher>,
+        hello: Initialize,
+        limits: Limits,
+        log: Arc<dyn LogSink>,
+        known: Known,
+    ) -> Arc<Self> {
         let life = Life {
             state: State::Idle,
             agreement: None,
@@ -106,7 +120,7 @@ impl Client {
             in_flight: Semaphore::new(limits.in_flight),
             life: Mutex::new(life),
             setup: Arc::new(Setup {
-                log: Arc::new(ChildLog::new(log, &integration.name, &limits)),
+                log: Arc::new(ChildLog::new(log, &integration.name, &limits, known)),
                 integration,
                 launcher,
                 hello,
@@ -127,6 +141,30 @@ impl Client {
     /// It does not start.
     pub async fn start(&self) -> Result<(), Failure> {
         self.session().await.map(drop)
+    }
+
+    /// For a hard integration with no usable hook, the denial to use in place of its response.
+    ///
+    /// Starts a hard integration to read its subscriptions. A failure to start is left for its first hook to report.
+    pub async fn unenforceable(&self) -> Option<HookResult> {
+        if self.setup.integration.fail_mode != FailMode::Hard {
+            return None;
+        }
+        if self.life().agreement.is_none() {
+            let step = self.life().step(&self.setup);
+            if let Step::Wait(start) = step {
+                let started = start.outcome.clone().await.ok()?;
+                self.life().settle(&self.setup, &start, Ok(started));
+            }
+        }
+        let (cause, hint) = self.life().agreement.as_ref()?.why_unusable()?;
+        let messages = vec![format!("the hard integration has no usable hook: {cause}"), format!("hint: {hint}")];
+        Some(HookResult { status: Status::Fail, messages: Some(messages), ..nothing_to_say() })
+    }
+
+    /// Whether the integration has started and is called at this hook.
+    pub(crate) fn subscribes(&self, hook: Hook) -> bool {
+        self.life().usable_hooks().any(|usable| usable == hook)
     }
 
     /// Whether it wants to be asked at this hook: the file lets it, it has subscribed, and its filter has nothing against the
@@ -172,12 +210,11 @@ impl Client {
             let reply = session.call(method, Arc::clone(params), deadline).await;
             self.count(&reply);
             match reply {
-                Ok(Ok(result)) => return read(method, result),
-                Ok(Err(error)) if error.code == METHOD_NOT_FOUND => {
-                    self.drop_hook(hook);
-                    return Ok(nothing_to_say());
+                Ok(Ok(result)) => return read(method, result, self.setup.log.known()),
+                Ok(Err(error)) if error.code == METHOD_NOT_FOUND && self.drop_hook(hook) => return Ok(nothing_to_say()),
+                Ok(Err(error)) => {
+                    return Err(Failure::Error { method, error: error.text(self.setup.log.known()).into() });
                 }
-                Ok(Err(error)) => return Err(Failure::Error { method, error: error.text().into() }),
                 Err(Lost::TimedOut) => return Err(Failure::Timeout { method, limit }),
                 Err(Lost::Fault(what)) => return Err(Failure::Protocol { what }),
                 Err(Lost::Ended(exit)) => session = self.another(method, exit, deadline).await?,
@@ -261,10 +298,15 @@ impl Client {
         }
     }
 
-    fn drop_hook(&self, hook: Hook) {
+    /// Stops calling an unimplemented hook. Returns `false` for the last hook of a hard integration, which must fail instead.
+    fn drop_hook(&self, hook: Hook) -> bool {
         let mut life = self.life();
+        if self.setup.integration.fail_mode == FailMode::Hard && life.usable_hooks().all(|usable| usable == hook) {
+            return false;
+        }
         life.dropped.insert(hook);
         life.remark(agreement::remark_on_dropped(hook));
+        true
     }
 }
 
@@ -276,6 +318,10 @@ enum Step {
 }
 
 impl Life {
+    fn usable_hooks(&self) -> impl Iterator<Item = Hook> {
+        self.agreement.iter().flat_map(|agreement| agreement.usable()).filter(|hook| !self.dropped.contains(*hook))
+    }
+
     /// What is to be done now; begins a start if one is due.
     fn step(&mut self, setup: &Arc<Setup>) -> Step {
         let start = match &self.state {
@@ -369,7 +415,7 @@ impl Start {
 impl Setup {
     /// Starts a process and initializes it.
     async fn start(&self) -> Result<Started, Failure> {
-        let failed = |error: std::io::Error| Failure::NotStarted { reason: error.to_string().into() };
+        let failed = |error: std::io::Error| Failure::NotStarted { reason: redact_urls(&error.to_string()).into() };
         let params = serde_json::to_string(&self.hello).map_err(|error| failed(error.into()))?;
         self.log.begin();
         let launched = self.launcher.launch(Arc::clone(&self.integration)).await.map_err(failed)?;
@@ -381,15 +427,15 @@ impl Setup {
             Lost::Ended(exit) => Failure::Refused { reason: format!("its process {exit}").into() },
             Lost::Fault(what) => Failure::Protocol { what },
         })?;
-        let agreement = Agreement::of(answer, Hooks::possible(&self.integration, &self.hello))?;
+        let agreement = Agreement::of(answer, Hooks::possible(&self.integration, &self.hello), self.log.known())?;
         Ok(Started { session: Arc::new(session), agreement: Arc::new(agreement) })
     }
 }
 
 /// Reads the result of a hook.
-fn read(method: &str, result: Json) -> Result<HookResult, Failure> {
+fn read(method: &str, result: Json, known: &Known) -> Result<HookResult, Failure> {
     serde_json::from_value(result).map_err(|error| {
-        let what = format!("its answer to `{method}` is no result: {}", excerpt(error.to_string().as_bytes()));
+        let what = format!("its answer to `{method}` is no result: {}", excerpt(error.to_string().as_bytes(), known));
         Failure::Protocol { what: what.into() }
     })
 }

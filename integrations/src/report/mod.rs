@@ -1,31 +1,47 @@
 //! What is left of a run for people and programs: one JSON object per line for each event and each answer.
 //!
 //! All provider processes of a run append to one file, `RUN.jsonl` in the folder that the configuration names. A line is
-//! written by one call, so lines of several processes do not mix. What is in it is what an integration with redacted values is
-//! told. `RUN.html` is the same for people, in one file that needs no network.
+//! written by one call, so lines of several processes do not mix. `RUN.html` is a self-contained page generated
+//! from those lines.
 
+mod fingerprint;
+mod limits;
 mod page;
+mod request;
+mod rows;
 mod story;
+#[cfg(test)]
+mod tests;
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufReader, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use denobridge_core::Diagnostic;
 use denobridge_core::call::{LogLevel, LogSink};
 use serde::Serialize;
 use serde_json::{Map, Value as Json};
 
 use crate::Hook;
+use crate::configuration::{Dynamic, Values};
 use crate::protocol::{Run, Status};
+use crate::redaction::View;
 use crate::run::RunFolder;
+
+pub(crate) use limits::ValueLimits;
+pub(crate) use request::next_request;
+use request::request_id;
 
 /// What one integration has answered, and what became of it.
 #[derive(Debug)]
 pub(crate) struct Answer<'a> {
     pub(crate) run: &'a Run,
     pub(crate) hook: Hook,
+    /// The request number of the event.
+    pub(crate) request: u64,
     /// What it was asked about.
     pub(crate) subject: &'a str,
     pub(crate) integration: &'a str,
@@ -41,39 +57,31 @@ pub(crate) struct Answer<'a> {
 pub(crate) struct Report {
     path: PathBuf,
     file: Mutex<Option<File>>,
-    complaint: Mutex<Complaint>,
+    /// The first write error.
+    error: OnceLock<Diagnostic>,
+    has_warned: AtomicBool,
     log: Arc<dyn LogSink>,
-}
-
-/// That it cannot be written: once is enough.
-#[derive(Debug, Default)]
-enum Complaint {
-    /// It can, as far as is known.
-    #[default]
-    None,
-    /// Nobody has been told.
-    Due(String),
-    Told,
 }
 
 impl Report {
     /// The report of `run` in `folder`. Nothing is made before there is something to write.
     pub(crate) fn new(folder: &Path, run: &RunFolder, log: Arc<dyn LogSink>) -> Self {
         let path = folder.join(format!("{}.jsonl", run.id()));
-        Self { path, file: Mutex::default(), complaint: Mutex::default(), log }
+        Self { path, file: Mutex::default(), error: OnceLock::new(), has_warned: AtomicBool::new(false), log }
     }
 
     /// Something has happened, or is about to.
-    pub(crate) fn event(&self, hook: Hook, subject: &str, params: &impl Serialize) {
+    pub(crate) fn event(&self, hook: Hook, request: u64, subject: &str, params: &impl Serialize) {
         #[derive(Serialize)]
         struct Line<'a, P> {
             kind: &'static str,
             time: f64,
             hook: Hook,
+            request: String,
             subject: &'a str,
             params: &'a P,
         }
-        self.write(&Line { kind: "event", time: now(), hook, subject, params });
+        self.write(&Line { kind: "event", time: now(), hook, request: request_id(request), subject, params });
     }
 
     /// An integration has said what it makes of it.
@@ -83,6 +91,7 @@ impl Report {
             kind: &'static str,
             time: f64,
             hook: Hook,
+            request: String,
             run: &'a str,
             seq: u64,
             subject: &'a str,
@@ -98,6 +107,7 @@ impl Report {
             kind: "answer",
             time: now(),
             hook: answer.hook,
+            request: request_id(answer.request),
             run: &answer.run.id,
             seq: answer.run.seq,
             subject: answer.subject,
@@ -116,41 +126,39 @@ impl Report {
     pub(crate) fn close(&self) {
         let is_begun = self.file.lock().unwrap_or_else(PoisonError::into_inner).take().is_some();
         if is_begun && let Err(error) = self.write_page() {
-            self.complain(&self.path.with_extension("html"), &error);
+            self.record_error(&self.path.with_extension("html"), &error);
         }
-        // The user cannot be told any more.
-        if let Some(complaint) = self.take_complaint() {
-            self.log.log(LogLevel::Warn, "integrations", &complaint, &[]);
-        }
-    }
-
-    /// Why it cannot be written, to be told to the user.
-    pub(crate) fn take_complaint(&self) -> Option<String> {
-        let mut complaint = self.complaint.lock().unwrap_or_else(PoisonError::into_inner);
-        match &mut *complaint {
-            Complaint::Due(text) => {
-                let text = std::mem::take(text);
-                *complaint = Complaint::Told;
-                Some(text)
-            }
-            Complaint::None | Complaint::Told => None,
+        // The host accepts no diagnostics at this point.
+        if let Some(warning) = self.take_warning() {
+            self.log.log(LogLevel::Warn, "report", &warning.summary, &[]);
         }
     }
 
+    /// The first write error, as a warning.
+    pub(crate) fn error(&self) -> Option<&Diagnostic> {
+        self.error.get()
+    }
+
+    /// Like [`error`](Self::error), but returns the warning only once.
+    pub(crate) fn take_warning(&self) -> Option<Diagnostic> {
+        self.error().filter(|_| !self.has_warned.swap(true, Ordering::Relaxed)).cloned()
+    }
+
+    /// Replaces the page atomically.
     fn write_page(&self) -> io::Result<()> {
         let page = page::of(BufReader::new(File::open(&self.path)?))?;
-        // Written aside: a browser may be looking at it.
-        let aside = self.path.with_extension(format!("html.{}", std::process::id()));
-        let mut file = open(&aside)?;
-        file.write_all(page.as_bytes())?;
-        fs::rename(&aside, self.path.with_extension("html"))
+        let temporary = self.path.with_extension(format!("html.{}", std::process::id()));
+        let written = open(&temporary)?.write_all(page.as_bytes());
+        written.and_then(|()| fs::rename(&temporary, self.path.with_extension("html"))).inspect_err(|_| {
+            let _ = fs::remove_file(&temporary);
+        })
     }
 
-    fn complain(&self, path: &Path, error: &io::Error) {
-        let mut complaint = self.complaint.lock().unwrap_or_else(PoisonError::into_inner);
-        if matches!(*complaint, Complaint::None) {
-            *complaint = Complaint::Due(format!("the report {} cannot be written: {error}", path.display()));
-        }
+    fn record_error(&self, path: &Path, error: &io::Error) {
+        self.error.get_or_init(|| {
+            let summary = format!("integrations: the report {} cannot be written: {error}", path.display());
+            Diagnostic::warning(summary, "hint: set `report` to a writable directory with free space")
+        });
     }
 
     fn write(&self, line: &impl Serialize) {
@@ -163,8 +171,22 @@ impl Report {
             file.as_mut().map_or(Ok(()), |file| file.write_all(&line))
         });
         if let Err(error) = written {
-            self.complain(&self.path, &error);
+            self.record_error(&self.path, &error);
         }
+    }
+}
+
+/// An event's name in the report. A label can contain attribute values, so a restricted report uses only `params`.
+pub(crate) fn subject(label: &str, view: &View<'_>, params: &impl Serialize) -> String {
+    if view.values != Values::None && view.attributes.is_none() && view.dynamic == Dynamic::Walk {
+        return label.to_owned();
+    }
+    let params = serde_json::to_value(params).unwrap_or_default();
+    match ["address", "type", "id"].map(|key| params["resource"][key].as_str()) {
+        [Some(name), ..] | [None, Some(name), None] => name.to_owned(),
+        [None, Some(type_name), Some(id)] => format!("{type_name} {id}"),
+        // A stage.
+        [None, None, _] => label.to_owned(),
     }
 }
 

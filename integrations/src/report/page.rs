@@ -6,7 +6,9 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use denobridge_core::calendar::date;
 
-use super::story::{Answered, Story, Subject};
+use super::request::{Request, Status, Step};
+use super::rows::{self, Row};
+use super::story::{Answered, Story};
 
 const STYLE: &str = include_str!("page.css");
 
@@ -26,20 +28,24 @@ pub(super) fn of(lines: impl BufRead) -> io::Result<String> {
          'unsafe-inline'\">\n<title>Run {}</title>\n<style>\n{STYLE}</style>\n</head>\n<body>\n",
         escaped(title)
     );
-    head(&mut page, &story);
+    let rows = rows::group(&story.requests);
+    head(&mut page, &story, &rows);
     stages(&mut page, &story);
-    subjects(&mut page, &story);
+    resources(&mut page, &rows);
     integrations(&mut page, &story);
     page.push_str("</body>\n</html>\n");
     Ok(page)
 }
 
-fn head(page: &mut String, story: &Story) {
-    let denied = story.subjects.iter().flat_map(|subject| &subject.answers);
-    let denied = denied.filter(|answer| is_denial(&answer.effect)).count();
-    let verdict = match denied {
-        0 => "<span class=\"good\">nothing denied</span>".to_owned(),
-        count => format!("<span class=\"bad\">{count} denied</span>"),
+fn head(page: &mut String, story: &Story, rows: &[Row<'_>]) {
+    let problems = [(Status::Denied, "denied"), (Status::Failed, "failed"), (Status::Incomplete, "not completed")];
+    let counts = problems.into_iter().filter_map(|(status, word)| {
+        let count = rows.iter().filter(|row| row.status() == status).count();
+        (count > 0).then(|| format!("{count} {word}"))
+    });
+    let verdict = match counts.collect::<Vec<_>>().join(", ").as_str() {
+        "" => "<span class=\"good\">nothing denied</span>".to_owned(),
+        counts => format!("<span class=\"bad\">{counts}</span>"),
     };
     let _ = write!(page, "<h1>What was planned and done</h1>\n<p class=\"verdict\">{verdict}</p>\n<dl>\n");
     for (name, value) in &story.facts {
@@ -70,35 +76,47 @@ fn stages(page: &mut String, story: &Story) {
     page.push_str("</table>\n");
 }
 
-fn subjects(page: &mut String, story: &Story) {
+fn resources(page: &mut String, rows: &[Row<'_>]) {
     page.push_str(
         "<h2>Resources and stages</h2>\n<table id=\"resources\">\n<tr><th>resource</th><th>planned</th><th>done</th><th>provider took</th>\
          <th>what integrations said</th></tr>\n",
     );
-    story.subjects.iter().for_each(|subject| row(page, subject));
+    rows.iter().for_each(|resource| row(page, resource));
     page.push_str("</table>\n");
 }
 
-fn row(page: &mut String, subject: &Subject) {
-    let done = match &subject.applied {
-        None => String::new(),
-        Some(applied) if applied.failed => format!("<span class=\"bad\">{} failed</span>", escaped(&applied.action)),
-        Some(applied) => format!("<span class=\"good\">{}</span>", escaped(&applied.action)),
+/// The entry of a request in the "done" column. Successful plans and reads have none.
+fn outcome(request: &Request) -> Option<String> {
+    let (class, suffix) = match request.status() {
+        _ if request.failed => ("bad", " failed"),
+        // An objection after a change does not undo the change.
+        _ if request.completed && matches!(request.step, Step::Apply | Step::Invoke) => ("good", ""),
+        Status::Denied => ("bad", " denied"),
+        Status::Incomplete => ("warned", " not completed"),
+        _ => return None,
     };
+    Some(format!("<span class=\"{class}\">{}{suffix}</span>", escaped(request.operation())))
+}
+
+fn row(page: &mut String, row: &Row<'_>) {
+    let requests = || row.requests.iter().copied();
+    let milliseconds = requests().filter_map(|request| request.milliseconds).reduce(|sum, next| sum + next);
     let _ = write!(
         page,
-        "<tr><td>{}</td><td>{}</td><td>{done}</td><td>{}</td><td>",
-        escaped(&subject.name),
-        escaped(subject.planned.as_deref().unwrap_or_default()),
-        subject.milliseconds.map(duration).unwrap_or_default()
+        "<tr><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>",
+        escaped(row.name),
+        escaped(row.planned().unwrap_or_default()),
+        requests().filter_map(outcome).collect::<Vec<_>>().join(", "),
+        milliseconds.map(duration).unwrap_or_default()
     );
-    if !subject.drift.is_empty() {
-        let _ = write!(page, "<p>drifted: {}</p>", escaped(&subject.drift.join(", ")));
+    if let Some(refresh) = requests().rfind(|request| !request.drift.is_empty()) {
+        let _ = write!(page, "<p>drifted: {}</p>", escaped(&refresh.drift.join(", ")));
     }
-    for diagnostic in &subject.diagnostics {
+    for diagnostic in requests().flat_map(|request| &request.diagnostics) {
         let _ = write!(page, "<p>the provider said: {}</p>", escaped(diagnostic));
     }
-    let (worth, quiet): (Vec<_>, Vec<_>) = subject.answers.iter().partition(|answer| is_worth_a_word(answer));
+    let answers = requests().flat_map(|request| &request.answers);
+    let (worth, quiet): (Vec<_>, Vec<_>) = answers.partition(|answer| is_worth_a_word(answer));
     worth.iter().for_each(|answered| answer(page, answered));
     if !quiet.is_empty() {
         let _ = write!(page, "<details><summary>{} without objection</summary>", quiet.len());
@@ -111,7 +129,7 @@ fn row(page: &mut String, subject: &Subject) {
 fn answer(page: &mut String, answered: &Answered) {
     let class = match answered.effect.as_str() {
         "noted" => "quiet",
-        effect if is_denial(effect) => "bad",
+        _ if answered.is_denial() => "bad",
         _ => "warned",
     };
     let _ = write!(
@@ -153,10 +171,6 @@ fn integrations(page: &mut String, story: &Story) {
         );
     }
     page.push_str("</table>\n");
-}
-
-fn is_denial(effect: &str) -> bool {
-    effect.contains("denied") || effect == "failed"
 }
 
 /// Whether it is shown at once: what had an effect, and what the user may want to read.

@@ -5,6 +5,9 @@ use std::io::{self, BufRead};
 
 use serde_json::Value as Json;
 
+use super::request::{Request, Step};
+use crate::{Hook, Moment};
+
 /// What happened in a run.
 #[derive(Debug, Default)]
 pub(super) struct Story {
@@ -14,9 +17,9 @@ pub(super) struct Story {
     pub(super) times: Option<(f64, f64)>,
     pub(super) stages: Vec<StageLine>,
     /// In the order in which they first came up.
-    pub(super) subjects: Vec<Subject>,
-    /// Where each of them is.
-    places: HashMap<String, usize>,
+    pub(super) requests: Vec<Request>,
+    /// The position of the latest request with each [`key`].
+    positions: HashMap<(Step, String), usize>,
     pub(super) integrations: BTreeMap<String, Tally>,
 }
 
@@ -27,28 +30,6 @@ pub(super) struct StageLine {
     pub(super) provider: String,
     pub(super) summary: String,
     pub(super) milliseconds: f64,
-}
-
-/// An instance, or a stage, that integrations were asked about.
-#[derive(Debug, Default)]
-pub(super) struct Subject {
-    pub(super) name: String,
-    pub(super) planned: Option<String>,
-    pub(super) applied: Option<Applied>,
-    /// What differed from the stored state.
-    pub(super) drift: Vec<String>,
-    /// What the provider said.
-    pub(super) diagnostics: Vec<String>,
-    /// How long the provider took for all of it, if it was asked.
-    pub(super) milliseconds: Option<f64>,
-    pub(super) answers: Vec<Answered>,
-}
-
-/// What was made of a plan.
-#[derive(Debug)]
-pub(super) struct Applied {
-    pub(super) action: String,
-    pub(super) failed: bool,
 }
 
 /// What an integration has answered.
@@ -115,25 +96,13 @@ impl Story {
             }
             return;
         }
-        if params.get("resource").is_none() {
-            return;
+        let Some(hook) = Hook::parse(&hook).filter(|_| params.get("resource").is_some()) else { return };
+        let key = key(Step::of(hook), line);
+        let is_completed = self.positions.get(&key).is_some_and(|position| self.requests[*position].completed);
+        if hook.moment() == Moment::Before || is_completed {
+            self.positions.remove(&key);
         }
-        let diagnostics = params["diagnostics"].as_array().cloned().unwrap_or_default();
-        let subject = self.subject(&text(&line["subject"]));
-        if let Some(took) = params["duration_ms"].as_f64() {
-            subject.milliseconds = Some(subject.milliseconds.unwrap_or_default() + took);
-        }
-        let failed = diagnostics.iter().any(|one| one["severity"] == "error");
-        subject.diagnostics.extend(diagnostics.iter().map(|one| text(&one["summary"])));
-        match hook.as_str() {
-            "post_plan_resource" => subject.planned = params["action"].as_str().map(str::to_owned),
-            "post_apply_resource" => subject.applied = Some(Applied { action: text(&params["action"]), failed }),
-            "post_invoke_action" => subject.applied = Some(Applied { action: "invoke".to_owned(), failed }),
-            "post_refresh_resource" => {
-                subject.drift = params["drift"].as_array().into_iter().flatten().map(text).collect();
-            }
-            _ => {}
-        }
+        self.request(Step::of(hook), line).add_event(hook, line);
     }
 
     fn answer(&mut self, line: &Json) {
@@ -150,19 +119,27 @@ impl Story {
         tally.spoke += u64::from(answered.effect != "noted");
         tally.unanswered += u64::from(line["status"].is_null());
         tally.times.push(answered.milliseconds);
-        self.subject(&text(&line["subject"])).answers.push(answered);
+        let step = Hook::parse(&answered.hook).map_or(Step::Stage, Step::of);
+        self.request(step, line).answers.push(answered);
     }
 
-    fn subject(&mut self, name: &str) -> &mut Subject {
-        let index = match self.places.get(name) {
-            Some(index) => *index,
-            None => {
-                self.subjects.push(Subject { name: name.to_owned(), ..Subject::default() });
-                self.places.insert(name.to_owned(), self.subjects.len() - 1);
-                self.subjects.len() - 1
-            }
-        };
-        &mut self.subjects[index]
+    fn request(&mut self, step: Step, line: &Json) -> &mut Request {
+        let position = *self.positions.entry(key(step, line)).or_insert_with(|| {
+            self.requests.push(Request::new(step, line));
+            self.requests.len() - 1
+        });
+        &mut self.requests[position]
+    }
+}
+
+/// Identifies a line's request. Stages, and lines written by older releases, are identified by their subject.
+fn key(step: Step, line: &Json) -> (Step, String) {
+    (step, text(line.get("request").filter(|_| step != Step::Stage).unwrap_or(&line["subject"])))
+}
+
+impl Answered {
+    pub(super) fn is_denial(&self) -> bool {
+        self.effect.contains("denied") || self.effect.contains("halted") || self.effect == "failed"
     }
 }
 
@@ -182,6 +159,6 @@ fn facts(run: &Json) -> Vec<(&'static str, String)> {
 }
 
 /// A text as it is, nothing for what is no text.
-fn text(json: &Json) -> String {
+pub(super) fn text(json: &Json) -> String {
     json.as_str().unwrap_or_default().to_owned()
 }

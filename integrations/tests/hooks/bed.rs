@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
-use denobridge_core::call::PulumiStep;
+use denobridge_core::call::{PulumiMethod, PulumiStep};
 use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::provider::*;
 use denobridge_core::schema::{Attribute, Block, ProviderSchema, Schema};
@@ -227,8 +227,8 @@ impl Bed {
     }
 
     /// A plan of a change of what there is, as part of a step of Pulumi's.
-    pub async fn pulumi(&self, verb: &'static str, preview: bool, proposed: Value) {
-        self.plan_in(&pulumi_call(verb, preview), Some(made("a")), Some(proposed)).await;
+    pub async fn pulumi(&self, method: PulumiMethod, preview: bool, proposed: Value) {
+        self.plan_in(&pulumi_call(method, preview), Some(made("a")), Some(proposed)).await;
     }
 
     pub async fn plan_in(
@@ -321,12 +321,13 @@ pub fn asked(fake: &Fake) -> Vec<String> {
     events.map(event).collect()
 }
 
-pub fn pulumi_call(verb: &'static str, preview: bool) -> Call {
-    pulumi_call_of("web", verb, preview)
+pub fn pulumi_call(method: PulumiMethod, preview: bool) -> Call {
+    pulumi_call_of("web", method, preview)
 }
 
-pub fn pulumi_call_of(name: &str, verb: &'static str, preview: bool) -> Call {
+pub fn pulumi_call_of(name: &str, method: PulumiMethod, preview: bool) -> Call {
     let urn = format!("urn:pulumi:dev::shop::store:index:Thing::{name}");
     let call = Call::new().with_subject(urn).with_preview(preview);
-    call.with_extension(Arc::new(PulumiStep { verb }))
+    // The verb is deliberately wrong: it must not affect which hooks run.
+    call.with_extension(Arc::new(method)).with_extension(Arc::new(PulumiStep { verb: "read" }))
 }

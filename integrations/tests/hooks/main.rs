@@ -4,12 +4,15 @@
 #![cfg(unix)]
 
 mod bed;
+mod fail_closed;
+mod secrets;
 #[path = "../support/mod.rs"]
 mod support;
 mod wrapper;
 
 use std::sync::Arc;
 
+use denobridge_core::call::PulumiMethod;
 use denobridge_core::cty::Value;
 use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostics, DynamicValue, Provider};
@@ -419,8 +422,8 @@ async fn a_change_of_pulumis_is_planned_once_and_made_once() {
     let bed = Bed::for_host(&[&fake], Store::default(), Arc::new(tempfile::tempdir().unwrap()), HostKind::Pulumi);
     let changed = made("a").with_attribute("place", Value::string("roof"));
     bed.configure(false).await;
-    bed.pulumi("diff", true, changed.clone()).await;
-    bed.pulumi("update", true, changed.clone()).await;
+    bed.pulumi(PulumiMethod::Diff, true, changed.clone()).await;
+    bed.pulumi(PulumiMethod::Update, true, changed.clone()).await;
     bed.finish().await;
     assert_eq!(
         asked(&fake)[2..],
@@ -434,15 +437,15 @@ async fn a_change_of_pulumis_is_planned_once_and_made_once() {
     let update = Fake::new(json!({}));
     let bed = Bed::for_host(&[&update], Store::default(), Arc::clone(&bed.folder), HostKind::Pulumi);
     bed.configure(false).await;
-    bed.pulumi("diff", true, changed.clone()).await;
-    bed.pulumi("update", false, changed.clone()).await;
-    bed.apply_in(&pulumi_call("update", false), Some(made("a")), Some(changed)).await;
+    bed.pulumi(PulumiMethod::Diff, true, changed.clone()).await;
+    bed.pulumi(PulumiMethod::Update, false, changed.clone()).await;
+    bed.apply_in(&pulumi_call(PulumiMethod::Update, false), Some(made("a")), Some(changed)).await;
     // What was not known in the preview is asked about when it is, once.
     let cellar = made("a").with_attribute("place", Value::string("cellar"));
-    bed.pulumi("diff", true, cellar.clone()).await;
-    bed.pulumi("diff", true, cellar).await;
+    bed.pulumi(PulumiMethod::Diff, true, cellar.clone()).await;
+    bed.pulumi(PulumiMethod::Diff, true, cellar).await;
     // A program may make what it has not shown in the preview.
-    bed.plan_in(&pulumi_call_of("late", "create", false), None, Some(new("b"))).await;
+    bed.plan_in(&pulumi_call_of("late", PulumiMethod::Create, false), None, Some(new("b"))).await;
     bed.finish().await;
     let expected = [
         "apply_stage_start",
@@ -463,12 +466,12 @@ async fn without_a_preview_of_pulumis_every_change_is_planned_before_it_is_made(
     let fake = Fake::new(json!({}));
     let bed = Bed::for_host(&[&fake], Store::default(), Arc::new(tempfile::tempdir().unwrap()), HostKind::Pulumi);
     bed.configure(false).await;
-    let create = pulumi_call_of("first", "create", false);
+    let create = pulumi_call_of("first", PulumiMethod::Create, false);
     bed.plan_in(&create, None, Some(new("b"))).await;
     bed.apply_in(&create, None, Some(new("b"))).await;
     let changed = made("a").with_attribute("place", Value::string("roof"));
-    bed.pulumi("diff", true, changed.clone()).await;
-    bed.pulumi("update", false, changed).await;
+    bed.pulumi(PulumiMethod::Diff, true, changed.clone()).await;
+    bed.pulumi(PulumiMethod::Update, false, changed).await;
     bed.finish().await;
     let expected = [
         "plan_stage_start",

@@ -15,18 +15,18 @@ use serde_json::{Value as Json, json};
 use super::bed::{Bed, Store, asked, engine_options, hard, made, new, told};
 use super::support::{Fake, eventually};
 
-const OTHER: &str = "registry.terraform.io/acme/other";
+pub const OTHER: &str = "registry.terraform.io/acme/other";
 
 /// A run with a program around it.
-struct Around<'f> {
+pub struct Around<'f> {
     fakes: Vec<&'f Fake>,
-    folder: Arc<tempfile::TempDir>,
-    wrapper: Wrapper,
+    pub folder: Arc<tempfile::TempDir>,
+    pub wrapper: Wrapper,
     said: Arc<Mutex<Vec<Diagnostic>>>,
 }
 
 impl<'f> Around<'f> {
-    async fn new(fakes: &[&'f Fake], command: &str) -> Self {
+    pub async fn new(fakes: &[&'f Fake], command: &str) -> Self {
         Self::reading(fakes, command, None).await
     }
 
@@ -53,7 +53,7 @@ impl<'f> Around<'f> {
     }
 
     /// A provider process of the run.
-    fn process(&self, address: &str, kind: HostKind) -> Bed {
+    pub fn process(&self, address: &str, kind: HostKind) -> Bed {
         let engine = self.engine(&self.fakes, kind);
         Bed::with(engine, address, Store::default(), Arc::clone(&self.folder), kind)
     }
@@ -359,4 +359,17 @@ async fn a_program_around_that_says_nothing_counts_as_gone() {
     let plan = Bed::with(engine, super::bed::ADDRESS, Store::default(), folder, kind);
     let said = told(&plan.configure(false).await);
     assert!(said[0].contains("it did not answer within 1 s; DENOBRIDGE_RUN_TIMEOUT says"), "{said:?}");
+}
+
+#[tokio::test]
+async fn a_page_that_cannot_be_written_is_reported_when_the_run_ends() {
+    let around = Around::new(&[], "terraform plan").await;
+    let directory = around.folder.path().join("report");
+    std::fs::create_dir_all(directory.join("run-1.html")).unwrap();
+    let process = around.process(OTHER, HostKind::Terraform);
+    process.configure(false).await;
+    process.finish().await;
+    around.wrapper.finish().await;
+    assert!(around.said.lock().unwrap()[0].summary.contains("run-1.html cannot be written"));
+    assert_eq!(std::fs::read_dir(directory).unwrap().count(), 2, "the temporary file is removed");
 }

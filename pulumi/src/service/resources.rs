@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use denobridge_core::call::PulumiMethod;
 use denobridge_sdk_gen::PropertyPath;
 use tokio_util::sync::CancellationToken;
 
@@ -24,7 +25,7 @@ pub(super) async fn check(
     token: CancellationToken,
     request: CheckRequest,
 ) -> Result<CheckResponse, Failure> {
-    let operation = shared.operation("check", token, &request, 0.0).await?;
+    let operation = shared.operation(PulumiMethod::Check, token, &request, 0.0).await?;
     let naming = Naming::new(&request, wire::decode(request.olds.clone())?, wire::decode(request.old_outputs.clone())?);
     let (inputs, failures) = operation.check(wire::decode(request.news)?, &naming).await?;
     Ok(CheckResponse { inputs: Some(wire::encode(&inputs)), failures })
@@ -35,7 +36,7 @@ pub(super) async fn diff(
     token: CancellationToken,
     request: DiffRequest,
 ) -> Result<DiffResponse, Failure> {
-    let operation = shared.operation("diff", token, &request, 0.0).await?.preview(true);
+    let operation = shared.operation(PulumiMethod::Diff, token, &request, 0.0).await?.preview(true);
     let ignored = operation.current_paths(&paths(&request.ignore_changes)?);
     let outputs = wire::decode(request.olds)?;
     let old_inputs = operation.with_current_names(wire::decode(request.old_inputs)?);
@@ -48,7 +49,8 @@ pub(super) async fn create(
     token: CancellationToken,
     request: CreateRequest,
 ) -> Result<CreateResponse, Failure> {
-    let operation = shared.operation("create", token, &request, request.timeout).await?.preview(request.preview);
+    let operation =
+        shared.operation(PulumiMethod::Create, token, &request, request.timeout).await?.preview(request.preview);
     let created = operation.create(wire::decode(request.properties)?).await?;
     Ok(CreateResponse {
         id: created.id,
@@ -62,7 +64,8 @@ pub(super) async fn update(
     token: CancellationToken,
     request: UpdateRequest,
 ) -> Result<UpdateResponse, Failure> {
-    let operation = shared.operation("update", token, &request, request.timeout).await?.preview(request.preview);
+    let operation =
+        shared.operation(PulumiMethod::Update, token, &request, request.timeout).await?.preview(request.preview);
     let ignored = operation.current_paths(&paths(&request.ignore_changes)?);
     let outputs = wire::decode(request.olds)?;
     let old_inputs = operation.with_current_names(wire::decode(request.old_inputs)?);
@@ -77,7 +80,7 @@ pub(super) async fn read(
     token: CancellationToken,
     request: ReadRequest,
 ) -> Result<ReadResponse, Failure> {
-    let operation = shared.operation("read", token, &request, request.timeout).await?;
+    let operation = shared.operation(PulumiMethod::Read, token, &request, request.timeout).await?;
     let (properties, inputs) = (wire::decode(request.properties)?, wire::decode(request.inputs)?);
     Ok(match operation.read(&request.id, &properties, &inputs).await? {
         // Neither id nor properties: that is how the engine is told that there is nothing.
@@ -96,7 +99,7 @@ pub(super) async fn delete(
     token: CancellationToken,
     request: DeleteRequest,
 ) -> Result<(), Failure> {
-    let operation = shared.operation("delete", token, &request, request.timeout).await?;
+    let operation = shared.operation(PulumiMethod::Delete, token, &request, request.timeout).await?;
     // The engine issues a status token for each step of a deployment.
     let in_deployment = !request.resource_status_token.is_empty();
     operation.delete(&wire::decode(request.properties)?, &wire::decode(request.old_inputs)?, in_deployment).await

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use denobridge_core::call::PulumiMethod;
 use tokio_util::sync::CancellationToken;
 
 use super::Shared;
@@ -18,7 +19,7 @@ pub(super) async fn check(
     token: CancellationToken,
     request: CheckRequest,
 ) -> Result<CheckResponse, Failure> {
-    let operation = shared.operation("check of the configuration", token, &request, 0.0).await?;
+    let operation = shared.operation(PulumiMethod::CheckConfig, token, &request, 0.0).await?;
     let (inputs, failures) = operation.check_config(wire::decode(request.news)?).await?;
     Ok(CheckResponse { inputs: Some(wire::encode(&inputs)), failures })
 }
@@ -32,7 +33,7 @@ pub(super) async fn configure(
     token: CancellationToken,
     request: ConfigureRequest,
 ) -> Result<ConfigureResponse, Failure> {
-    let operation = shared.operation("configure", token, &request, 0.0).await?;
+    let operation = shared.operation(PulumiMethod::Configure, token, &request, 0.0).await?;
     operation.configure(wire::decode(request.args)?).await?;
     shared.is_configured.store(true, Ordering::Relaxed);
     // What the handshake has said already, for an engine that has not made one.

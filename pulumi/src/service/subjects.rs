@@ -1,5 +1,6 @@
 //! Whom a request is about. All requests about resources and providers say it in the same three fields.
 
+use denobridge_core::call::PulumiMethod;
 use tokio_util::sync::CancellationToken;
 
 use super::Shared;
@@ -37,7 +38,7 @@ impl Shared {
     /// The operation that a request asks for. `timeout` is the user's limit in seconds; 0 means none.
     pub(super) async fn operation(
         &self,
-        verb: &'static str,
+        method: PulumiMethod,
         token: CancellationToken,
         request: &impl About,
         timeout: f64,
@@ -51,9 +52,9 @@ impl Shared {
         };
         let surroundings = self.surroundings(token, timeout);
         if subject.is_provider() {
-            return Ok(Operation::on_provider(verb, package, subject, surroundings));
+            return Ok(Operation::on_provider(method, package, subject, surroundings));
         }
         self.require_configured()?;
-        Operation::on_resource(verb, package, subject, surroundings)
+        Operation::on_resource(method, package, subject, surroundings)
     }
 }

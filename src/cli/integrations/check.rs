@@ -8,7 +8,7 @@ use denobridge_integrations::Hook;
 use denobridge_integrations::configuration::{
     Configuration, ConfigurationErrors, Discovery, GATE, Integration, Search, SeveralFiles, VARIABLE,
 };
-use denobridge_integrations::process::{Client, Limits};
+use denobridge_integrations::process::{self, Client, Limits};
 use denobridge_integrations::protocol::{Host, HostKind, Initialize, PROTOCOL_VERSION, ShutdownReason};
 use thiserror::Error;
 
@@ -114,6 +114,10 @@ async fn ask(integration: Arc<Integration>, events: &Events) -> bool {
 
 /// Asks one that runs.
 async fn ask_about(client: &Client, events: &Events) -> bool {
+    if let Some(denial) = client.unenforceable().await {
+        println!("  error: {}", process::lines(&denial).join("\n  "));
+        return false;
+    }
     let integration = client.integration();
     let (mut is_well, mut fit, mut asked) = (true, 0, 0);
     for event in &events.all {

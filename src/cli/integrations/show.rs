@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use denobridge_core::url::redact_urls;
 use denobridge_integrations::configuration::{FailMode, Integration, Program, Values};
 use denobridge_integrations::process::lines;
 use denobridge_integrations::protocol::{HookResult, RequestedAction, Status};
@@ -19,6 +20,7 @@ pub(super) fn integration(integration: &Integration) -> String {
         Program::Command(words) => words.join(" "),
         Program::Script { script, permissions } => format!("{script} with the permissions {permissions}"),
     };
+    let program = redact_urls(&program);
     let fail_mode = match integration.fail_mode {
         FailMode::Soft => "soft",
         FailMode::Hard => "hard",

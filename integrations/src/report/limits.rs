@@ -1,0 +1,84 @@
+//! Which resource values a report may contain.
+
+use std::sync::Arc;
+
+use crate::configuration::{Dynamic, Integration, ReportOptions, Values};
+use crate::redaction::View;
+
+/// The report's `values` setting or, without one, the strictest limits of all integrations.
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct ValueLimits {
+    values: Values,
+    attributes: Option<Vec<String>>,
+    dynamic: Dynamic,
+    /// Whether the limits come from integrations, whose scopes then apply too.
+    inherited: bool,
+}
+
+impl ValueLimits {
+    pub(crate) fn new(options: ReportOptions, integrations: &[Arc<Integration>]) -> Self {
+        if let Some(values) = options.values {
+            return Self { values, ..Self::default() };
+        }
+        let hides_values = integrations.iter().any(|integration| integration.values == Values::None);
+        let omits_dynamic = integrations.iter().any(|integration| integration.dynamic == Dynamic::Omit);
+        let attributes = integrations.iter().filter_map(|integration| integration.attributes.clone());
+        Self {
+            values: if hides_values { Values::None } else { Values::Redacted },
+            attributes: attributes.reduce(|left, right| covered(&left, &right).chain(covered(&right, &left)).collect()),
+            dynamic: if omits_dynamic { Dynamic::Omit } else { Dynamic::Walk },
+            inherited: !integrations.is_empty(),
+        }
+    }
+
+    /// The view of one event. `in_scope` is whether any integration's scope includes the event's provider.
+    pub(crate) fn view(&self, in_scope: bool) -> View<'_> {
+        let values = if self.inherited && !in_scope { Values::None } else { self.values };
+        View { values, attributes: self.attributes.as_deref(), dynamic: self.dynamic }
+    }
+}
+
+/// The `paths` that are equal to, or nested in, one of `allowed`.
+fn covered(paths: &[String], allowed: &[String]) -> impl Iterator<Item = String> {
+    let is_within = |path: &str, parent: &str| {
+        !parent.is_empty() && path.strip_prefix(parent).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    };
+    paths.iter().filter(move |path| allowed.iter().any(|parent| is_within(path, parent))).cloned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::configuration::ConfigurationFile;
+
+    fn limits(report: &str, integrations: &[&str]) -> ValueLimits {
+        let mut text = format!("[report]\ndirectory = 'reports'\n{report}\n");
+        for (index, settings) in integrations.iter().enumerate() {
+            text += &format!("[[integration]]\nname = 'i{index}'\ncommand = ['policy']\n{settings}\n");
+        }
+        let file = ConfigurationFile::parse("integrations.toml".as_ref(), &text).unwrap();
+        ValueLimits::new(file.report, &file.configuration.integrations)
+    }
+
+    #[test]
+    fn the_strictest_limits_are_the_default() {
+        assert_eq!(limits("", &["values = 'full'"]).view(true).values, Values::Redacted);
+        assert_eq!(limits("", &["", "values = 'none'"]).view(true).values, Values::None);
+        assert_eq!(limits("", &["", "dynamic = 'omit'"]).view(true).dynamic, Dynamic::Omit);
+        let lists = ["attributes = ['tags', 'rule.port', 'name']", "", "attributes = ['tags.team', 'rule', 'names']"];
+        assert_eq!(limits("", &lists).view(true).attributes.unwrap(), ["rule.port", "tags.team"]);
+    }
+
+    #[test]
+    fn providers_outside_every_scope_have_no_values() {
+        assert_eq!(limits("", &[""]).view(false).values, Values::None);
+        assert_eq!(limits("", &[]).view(false).values, Values::Redacted);
+    }
+
+    #[test]
+    fn the_setting_replaces_inherited_limits() {
+        let strict = ["values = 'none'", "attributes = []\ndynamic = 'omit'"];
+        assert_eq!(limits("values = 'redacted'", &strict), ValueLimits::default());
+        assert_eq!(limits("values = 'none'", &[""]).view(true).values, Values::None);
+    }
+}

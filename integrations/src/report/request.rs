@@ -1,0 +1,152 @@
+//! One provider request in a report: its pre event, its post event and the responses of integrations.
+
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use serde_json::Value as Json;
+
+use super::fingerprint::Fingerprint;
+use super::story::{Answered, text};
+use crate::{Hook, Moment};
+
+/// A request number that is unique among all processes of a run: the process ID, then a 32-bit counter.
+pub(crate) fn next_request() -> u64 {
+    static COUNTER: AtomicU32 = AtomicU32::new(0);
+    u64::from(std::process::id()) << u32::BITS | u64::from(COUNTER.fetch_add(1, Ordering::Relaxed))
+}
+
+/// A request number as reports store it: `PROCESS-COUNTER`.
+pub(super) fn request_id(number: u64) -> String {
+    format!("{}-{}", number >> u32::BITS, number & u64::from(u32::MAX))
+}
+
+/// The provider operation that a pair of hooks surrounds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) enum Step {
+    Refresh,
+    Plan,
+    Apply,
+    Read,
+    Open,
+    Invoke,
+    #[default]
+    Stage,
+}
+
+impl Step {
+    pub(super) fn of(hook: Hook) -> Self {
+        match hook {
+            Hook::PreRefresh | Hook::PostRefresh => Self::Refresh,
+            Hook::PrePlan | Hook::PostPlan => Self::Plan,
+            Hook::PreApply | Hook::PostApply => Self::Apply,
+            Hook::PreReadDataSource | Hook::PostReadDataSource => Self::Read,
+            Hook::PreOpenEphemeral | Hook::PostOpenEphemeral => Self::Open,
+            Hook::PreInvokeAction | Hook::PostInvokeAction => Self::Invoke,
+            _ => Self::Stage,
+        }
+    }
+}
+
+/// How a request ended, from the most to the least severe.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Status {
+    Denied,
+    Failed,
+    /// The request has no post event: the run was halted, or the process was killed.
+    Incomplete,
+    Warned,
+    Succeeded,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Request {
+    pub(super) step: Step,
+    pub(super) subject: String,
+    /// The provider process. Older reports do not record it.
+    pub(super) process: Option<u32>,
+    /// The project, component kind and type. Requests of different types never share a row.
+    pub(super) qualified_type: String,
+    /// The URN or Terraform address.
+    pub(super) address: Option<String>,
+    /// The ID before the request.
+    pub(super) id: Option<String>,
+    pub(super) action: Option<String>,
+    /// The existing object, if there is one.
+    pub(super) current: Option<Fingerprint>,
+    /// The planned object, or the configuration of a data source, ephemeral resource or action.
+    pub(super) desired: Fingerprint,
+    pub(super) drift: Vec<String>,
+    pub(super) diagnostics: Vec<String>,
+    pub(super) milliseconds: Option<f64>,
+    pub(super) answers: Vec<Answered>,
+    /// Whether the command is a destroy, whose final plan supersedes a normal plan.
+    pub(super) in_destroy: bool,
+    pub(super) completed: bool,
+    pub(super) failed: bool,
+}
+
+impl Request {
+    /// Starts a request from its first line.
+    pub(super) fn new(step: Step, line: &Json) -> Self {
+        let (project, resource) = (&line["params"]["run"]["project"], &line["params"]["resource"]);
+        let kind = if matches!(step, Step::Refresh | Step::Plan) { Step::Apply } else { step };
+        Self {
+            step,
+            subject: text(&line["subject"]),
+            process: line["request"].as_str().and_then(|id| id.split_once('-')?.0.parse().ok()),
+            qualified_type: format!("{project} {kind:?} {}", resource["type"]),
+            address: (step == Step::Stage).then(|| text(&line["subject"])),
+            id: resource["id"].as_str().map(str::to_owned),
+            in_destroy: line["params"]["run"]["operation"] == "destroy",
+            completed: step == Step::Stage,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn add_event(&mut self, hook: Hook, line: &Json) {
+        let params = &line["params"];
+        if let Some(address) = ["urn", "address"].iter().find_map(|key| params["resource"][key].as_str()) {
+            self.address = Some(address.to_owned());
+            self.subject = text(&line["subject"]);
+        }
+        let state = |keys: &[&str]| keys.iter().map(|key| &params[key]).find(|state| !state.is_null());
+        let refreshed = state(&["new_state"]).filter(|_| self.step == Step::Refresh);
+        self.current = refreshed.or_else(|| state(&["prior_state"])).map(Fingerprint::of);
+        if let Some(desired) = state(&["planned_state", "proposed_state", "config"]) {
+            self.desired = Fingerprint::of(desired);
+        }
+        let list = |key: &str| params[key].as_array().into_iter().flatten();
+        self.action = params["action"].as_str().map(str::to_owned);
+        self.drift = list("drift").map(text).collect();
+        self.diagnostics = list("diagnostics").map(|diagnostic| text(&diagnostic["summary"])).collect();
+        self.failed = list("diagnostics").any(|diagnostic| diagnostic["severity"] == "error");
+        self.milliseconds = params["duration_ms"].as_f64();
+        self.completed = hook.moment() == Moment::After;
+    }
+
+    pub(super) fn status(&self) -> Status {
+        if self.answers.iter().any(Answered::is_denial) {
+            Status::Denied
+        } else if self.failed {
+            Status::Failed
+        } else if !self.completed {
+            Status::Incomplete
+        } else if self.answers.iter().any(|answer| answer.effect != "noted") {
+            Status::Warned
+        } else {
+            Status::Succeeded
+        }
+    }
+
+    /// The operation's name on the page.
+    pub(super) fn operation(&self) -> &str {
+        match self.step {
+            Step::Apply => self.action.as_deref().unwrap_or("apply"),
+            Step::Refresh => "refresh",
+            Step::Plan => "plan",
+            Step::Read => "read",
+            Step::Open => "open",
+            Step::Invoke => "invoke",
+            Step::Stage => "stage",
+        }
+    }
+}

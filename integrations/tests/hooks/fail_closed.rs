@@ -1,0 +1,73 @@
+//! Misconfigured hard policies deny, and reports respect the limits of integrations.
+
+use denobridge_integrations::Hook;
+use denobridge_integrations::configuration::Values;
+use serde_json::{Value as Json, json};
+
+use super::bed::{Bed, hard, made, new, told};
+use super::support::Fake;
+
+/// The behaviour of an integration that subscribes to `hooks` and does not implement `pre-apply`.
+fn subscribing(hooks: &[&str], filter: &Json) -> Json {
+    json!({
+        "initialize": {"result": {"name": "fake", "version": "1", "subscribed_hooks": hooks, "filter": filter}},
+        "pre_apply_resource": {"error": {"code": -32601, "message": "not implemented"}},
+    })
+}
+
+#[tokio::test]
+async fn a_hard_integration_without_a_usable_hook_denies_before_the_provider_is_configured() {
+    for (subscribed, filter, configured, cause) in [
+        (&["preApply"][..], Json::Null, None, "unknown hooks (`preApply`)"),
+        (&[], Json::Null, None, "subscribes to no hooks"),
+        (&["pre-apply"], Json::Null, Some(Hook::ApplyStageComplete), "`hooks` excludes"),
+        (&["pre-plan"], json!({"types": []}), None, "filter matches nothing"),
+        (&["pre-apply"], json!({"actions": []}), None, "filter matches nothing"),
+    ] {
+        let mut fake = hard(subscribing(subscribed, &filter));
+        fake.integration.hooks = configured.map(|hook| [hook].into());
+        let bed = Bed::new(&[&fake]);
+        let diagnostics = bed.configure(false).await;
+        assert!(diagnostics.has_errors() && told(&diagnostics)[0].contains(cause), "{cause}: {diagnostics:?}");
+        assert!(bed.apply(None, Some(new("a"))).await.diagnostics.has_errors());
+        assert!(bed.store.asked.lock().unwrap().is_empty());
+        bed.finish().await;
+    }
+}
+
+#[tokio::test]
+async fn the_last_hook_of_a_hard_integration_is_never_dropped() {
+    let fake = hard(subscribing(&["pre-apply"], &Json::Null));
+    let bed = Bed::new(&[&fake]);
+    bed.configure(true).await;
+    for name in ["a", "b"] {
+        assert!(bed.apply(None, Some(new(name))).await.diagnostics.has_errors());
+    }
+    assert_eq!(*bed.store.asked.lock().unwrap(), ["configure"]);
+    bed.finish().await;
+}
+
+#[tokio::test]
+async fn a_misspelt_hook_of_a_soft_integration_is_a_warning() {
+    let fake = Fake::new(subscribing(&["preApply"], &Json::Null));
+    let bed = Bed::new(&[&fake]);
+    let diagnostics = bed.configure(false).await;
+    assert!(!diagnostics.has_errors() && told(&diagnostics)[0].contains("`preApply`"), "{diagnostics:?}");
+    bed.finish().await;
+}
+
+#[tokio::test]
+async fn values_hidden_from_integrations_are_absent_from_report_events_and_labels() {
+    for (values, attributes) in [(Values::None, None), (Values::Redacted, Some(vec!["place".to_owned()]))] {
+        let mut fake = Fake::new(json!({}));
+        (fake.integration.values, fake.integration.attributes) = (values, attributes);
+        let bed = Bed::new(&[&fake]);
+        bed.configure(false).await;
+        bed.plan(None, Some(new("private-name"))).await;
+        bed.read(made("private-name")).await;
+        bed.finish().await;
+        let report = Json::from(bed.report()).to_string();
+        assert!(!report.contains("private-name") && !report.contains("id-1"), "{report}");
+        assert_eq!(report.contains("attic"), values == Values::Redacted, "{report}");
+    }
+}

@@ -33,12 +33,11 @@ impl Label {
         Self(address.into())
     }
 
-    /// An instance by its type and whatever tells it apart: its id, or what it is named in one of the values, the first of which
-    /// counts most.
+    /// An instance by its type and its ID, or else the first name in `values`. `id` must not contain a secret.
     pub(crate) fn instance(type_name: &str, id: Option<&str>, values: &[&Value], known: &Known) -> Self {
-        let named = id.map(str::to_owned).or_else(|| values.iter().find_map(|value| name_in(value)));
+        let named = id.map(str::to_owned).or_else(|| values.iter().find_map(|value| name_in(value, known)));
         match named {
-            Some(name) => Self(format!("{type_name} {}", known.scrub(&name)).into()),
+            Some(name) => Self(format!("{type_name} {name}").into()),
             None => Self(type_name.into()),
         }
     }
@@ -55,10 +54,10 @@ impl fmt::Display for Label {
 }
 
 /// The name of an object among the `props` of a script, which are what the user has written of it, or among its own attributes.
-fn name_in(value: &Value) -> Option<String> {
+fn name_in(value: &Value, known: &Known) -> Option<String> {
     let own = |value: &Value| {
         NAMES.iter().find_map(|name| match value.attribute(name)?.kind() {
-            ValueKind::String(text) if !text.is_empty() => Some(text.chars().take(LONGEST).collect()),
+            ValueKind::String(text) if !text.is_empty() => Some(known.scrub(text).chars().take(LONGEST).collect()),
             _ => None,
         })
     };
@@ -81,8 +80,8 @@ impl Lines {
         answer: &Result<HookResult, Failure>,
         known: &Known,
     ) -> Vec<String> {
-        let lines = match answer {
-            Ok(result) => process::lines(result),
+        match answer {
+            Ok(result) => process::redacted_lines(result, known),
             Err(failure) => {
                 let went_on = match (integration.fail_mode, hook.moment()) {
                     (FailMode::Soft, _) => "It is a soft integration: what it was asked about goes on without it.",
@@ -93,10 +92,9 @@ impl Lines {
                         "It is a hard integration: nothing further happens that it has not agreed to."
                     }
                 };
-                vec![format!("no answer to {hook}: {failure}"), went_on.to_owned()]
+                vec![format!("no answer to {hook}: {}", known.scrub(&failure.to_string())), went_on.to_owned()]
             }
-        };
-        lines.into_iter().map(|line| known.scrub(&line).into_owned()).collect()
+        }
     }
 
     /// A summary that no other has.

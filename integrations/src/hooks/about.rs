@@ -1,7 +1,6 @@
 //! What a request is about, as integrations are told.
 
 use std::collections::HashMap;
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use denobridge_core::cty::{Type, Value};
@@ -10,29 +9,34 @@ use denobridge_core::{Call, DynamicValue};
 use serde_json::Value as Json;
 
 use super::Hooks;
+use super::secrets::Scope;
 use crate::engine::Label;
 use crate::protocol::{AddressSource, HostKind, Resource, State};
-use crate::redaction::{self, View};
+use crate::redaction::{self, Known, View};
 use crate::state_file::{Address, Addresses};
 
 /// What a request is about.
 pub(super) struct About {
     pub(super) resource: Resource,
     pub(super) label: Label,
-    /// Tells the request from every other of this provider.
+    /// Tells the request from every other of the run.
     pub(super) number: u64,
-    pub(super) component: Arc<Component>,
+    pub(super) scope: Scope,
     /// Whether it repeats what was asked about in the plan.
     pub(super) repeated: bool,
 }
 
 impl About {
+    pub(super) fn known(&self) -> &Known {
+        &self.scope.known
+    }
+
     pub(super) fn block(&self) -> &Block {
-        &self.component.schema.block
+        &self.scope.component.schema.block
     }
 
     pub(super) fn ty(&self) -> &Type {
-        &self.component.ty
+        &self.scope.component.ty
     }
 }
 
@@ -83,11 +87,11 @@ impl Hooks {
         &self,
         call: &Call,
         type_name: &Arc<str>,
-        component: Arc<Component>,
+        scope: Scope,
         values: &[&Value],
-        identity: Option<Json>,
+        identity: Option<&DynamicValue>,
     ) -> About {
-        let known = self.engine.known();
+        let Scope { component, known, .. } = &scope;
         let id = values.iter().find_map(|value| redaction::id(&component.schema.block, value, known));
         let urn = call.subject().filter(|subject| self.kind == HostKind::Pulumi && !subject.is_empty());
         let mut resource = Resource {
@@ -99,7 +103,7 @@ impl Hooks {
             deposed_key: None,
             urn: urn.map(Into::into),
             id,
-            identity,
+            identity: self.identity(type_name, identity, known),
             provider: Arc::clone(&self.provider.address),
         };
         if let Some((token, name)) = urn.and_then(type_and_name) {
@@ -116,8 +120,8 @@ impl Hooks {
             Some(address) => Label::address(address),
             None => Label::instance(type_name, resource.id.as_deref(), values, known),
         };
-        let number = self.asked_about.fetch_add(1, Ordering::Relaxed) + 1;
-        About { resource, label, number, component, repeated: false }
+        let number = crate::report::next_request();
+        About { resource, label, number, scope, repeated: false }
     }
 
     fn guess(&self, type_name: &str, id: &str) -> Option<Address> {
@@ -127,33 +131,19 @@ impl Hooks {
 
     /// A state as a view lets it out.
     pub(super) fn state(&self, about: &About, value: &Value, view: &View<'_>) -> State {
-        redaction::project(about.block(), value, view, self.engine.known())
+        redaction::project(about.block(), value, view, about.known())
     }
 
     /// What there is to tell of an identity.
-    pub(super) fn identity(&self, type_name: &str, identity: Option<&DynamicValue>) -> Option<Json> {
+    fn identity(&self, type_name: &str, identity: Option<&DynamicValue>, known: &Known) -> Option<Json> {
         let ty = self.schema.get()?.identities.get(type_name)?.implied_type();
         let value = identity?.decode(&ty).ok()?;
-        redaction::identity(&value, self.engine.known())
+        redaction::identity(&value, known)
     }
 
     /// The state that came of something, null where nothing did or it cannot be read.
     pub(super) fn resulting(&self, about: &About, value: Option<&Value>, view: &View<'_>) -> State {
         value.map(|value| self.state(about, value, view)).unwrap_or_default()
-    }
-
-    /// The values of a request, whose secrets are known from now on. The error says why one of them cannot be read.
-    pub(super) fn read<const N: usize>(
-        &self,
-        component: &Component,
-        values: [&DynamicValue; N],
-    ) -> Result<[Value; N], String> {
-        let mut read = values.map(|_| Value::null(Type::Dynamic));
-        for (read, value) in read.iter_mut().zip(values) {
-            *read = value.decode(&component.ty).map_err(|error| error.to_string())?;
-        }
-        read.iter().for_each(|value| self.engine.known().learn(&component.schema.block, value));
-        Ok(read)
     }
 }
 

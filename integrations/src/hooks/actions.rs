@@ -32,11 +32,11 @@ impl Hooks {
         let Some(component) = self.component(ComponentKind::Action, name) else {
             return self.refused(Hook::PreInvokeAction, name, "its schema is not known").map(|_| Invoking(None));
         };
-        let [config] = match self.read(&component, [&request.config]) {
+        let (scope, [config]) = match self.read(component, [&request.config]).await {
             Ok(values) => values,
             Err(reason) => return self.refused(Hook::PreInvokeAction, name, &reason).map(|_| Invoking(None)),
         };
-        let about = self.about(call, name, component, &[&config], None);
+        let about = self.about(call, name, scope, &[&config], None);
         let event = |about: &About, view: &View<'_>| InstanceEvent {
             config: Some(self.state(about, &config, view)),
             ..InstanceEvent::default()
@@ -53,7 +53,7 @@ impl Hooks {
         if diagnostics.has_errors() {
             self.stages().count(|counts| counts.failed += 1);
         }
-        let diagnostics = redaction::diagnostics(diagnostics, self.engine.known());
+        let diagnostics = redaction::diagnostics(diagnostics, about.known());
         let event = |view: &View<'_>| InstanceEvent {
             config: Some(self.state(&about, &config, view)),
             diagnostics: Some(diagnostics.clone()),

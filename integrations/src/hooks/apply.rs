@@ -34,7 +34,7 @@ impl Hooks {
             return self.refused(Hook::PreApply, name, "its schema is not known").map(|_| Applying(None));
         };
         let values = [&request.prior_state, &request.planned_state, &request.config];
-        let [prior, planned, _] = match self.read(&component, values) {
+        let (scope, [prior, planned, _]) = match self.read(component, values).await {
             Ok(values) => values,
             Err(reason) => return self.refused(Hook::PreApply, name, &reason).map(|_| Applying(None)),
         };
@@ -43,8 +43,8 @@ impl Hooks {
             (false, true) => Action::Delete,
             (false, false) => Action::Update,
         };
-        let identity = self.identity(name, request.planned_identity.as_ref());
-        let about = self.about(call, name, component, &[&prior, &planned], identity);
+        let identity = request.planned_identity.as_ref();
+        let about = self.about(call, name, scope, &[&prior, &planned], identity);
         let event = |about: &About, view: &View<'_>| InstanceEvent {
             action: Some(action),
             prior_state: Some(self.state(about, &prior, view)),
@@ -65,17 +65,16 @@ impl Hooks {
         let Some(Asked { pending, prior, action }) = applying.0 else { return Diagnostics::new() };
         let duration_ms = pending.milliseconds();
         let Pending { mut about, mut said, .. } = pending;
-        let new = answer.ok().and_then(|answer| answer.new_state.decode(about.ty()).ok());
+        let new = self.read_response(&mut about, answer.ok().map(|answer| &answer.new_state)).await;
         if let Some(new) = &new {
-            self.engine.known().learn(about.block(), new);
             // What was made has an id now.
             if about.resource.id.is_none() {
-                about.resource.id = redaction::id(about.block(), new, self.engine.known());
+                about.resource.id = redaction::id(about.block(), new, about.known());
             }
         }
         let failed = super::failed(answer, |answer| &answer.diagnostics);
         self.stages().count(|counts| if failed { counts.failed += 1 } else { counts.add(action) });
-        let diagnostics = self.diagnostics_of(answer, |answer| &answer.diagnostics);
+        let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
             action: Some(action),
             prior_state: Some(self.state(&about, &prior, view)),

@@ -37,6 +37,7 @@ impl Hooks {
             host.version = Some(request.terraform_version.clone());
         }
         self.learn_configuration(request);
+        self.learn_state_file();
         self.learn_stack(call);
         if self.applies(request) {
             self.admit_changes().await?;
@@ -173,6 +174,7 @@ impl Hooks {
             id: None,
             action: None,
             label: &label,
+            secrets: None,
             repeated: false,
             log: call.map(Call::log_sink),
         };

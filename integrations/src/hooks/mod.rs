@@ -14,6 +14,7 @@ mod previews;
 mod reads;
 mod refresh;
 mod repeats;
+mod secrets;
 mod stages;
 
 use std::path::PathBuf;
@@ -21,13 +22,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Instant;
 
-use denobridge_core::call::PulumiStep;
 use denobridge_core::provider::GetProviderSchemaResponse;
 use denobridge_core::schema::ProviderSchema;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue};
 
 use crate::Hook;
-use crate::configuration::Values;
 use crate::engine::{Engine, Outcome, Question, Who};
 use crate::protocol::{
     Action, DiagnosticMessage, Event, Host, HostKind, InstanceEvent, Operation, Phase, Provider, Run,
@@ -74,8 +73,6 @@ pub struct Hooks {
     schema: OnceLock<Arc<ProviderSchema>>,
     components: Components,
     sequence: AtomicU64,
-    /// How many requests there were to ask about.
-    asked_about: AtomicU64,
     stages: Mutex<Stages>,
     /// Held while a stage begins, so that nothing is asked before its start has been.
     beginning: tokio::sync::Mutex<()>,
@@ -122,7 +119,6 @@ impl Hooks {
             schema: OnceLock::new(),
             components: Components::default(),
             sequence: AtomicU64::new(0),
-            asked_about: AtomicU64::new(0),
             stages: Mutex::default(),
             beginning: tokio::sync::Mutex::default(),
             repeats: Repeats::default(),
@@ -175,16 +171,14 @@ impl Hooks {
             id: about.resource.id.as_deref(),
             action,
             label: &about.label,
+            secrets: Some(about.known()),
             repeated: about.repeated,
             log: Some(call.log_sink()),
         };
         let message = |view: &View<'_>| {
             let event = Box::new(event(view));
             let mut resource = about.resource.clone();
-            // An id and an identity are values, too.
-            if view.values == Values::None
-                || view.attributes.is_some_and(|names| !names.iter().any(|name| name == "id"))
-            {
+            if !view.shows_id() {
                 (resource.id, resource.identity) = (None, None);
             }
             Event::Instance { run: run.clone(), resource, event }
@@ -226,10 +220,11 @@ impl Hooks {
     /// What the provider has to say, or why it says nothing.
     fn diagnostics_of<T>(
         &self,
+        about: &About,
         answer: Result<&T, &CallError>,
         diagnostics: impl Fn(&T) -> &Diagnostics,
     ) -> Vec<DiagnosticMessage> {
-        let known = self.engine.known();
+        let known = about.known();
         match answer {
             Ok(answer) => redaction::diagnostics(diagnostics(answer), known),
             Err(error) => redaction::diagnostics(&Diagnostic::error(error.to_string(), "").into(), known),
@@ -264,11 +259,6 @@ impl Hooks {
     fn phase(&self) -> Phase {
         self.stages().phase()
     }
-}
-
-/// The step of Pulumi's that a call belongs to; none for Terraform's.
-fn pulumi_step(call: &Call) -> Option<&'static str> {
-    call.extension::<PulumiStep>().map(|step| step.verb)
 }
 
 /// What came back from a provider, as far as hooks are concerned.

@@ -44,14 +44,11 @@ impl Hooks {
     ) -> Diagnostics {
         let Some(Asked { pending, config }) = reading.0 else { return Diagnostics::new() };
         let duration_ms = pending.milliseconds();
-        let Pending { about, mut said, .. } = pending;
+        let Pending { mut about, mut said, .. } = pending;
         let failed = super::failed(answer, |answer| &answer.diagnostics);
         self.stages().count(|counts| *(if failed { &mut counts.failed } else { &mut counts.read }) += 1);
-        let new = answer.ok().and_then(|answer| answer.state.decode(about.ty()).ok());
-        if let Some(new) = &new {
-            self.engine.known().learn(about.block(), new);
-        }
-        let diagnostics = self.diagnostics_of(answer, |answer| &answer.diagnostics);
+        let new = self.read_response(&mut about, answer.ok().map(|answer| &answer.state)).await;
+        let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
             config: Some(self.state(&about, &config, view)),
             new_state: Some(self.resulting(&about, new.as_ref(), view)),
@@ -87,12 +84,13 @@ impl Hooks {
         let duration_ms = pending.milliseconds();
         let Pending { about, mut said, .. } = pending;
         if let Some(result) = answer.ok().and_then(|answer| answer.result.decode(about.ty()).ok()) {
-            self.engine.known().learn_all(&result);
+            about.known().learn_ephemeral(about.block(), &config, &result);
+            self.engine.sync_secrets().await;
         }
         if super::failed(answer, |answer| &answer.diagnostics) {
             self.stages().count(|counts| counts.failed += 1);
         }
-        let diagnostics = self.diagnostics_of(answer, |answer| &answer.diagnostics);
+        let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
             config: Some(self.state(&about, &config, view)),
             diagnostics: Some(diagnostics.clone()),
@@ -113,11 +111,11 @@ impl Hooks {
         let Some(component) = self.component(kind, type_name) else {
             return self.refused(hook, type_name, "its schema is not known").map(|_| Reading(None));
         };
-        let [config] = match self.read(&component, [config]) {
+        let (scope, [config]) = match self.read(component, [config]).await {
             Ok(values) => values,
             Err(reason) => return self.refused(hook, type_name, &reason).map(|_| Reading(None)),
         };
-        let about = self.about(call, type_name, component, &[&config], None);
+        let about = self.about(call, type_name, scope, &[&config], None);
         let event = |about: &About, view: &View<'_>| InstanceEvent {
             config: Some(self.state(about, &config, view)),
             ..InstanceEvent::default()

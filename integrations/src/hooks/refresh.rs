@@ -49,13 +49,13 @@ impl Hooks {
         let Some(component) = self.component(ComponentKind::Resource, name) else {
             return self.refused(Hook::PreRefresh, name, "its schema is not known").map(|_| Refreshing(None));
         };
-        let [prior] = match self.read(&component, [&request.current_state]) {
+        let (scope, [prior]) = match self.read(component, [&request.current_state]).await {
             Ok(values) => values,
             Err(reason) => return self.refused(Hook::PreRefresh, name, &reason).map(|_| Refreshing(None)),
         };
-        let import = self.is_import(name, &component, &prior);
-        let identity = self.identity(name, request.current_identity.as_ref());
-        let about = self.about(call, name, component, &[&prior], identity);
+        let import = self.is_import(name, &scope.component, &prior);
+        let identity = request.current_identity.as_ref();
+        let about = self.about(call, name, scope, &[&prior], identity);
         let event = |about: &About, view: &View<'_>| InstanceEvent {
             prior_state: Some(self.state(about, &prior, view)),
             import: Some(import),
@@ -74,20 +74,17 @@ impl Hooks {
     ) -> Diagnostics {
         let Some(Asked { pending, prior, import }) = refreshing.0 else { return Diagnostics::new() };
         let duration_ms = pending.milliseconds();
-        let Pending { about, mut said, .. } = pending;
+        let Pending { mut about, mut said, .. } = pending;
         let failed = super::failed(answer, |answer| &answer.diagnostics);
-        let new = answer.ok().and_then(|answer| answer.new_state.decode(about.ty()).ok());
+        let new = self.read_response(&mut about, answer.ok().map(|answer| &answer.new_state)).await;
         let new = new.filter(|_| !failed);
-        if let Some(new) = &new {
-            self.engine.known().learn(about.block(), new);
-        }
         if failed {
             self.stages().count(|counts| counts.failed += 1);
         }
-        let known = self.engine.known();
+        let known = about.known();
         // What an import has found was not known before, so nothing of it has drifted.
         let drift = new.as_ref().filter(|_| !import).map(|new| redaction::drift(about.block(), &prior, new, known));
-        let diagnostics = self.diagnostics_of(answer, |answer| &answer.diagnostics);
+        let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
             prior_state: Some(self.state(&about, &prior, view)),
             new_state: Some(self.resulting(&about, new.as_ref(), view)),

@@ -5,13 +5,18 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_core::url::redact_urls;
 
 use super::limits::Limits;
-use super::text::one_line;
+use super::text::{one_line, redacted_line};
 use crate::protocol::LogMessage;
+use crate::redaction::Known;
 
-/// The longest piece of standard error that is one line of the log, in bytes.
-pub(super) const PIECE: usize = 16 << 10;
+/// How many bytes of a stderr line are read and redacted. The rest of the line is discarded.
+pub(super) const LONGEST_STDERR_LINE: usize = 1 << 20;
+
+/// The maximum length of a log line, in characters.
+const LOGGED_CHARACTERS: usize = 16 << 10;
 
 /// How many lines of standard error are kept for errors.
 const KEPT_LINES: usize = 10;
@@ -23,6 +28,7 @@ const KEPT_CHARACTERS: usize = 300;
 pub(super) struct ChildLog {
     sink: Arc<dyn LogSink>,
     module: String,
+    known: Known,
     state: Mutex<State>,
 }
 
@@ -32,9 +38,14 @@ struct State {
 }
 
 impl ChildLog {
-    pub(super) fn new(sink: Arc<dyn LogSink>, integration: &str, limits: &Limits) -> Self {
+    pub(super) fn new(sink: Arc<dyn LogSink>, integration: &str, limits: &Limits, known: Known) -> Self {
         let state = State { allowance: Allowance::new(limits), last_lines: VecDeque::new() };
-        Self { sink, module: format!("integration.{integration}"), state: Mutex::new(state) }
+        Self { sink, module: format!("integration.{integration}"), known, state: Mutex::new(state) }
+    }
+
+    /// The secrets to redact from the child's output.
+    pub(super) fn known(&self) -> &Known {
+        &self.known
     }
 
     /// Another process begins: what the last one said is not its.
@@ -44,7 +55,9 @@ impl ChildLog {
 
     /// A line of standard error.
     pub(super) fn standard_error(&self, line: &[u8]) {
-        let line = one_line(&String::from_utf8_lossy(line), PIECE);
+        // Deno prints the URL of a remote script, which may contain credentials.
+        let line = redact_urls(&self.known.scrub(&String::from_utf8_lossy(line)));
+        let line = redacted_line(&line, LOGGED_CHARACTERS, &self.known);
         if line.is_empty() {
             return;
         }
@@ -66,7 +79,7 @@ impl ChildLog {
             "error" => LogLevel::Error,
             _ => LogLevel::Info,
         };
-        self.write(level, &one_line(&message.message, PIECE));
+        self.write(level, &redacted_line(&message.message, LOGGED_CHARACTERS, &self.known));
     }
 
     /// A remark on its life, of which there are few.

@@ -3,8 +3,9 @@
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use super::text::one_line;
+use super::text::redacted_line;
 use crate::protocol::LogMessage;
+use crate::redaction::Known;
 
 /// The error code for a method that the other side does not know.
 pub(super) const METHOD_NOT_FOUND: i64 = -32601;
@@ -39,8 +40,8 @@ pub(super) struct RpcError {
 
 impl RpcError {
     /// What it says, for a sentence.
-    pub(super) fn text(&self) -> String {
-        format!("error {}: {}", self.code, one_line(&self.message, 10 * SHOWN))
+    pub(super) fn text(&self, known: &Known) -> String {
+        format!("error {}: {}", self.code, redacted_line(&self.message, 10 * SHOWN, known))
     }
 }
 
@@ -65,33 +66,36 @@ fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<J
 }
 
 /// Reads a line.
-pub(super) fn parse(line: &[u8]) -> Incoming {
+pub(super) fn parse(line: &[u8], known: &Known) -> Incoming {
     let line = line.trim_ascii();
     match line.first() {
         None => return Incoming::Blank,
-        Some(b'[') => return Incoming::Fault(format!("it wrote a batch, which is not part of it: {}", excerpt(line))),
+        Some(b'[') => {
+            return Incoming::Fault(format!("it wrote a batch, which is not part of it: {}", excerpt(line, known)));
+        }
         Some(b'{') => {}
-        Some(_) => return stray(line),
+        Some(_) => return stray(line, known),
     }
     let message: Message = match serde_json::from_slice(line) {
         Ok(message) => message,
         Err(error) => {
-            return Incoming::Fault(format!("it wrote a line that is no message ({error}): {}", excerpt(line)));
+            let error = excerpt(error.to_string().as_bytes(), known);
+            return Incoming::Fault(format!("it wrote a line that is no message ({error}): {}", excerpt(line, known)));
         }
     };
     if let Some(method) = message.method {
-        return call(method, message.params);
+        return call(method, message.params, known);
     }
     let answer = match (message.result, message.error) {
         (None, Some(error)) => Err(error),
         (Some(result), None) => Ok(result),
         (Some(_), Some(_)) => {
-            return Incoming::Fault(format!("it answered with both a result and an error: {}", excerpt(line)));
+            return Incoming::Fault(format!("it answered with both a result and an error: {}", excerpt(line, known)));
         }
         (None, None) => {
             return Incoming::Fault(format!(
                 "it wrote a line that is neither an answer nor a notification: {}",
-                excerpt(line)
+                excerpt(line, known)
             ));
         }
     };
@@ -99,33 +103,31 @@ pub(super) fn parse(line: &[u8]) -> Incoming {
         (Some(id), answer) => Incoming::Answer { id, answer },
         // So do those answer that could not read what they were sent.
         (None, Err(error)) if message.id.is_null() => {
-            Incoming::Fault(format!("it answered no call in particular: {}", error.text()))
+            Incoming::Fault(format!("it answered no call in particular: {}", error.text(known)))
         }
-        (None, _) => Incoming::Fault(format!("it answered with an id that no call has: {}", excerpt(line))),
+        (None, _) => Incoming::Fault(format!("it answered with an id that no call has: {}", excerpt(line, known))),
     }
 }
 
-fn stray(line: &[u8]) -> Incoming {
+fn stray(line: &[u8], known: &Known) -> Incoming {
     Incoming::Fault(format!(
         "it wrote to standard output, which is for messages only, what belongs to standard error: {}",
-        excerpt(line)
+        excerpt(line, known)
     ))
 }
 
-fn call(method: String, params: Json) -> Incoming {
+fn call(method: String, params: Json, known: &Known) -> Incoming {
     if method == "log"
         && let Ok(message) = LogMessage::deserialize(params)
     {
         return Incoming::Log(message);
     }
-    Incoming::Unknown { method: one_line(&method, SHOWN) }
+    Incoming::Unknown { method: redacted_line(&method, SHOWN, known) }
 }
 
 /// The beginning of what it wrote, fit to be shown.
-pub(super) fn excerpt(line: &[u8]) -> String {
-    // A character has at most four bytes.
-    let beginning = &line[..line.len().min(4 * SHOWN)];
-    one_line(&String::from_utf8_lossy(beginning), SHOWN)
+pub(super) fn excerpt(line: &[u8], known: &Known) -> String {
+    redacted_line(&String::from_utf8_lossy(line), SHOWN, known)
 }
 
 #[cfg(test)]
@@ -133,6 +135,10 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    fn parse(line: &[u8]) -> Incoming {
+        super::parse(line, &Known::default())
+    }
 
     #[test]
     fn what_lines_mean() {

@@ -27,3 +27,4 @@ pub(crate) use framing::{Framing, Piece};
 pub use launcher::{Launched, Launcher, ProcessGroup};
 pub use limits::Limits;
 pub use text::lines;
+pub(crate) use text::redacted_lines;

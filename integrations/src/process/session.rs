@@ -16,7 +16,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use super::child_log::{ChildLog, PIECE};
+use super::child_log::{ChildLog, LONGEST_STDERR_LINE};
 use super::failure::Exit;
 use super::framing::{Framing, Piece};
 use super::incoming::{Incoming, RpcError, excerpt, parse};
@@ -219,7 +219,7 @@ impl Shared {
 
     /// Takes a line of standard output.
     fn take(&self, line: &[u8]) {
-        match parse(line) {
+        match parse(line, self.log.known()) {
             Incoming::Answer { id, answer } => self.answer(id, answer),
             Incoming::Log(message) => self.log.message(&message),
             Incoming::Unknown { method } => {
@@ -293,9 +293,14 @@ async fn read(stdout: Option<impl AsyncRead + Unpin>, stderr: Option<impl AsyncR
     };
     let lines = async {
         let Some(mut stderr) = stderr else { return };
-        let mut framing = Framing::new(PIECE);
-        while let Ok(Piece::Line(line) | Piece::Cut(line)) = framing.next(&mut stderr).await {
-            shared.log.standard_error(line);
+        let mut framing = Framing::new(LONGEST_STDERR_LINE);
+        // The remainder of an overlong line could begin in the middle of a secret.
+        let mut is_remainder = false;
+        while let Ok(piece @ (Piece::Line(line) | Piece::Cut(line))) = framing.next(&mut stderr).await {
+            if !is_remainder {
+                shared.log.standard_error(line);
+            }
+            is_remainder = matches!(piece, Piece::Cut(_));
         }
     };
     tokio::join!(messages, lines);
@@ -312,7 +317,7 @@ async fn read_messages(mut stdout: impl AsyncRead + Unpin, shared: &Shared) {
                 }
             }
             Ok(Piece::Cut(line)) => {
-                let (limit, beginning) = (shared.limits.line, excerpt(line));
+                let (limit, beginning) = (shared.limits.line, excerpt(line, shared.log.known()));
                 shared.kill("wrote a line that is too long");
                 shared.fault(&format!("it wrote a line of more than {limit} bytes, which begins with {beginning}"));
                 return;

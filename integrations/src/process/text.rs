@@ -4,6 +4,7 @@ use std::iter::Peekable;
 use std::str::Chars;
 
 use crate::protocol::HookResult;
+use crate::redaction::Known;
 
 /// The most characters of one line.
 const CHARACTERS: usize = 2000;
@@ -15,14 +16,29 @@ const LINES: usize = 20;
 /// understands, at most 2,000 characters long. Of more than 20 the last is how many there were.
 #[must_use]
 pub fn lines(result: &HookResult) -> Vec<String> {
+    redacted_lines(result, &Known::default())
+}
+
+/// Like [`lines`], with secrets redacted.
+pub(crate) fn redacted_lines(result: &HookResult, known: &Known) -> Vec<String> {
     let given = result.message.iter().chain(result.messages.iter().flatten());
-    let mut lines: Vec<String> = given.map(|text| one_line(text, CHARACTERS)).filter(|line| !line.is_empty()).collect();
+    let mut lines: Vec<String> =
+        given.map(|text| redacted_line(text, CHARACTERS, known)).filter(|line| !line.is_empty()).collect();
     if lines.len() > LINES {
         let more = lines.len() - (LINES - 1);
         lines.truncate(LINES - 1);
         lines.push(format!("… and {more} more lines"));
     }
     lines
+}
+
+/// Redacts `text`, then formats it with [`one_line`].
+pub(super) fn redacted_line(text: &str, longest: usize, known: &Known) -> String {
+    let redacted = known.scrub(text);
+    let line = one_line(&redacted, redacted.len());
+    // Removing a terminal sequence can join the halves of a secret.
+    let line = if line == redacted { redacted } else { known.scrub(&line) };
+    one_line(&line, longest)
 }
 
 /// The text as one line of at most so many characters: line breaks and tabs become spaces, other control characters and

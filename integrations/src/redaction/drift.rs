@@ -24,7 +24,7 @@ pub fn drift(block: &Block, prior: &Value, new: &Value, known: &Known) -> Vec<St
 }
 
 struct Comparison<'k> {
-    known: &'k Lookup,
+    known: &'k Lookup<'k>,
     trail: Trail,
     found: Vec<String>,
 }
@@ -104,7 +104,11 @@ impl Comparison<'_> {
     ) {
         let names: BTreeSet<&Arc<str>> = prior.keys().chain(new.keys()).collect();
         for name in names {
-            self.part(step(&self.known.scrub(name)), prior.get(name), new.get(name), each);
+            let shown = match step(name) {
+                Step::Attribute(_) => self.known.scrub_name(name),
+                _ => self.known.scrub_key(name),
+            };
+            self.part(step(&shown), prior.get(name), new.get(name), each);
         }
     }
 

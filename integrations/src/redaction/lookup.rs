@@ -1,112 +1,85 @@
-//! Finding many texts in a text.
-//!
-//! There may be tens of thousands of secrets, new ones come all the time, and each text that is sent is looked through. So all
-//! of them are looked for at once: by what each begins with, and then by how long those are that begin so. What a text costs
-//! depends on its length, and hardly on how many secrets there are.
+//! Queries over the shared secrets and those of one request. The matching is done by [`denobridge_core::mask`].
 
 use std::borrow::Cow;
-use std::ops::Range;
-use std::sync::Arc;
+use std::sync::RwLockReadGuard;
 
 use denobridge_core::mask::MASK;
-use rustc_hash::FxHashMap;
+use serde_json::{Map, Value as Json};
 
-use super::known::{MAXIMUM_BYTES, MAXIMUM_SECRETS, SHORTEST};
 use super::secrets::Reach;
+use super::store::Store;
 
-/// The secrets, and every form in which they are recognised.
-#[derive(Default)]
-pub(super) struct Lookup {
-    learned: FxHashMap<Arc<str>, Reach>,
-    forms: FxHashMap<Box<[u8]>, Reach>,
-    /// How long the forms are that begin with these bytes, the longest first.
-    lengths: FxHashMap<[u8; SHORTEST], Vec<usize>>,
-    bytes: usize,
-    is_full: bool,
+/// A read lock on a [`Known`](super::Known).
+pub(super) struct Lookup<'k> {
+    pub(super) shared: RwLockReadGuard<'k, Store>,
+    pub(super) scope: Option<RwLockReadGuard<'k, Store>>,
 }
 
-impl Lookup {
-    /// Whether there were more secrets than are remembered, so that no text can be trusted.
+impl Lookup<'_> {
+    fn stores(&self) -> impl Iterator<Item = &Store> {
+        std::iter::once(&*self.shared).chain(self.scope.as_deref())
+    }
+
+    /// Whether a limit was exceeded, so that any text may be a secret.
     pub(super) fn is_full(&self) -> bool {
-        self.is_full
+        self.stores().any(Store::is_full)
     }
 
-    /// Whether this secret has been told already, with this reach or less.
-    pub(super) fn has_learned(&self, secret: &str, reach: Reach) -> bool {
-        self.is_full || self.learned.get(secret).is_some_and(|known| *known >= reach)
-    }
-
-    /// Remembers a secret that is looked for in these forms.
-    pub(super) fn insert(&mut self, secret: Arc<str>, reach: Reach, forms: impl IntoIterator<Item = Vec<u8>>) {
-        if self.learned.len() >= MAXIMUM_SECRETS || self.bytes >= MAXIMUM_BYTES {
-            // What is known is of no use any more: from now on nothing is shown.
-            *self = Self { is_full: true, ..Self::default() };
-            return;
-        }
-        self.bytes += secret.len();
-        self.learned.insert(secret, reach);
-        for form in forms {
-            let Some(start) = form.first_chunk() else { continue };
-            let lengths = self.lengths.entry(*start).or_default();
-            if let Err(at) = lengths.binary_search_by(|length| form.len().cmp(length)) {
-                lengths.insert(at, form.len());
-            }
-            self.bytes += form.len();
-            let known = self.forms.entry(form.into()).or_insert(reach);
-            *known = reach.max(*known);
-        }
-    }
-
-    /// Whether there is a secret in a text that may not be shown to whom secrets of less than this reach may be shown.
+    /// Whether `text` contains a secret that is at least as restricted as `reach`.
     pub(super) fn has_secret(&self, text: &str, reach: Reach) -> bool {
-        self.is_full || (0..text.len()).any(|at| self.found_at(text.as_bytes(), at, reach).is_some())
+        self.is_full() || self.stores().any(|store| store.has_secret(text, reach))
     }
 
-    /// Whether a text is a secret, and not only has one in it.
+    /// Whether `text` equals such a secret.
     pub(super) fn is_secret(&self, text: &str, reach: Reach) -> bool {
-        self.is_full || self.forms.get(text.as_bytes()).is_some_and(|known| *known >= reach)
+        self.is_full() || self.stores().any(|store| store.is_secret(text, reach))
     }
 
-    /// The text without secrets of any reach.
+    /// Redacts free text.
     pub(super) fn scrub<'t>(&self, text: &'t str) -> Cow<'t, str> {
-        if self.is_full && !text.is_empty() {
-            return Cow::Borrowed(MASK);
+        if self.is_full() && !text.is_empty() {
+            return MASK.into();
         }
-        let ranges = self.ranges(text);
-        if ranges.is_empty() {
-            return Cow::Borrowed(text);
+        let Some(scope) = &self.scope else { return self.shared.substrings.mask(text) };
+        match self.shared.substrings.mask_with(&scope.substrings, text) {
+            Cow::Borrowed(text) => scope.words.mask(text),
+            Cow::Owned(text) => scope.words.mask(&text).into_owned().into(),
         }
-        let mut scrubbed = String::with_capacity(text.len());
-        let mut shown = 0;
-        for range in ranges {
-            scrubbed.push_str(text.get(shown..range.start).unwrap_or_default());
-            scrubbed.push_str(MASK);
-            shown = range.end;
-        }
-        scrubbed.push_str(text.get(shown..).unwrap_or_default());
-        Cow::Owned(scrubbed)
     }
 
-    /// Where in a text there are secrets. Those that overlap or follow one another are one range, so that no end of one is left
-    /// over where another begins.
-    fn ranges(&self, text: &str) -> Vec<Range<usize>> {
-        let mut ranges: Vec<Range<usize>> = Vec::new();
-        for at in 0..text.len() {
-            let Some(length) = self.found_at(text.as_bytes(), at, Reach::Full) else { continue };
-            match ranges.last_mut() {
-                Some(last) if at <= last.end => last.end = last.end.max(at + length),
-                _ => ranges.push(at..at + length),
+    /// Redacts a map key. Policies look values up by key, so short and guessed secrets never change one.
+    pub(super) fn scrub_key<'t>(&self, key: &'t str) -> Cow<'t, str> {
+        if self.is_full() { MASK.into() } else { self.shared.substrings.mask(key) }
+    }
+
+    /// Redacts the name of a field that may have no schema. Attribute names stay unchanged.
+    pub(super) fn scrub_name<'t>(&self, name: &'t str) -> Cow<'t, str> {
+        if self.is_full() { MASK.into() } else { self.shared.substrings.mask_key(name) }
+    }
+
+    pub(super) fn scrub_json(&self, json: Json) -> Json {
+        match json {
+            Json::String(text) => self.scrub(&text).into(),
+            Json::Number(number) if self.is_secret(&number.to_string(), Reach::Full) => MASK.into(),
+            Json::Array(items) => items.into_iter().map(|item| self.scrub_json(item)).collect(),
+            Json::Object(fields) => {
+                let mut scrubbed = Map::new();
+                for (name, field) in fields {
+                    let name = unused(&scrubbed, self.scrub_name(&name).into_owned());
+                    scrubbed.insert(name, self.scrub_json(field));
+                }
+                Json::Object(scrubbed)
             }
+            other => other,
         }
-        ranges
     }
+}
 
-    /// The length of the longest secret that begins here.
-    fn found_at(&self, text: &[u8], at: usize, reach: Reach) -> Option<usize> {
-        let rest = text.get(at..)?;
-        let lengths = self.lengths.get(rest.first_chunk::<SHORTEST>()?)?;
-        lengths.iter().copied().find(|length| {
-            rest.get(..*length).and_then(|form| self.forms.get(form)).is_some_and(|known| *known >= reach)
-        })
+/// Numbers `name` if it is taken, so that keys that differ only in a secret stay distinct.
+pub(super) fn unused(fields: &Map<String, Json>, name: String) -> String {
+    if !fields.contains_key(&name) {
+        return name;
     }
+    let mut numbered = (fields.len() + 1..).map(|number| format!("{name} {number}"));
+    numbered.find(|name| !fields.contains_key(name)).unwrap_or_default()
 }

@@ -1,9 +1,8 @@
-//! What of a value may leave this process.
+//! Decides which parts of a value integrations and reports see.
 //!
-//! A value is projected by its schema ([`project`]): what the schema calls sensitive or write-only is not there, and neither is
-//! what is not known yet; both are listed. A provider may repeat a secret elsewhere, so all secrets that were seen are
-//! remembered ([`Known`]) and taken out of whatever text they stand in. That is best effort: a secret that nobody has called one
-//! is not recognised. Who needs certainty asks for no values at all ([`Values::None`]).
+//! [`project`] removes marked, sensitive, write-only and unknown values, and lists their paths. A provider can repeat a
+//! secret elsewhere, so [`Known`] collects the secrets and redacts their copies with [`denobridge_core::mask`]. A secret
+//! that nothing declares is not recognised; only [`Values::None`] keeps it out of states.
 //!
 //! # Paths
 //!
@@ -20,6 +19,8 @@ mod parts;
 mod paths;
 mod project;
 mod secrets;
+mod store;
+mod stored;
 #[cfg(test)]
 mod tests;
 mod texts;
@@ -27,10 +28,11 @@ mod texts;
 use crate::configuration::{Dynamic, Integration, Values};
 
 pub use drift::drift;
-pub(crate) use known::Secret;
-pub use known::{Known, MAXIMUM_BYTES, MAXIMUM_SECRETS, SHORTEST};
+pub use known::{Known, SHORTEST};
 pub use paths::{path_text, scrubbed_path};
 pub use project::{id, identity, project};
+pub(crate) use store::Secret;
+pub use store::{MAXIMUM_BYTES, MAXIMUM_SECRETS};
 pub use texts::diagnostics;
 
 /// How much an integration sees. Two integrations with equal views see the same of a value.
@@ -43,6 +45,13 @@ pub struct View<'a> {
     pub attributes: Option<&'a [String]>,
     /// What of values whose type their schema leaves open.
     pub dynamic: Dynamic,
+}
+
+impl View<'_> {
+    /// Whether a resource's id and identity are visible. Both are values.
+    pub(crate) fn shows_id(&self) -> bool {
+        self.values != Values::None && self.attributes.is_none_or(|names| names.iter().any(|name| name == "id"))
+    }
 }
 
 impl<'a> From<&'a Integration> for View<'a> {

@@ -10,8 +10,7 @@ use serde_json::{Map, Value as Json};
 
 use super::View;
 use super::allowed::Allowed;
-use super::known::unused;
-use super::lookup::Lookup;
+use super::lookup::{Lookup, unused};
 use super::names::names_a_secret;
 use super::paths::{Step, Trail};
 use super::secrets::{Reach, is_pulumi_secret, reach_of_marks};
@@ -43,14 +42,14 @@ pub(super) type Each<'e, 'p> = dyn FnMut(&mut Projection<'p>, &Value, &Allowed<'
 /// A value on its way to an integration.
 pub(super) struct Projection<'p> {
     view: View<'p>,
-    known: &'p Lookup,
+    known: &'p Lookup<'p>,
     trail: Trail,
     pub(super) redacted: Vec<String>,
     pub(super) unknown: Vec<String>,
 }
 
 impl<'p> Projection<'p> {
-    pub(super) fn new(view: View<'p>, known: &'p Lookup) -> Self {
+    pub(super) fn new(view: View<'p>, known: &'p Lookup<'p>) -> Self {
         Self { view, known, trail: Trail::default(), redacted: Vec::new(), unknown: Vec::new() }
     }
 
@@ -193,7 +192,8 @@ impl<'p> Projection<'p> {
         is_open: bool,
         part: impl FnOnce(&mut Self) -> Part,
     ) {
-        let is_secret = self.known.has_secret(name, self.hidden_from());
+        let scrubbed = if is_open { self.known.scrub_name(name) } else { self.known.scrub_key(name) };
+        let is_secret = scrubbed != name && self.known.has_secret(name, self.hidden_from());
         let shown = if is_secret { unused(members, MASK.to_owned()) } else { name.to_owned() };
         let sent = self.within(step(&shown), |projection| {
             let is_named_secret = is_open && projection.view.values != Values::Full && names_a_secret(name);

@@ -1,6 +1,5 @@
 //! Paths as texts.
 
-use std::borrow::Cow;
 use std::fmt::{Display, Write as _};
 
 use denobridge_core::cty::{Path, PathStep};
@@ -11,22 +10,18 @@ use super::Known;
 /// A path as it is written in messages; the [module](super) says how. Nothing is taken out of it.
 #[must_use]
 pub fn path_text(path: &Path) -> String {
-    written(path, |name| name.into())
+    scrubbed_path(path, &Known::default())
 }
 
-/// The same without known secrets, which map keys and whatever a provider calls an attribute may hold.
+/// Like [`path_text`], with secrets in map keys redacted.
 #[must_use]
 pub fn scrubbed_path(path: &Path, known: &Known) -> String {
     let known = known.lookup();
-    written(path, |name| known.scrub(name))
-}
-
-fn written(path: &Path, shown: impl Fn(&str) -> Cow<'_, str>) -> String {
     let mut text = String::new();
     for step in path.steps() {
         match step {
-            PathStep::Attribute(name) => Step::Attribute(&shown(name)).append_to(&mut text),
-            PathStep::Key(key) => Step::Key(&shown(key)).append_to(&mut text),
+            PathStep::Attribute(name) => Step::Attribute(&known.scrub_name(name)).append_to(&mut text),
+            PathStep::Key(key) => Step::Key(&known.scrub_key(key)).append_to(&mut text),
             PathStep::Index(index) => Step::Position(*index).append_to(&mut text),
             PathStep::Element(_) => Step::Element.append_to(&mut text),
         }

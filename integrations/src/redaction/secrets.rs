@@ -2,6 +2,7 @@
 
 use denobridge_core::cty::{Marks, Type, Value, ValueKind};
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
+use serde::{Deserialize, Serialize};
 
 use super::names::names_a_secret;
 
@@ -12,12 +13,21 @@ pub(super) const SIGNATURE: &str = "4dabf18193072939515e22adb298388d";
 pub(super) const SECRET_SIGNATURE: &str = "1b47061264138c4ac30d75fd1eb44270";
 
 /// To whom a secret may be shown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum Reach {
     /// To integrations that see full values.
     Full,
     /// To nobody.
     Nobody,
+}
+
+/// Why a value is treated as a secret.
+#[derive(Clone, Copy)]
+pub(super) enum Evidence {
+    /// A schema or a mark declares it.
+    Declared,
+    /// Only its name suggests it.
+    Guessed,
 }
 
 /// Whether a value is an object that stands for a secret of Pulumi's.
@@ -46,8 +56,13 @@ pub(super) fn reach_of_attribute(attribute: &Attribute) -> Option<Reach> {
 }
 
 /// Calls `found` with each text and number that is a secret.
-pub(super) fn each_secret<'v>(block: &Block, value: &'v Value, found: &mut dyn FnMut(&'v Value, Reach)) {
+pub(super) fn each_secret<'v>(block: &Block, value: &'v Value, found: &mut dyn FnMut(&'v Value, Reach, Evidence)) {
     Search { found }.block(block, value);
+}
+
+/// Like [`each_secret`], for a value without a schema.
+pub(super) fn each_schemaless_secret<'v>(value: &'v Value, found: &mut dyn FnMut(&'v Value, Reach, Evidence)) {
+    Search { found }.open(value);
 }
 
 /// Calls `found` with each text and number.
@@ -59,7 +74,7 @@ pub(super) fn each_leaf<'v>(value: &'v Value, found: &mut dyn FnMut(&'v Value)) 
 }
 
 struct Search<'f, 'v> {
-    found: &'f mut dyn FnMut(&'v Value, Reach),
+    found: &'f mut dyn FnMut(&'v Value, Reach, Evidence),
 }
 
 impl<'v> Search<'_, 'v> {
@@ -80,11 +95,14 @@ impl<'v> Search<'_, 'v> {
         }
         for attribute in attributes {
             let Some(value) = object.attribute(&attribute.name) else { continue };
-            match (reach_of_attribute(attribute), &attribute.ty) {
-                (Some(reach), _) => self.take(value, reach),
-                (None, AttributeType::Plain(Type::Dynamic)) => self.open(value),
-                (None, AttributeType::Plain(_)) => self.plain(value),
-                (None, AttributeType::Nested(NestedObject { nesting, attributes })) => {
+            if let Some(reach) = reach_of_attribute(attribute) {
+                self.take(value, reach);
+            }
+            // A sensitive attribute can contain a write-only one, which is more restricted.
+            match &attribute.ty {
+                AttributeType::Plain(Type::Dynamic) => self.open(value),
+                AttributeType::Plain(_) => self.plain(value),
+                AttributeType::Nested(NestedObject { nesting, attributes }) => {
                     self.nested(*nesting, value, &mut |search, object| search.attributes(attributes, object));
                 }
             }
@@ -102,18 +120,15 @@ impl<'v> Search<'_, 'v> {
         }
     }
 
-    /// Looks into a value whose type its schema leaves open: what is named like a secret is one, wherever else it turns up.
+    /// Searches a dynamic value, in which field names can also suggest secrets.
     fn open(&mut self, value: &'v Value) {
         if self.is_secret_as_a_whole(value) {
             return;
         }
-        match value.as_entries() {
-            Some(entries) => entries.iter().for_each(|(name, member)| match names_a_secret(name) {
-                true => self.take(member, Reach::Full),
-                false => self.open(member),
-            }),
-            None => value.children().for_each(|child| self.open(child)),
+        for (_, field) in value.as_entries().into_iter().flatten().filter(|(name, _)| names_a_secret(name)) {
+            each_leaf(field, &mut |leaf| (self.found)(leaf, Reach::Full, Evidence::Guessed));
         }
+        value.children().for_each(|child| self.open(child));
     }
 
     fn plain(&mut self, value: &'v Value) {
@@ -136,7 +151,7 @@ impl<'v> Search<'_, 'v> {
         let reach = reach_of_marks(value.marks()).map_or(reach, |own| own.max(reach));
         match value.kind() {
             ValueKind::String(text) if matches!(&**text, SIGNATURE | SECRET_SIGNATURE) => {}
-            ValueKind::String(_) | ValueKind::Number(_) => (self.found)(value, reach),
+            ValueKind::String(_) | ValueKind::Number(_) => (self.found)(value, reach, Evidence::Declared),
             _ => value.children().for_each(|child| self.take(child, reach)),
         }
     }

@@ -30,7 +30,7 @@ fn nested(name: &str, nesting: Nesting, block: Block) -> NestedBlock {
 
 /// What is seen of a value of which everything was learned before, as it is in an operation.
 fn seen(block: &Block, value: &Value, view: &View<'_>) -> State {
-    let known = Known::default();
+    let known = Known::default().scoped();
     known.learn(block, value);
     project(block, value, view, &known)
 }
@@ -200,7 +200,7 @@ fn m40_values_of_open_type_lose_known_secrets_and_what_is_named_like_one() {
     assert_eq!(full.value["props"]["db_password"], "not known");
     assert_eq!(full.value["key"], "canary-1");
 
-    // What is named like a secret is one wherever else it stands.
+    // A guessed secret is redacted throughout its own resource.
     let props = Value::object([("secret", Value::string("canary-2")), ("note", Value::string("it is canary-2"))]);
     let noted = Value::object([("props", props), ("key", Value::null(Type::String))]);
     assert!(!seen(&block, &noted, &REDACTED).value.to_string().contains("canary-2"));
@@ -361,7 +361,7 @@ fn secrets_are_found_by_the_part_and_in_what_they_are_made_of() {
     known.learn_text("KEY START\n  abcdefgh\nxy\n");
     known.learn_text(r#"{"user": "annabel", "port": 123456}"#);
     for (text, scrubbed) in [
-        (format!("<{long}>"), "<(sensitive)>"),
+        (format!("<{long}>"), "<(sensitive) >"),
         ("the line abcdefgh of it".to_owned(), "the line (sensitive) of it"),
         ("annabel, user".to_owned(), "(sensitive), user"),
         ("short is clear".to_owned(), "short is clear"),

@@ -17,10 +17,10 @@ use tokio::time::MissedTickBehavior;
 
 use super::endpoint::{Endpoint, Reader, Writer};
 use super::wire::{
-    Answer, Ask, BEAT, FORM, Hello, LONGEST, SECRETS_A_LINE, StageAsk, Terms, ToProvider, ToWrapper, line,
+    Answer, Ask, BEAT, FORM, Hello, LONGEST, StageAsk, Terms, ToProvider, ToWrapper, line, secret_batches,
 };
 use crate::configuration::Configuration;
-use crate::engine::{Outcome, Question, REPORTED, Who};
+use crate::engine::{Outcome, Question, Who};
 use crate::process::{Framing, Piece};
 use crate::protocol::{Counts, HostKind};
 use crate::redaction::{Known, View};
@@ -49,8 +49,9 @@ struct Connection {
     /// Lines to be written; none is the end.
     lines: mpsc::UnboundedSender<Option<Vec<u8>>>,
     next: AtomicU64,
-    /// Held while secrets and the question that they matter for are sent.
-    sending: Mutex<()>,
+    /// The number of secrets sent. Locked until the request that depends on them is queued.
+    secrets_sent: Mutex<usize>,
+    known: Known,
     pending: Mutex<Pending>,
     /// Where goes what is about no request.
     log: OnceLock<Arc<dyn LogSink>>,
@@ -85,9 +86,10 @@ impl Remote {
     pub(crate) async fn ask<P: Serialize>(
         &self,
         question: &Question<'_>,
+        report_view: Option<View<'_>>,
         params: impl Fn(&View<'_>) -> P,
     ) -> Result<Outcome, String> {
-        let Made { messages, views, report } = self.messages(question, params);
+        let Made { messages, views, report } = self.messages(question, report_view, params);
         if views.is_empty() && report.is_none() {
             return Ok(Outcome::default());
         }
@@ -103,6 +105,7 @@ impl Remote {
                 resource_id: question.id.map(str::to_owned),
                 action: question.action,
                 label: question.label.text().to_owned(),
+                secrets: question.secrets.map(Known::export_scope).unwrap_or_default(),
                 repeated: question.repeated,
                 messages,
                 views,
@@ -113,13 +116,16 @@ impl Remote {
     }
 
     /// What is sent, once for each view, and who gets which of it.
-    fn messages<P: Serialize>(&self, question: &Question<'_>, params: impl Fn(&View<'_>) -> P) -> Made {
+    fn messages<P: Serialize>(
+        &self,
+        question: &Question<'_>,
+        report_view: Option<View<'_>>,
+        params: impl Fn(&View<'_>) -> P,
+    ) -> Made {
         let concerned = self.configuration.integrations.iter().filter(|integration| question.may_concern(integration));
         let mut wanted: Vec<(Option<&Arc<str>>, View<'_>)> =
             concerned.map(|integration| (Some(&integration.name), View::from(&**integration))).collect();
-        if self.configuration.report.is_some() {
-            wanted.push((None, REPORTED));
-        }
+        wanted.extend(report_view.map(|view| (None, view)));
         let mut made = Made::default();
         let mut seen: Vec<View<'_>> = Vec::new();
         for (name, view) in wanted {
@@ -150,6 +156,14 @@ impl Remote {
             }))
         };
         self.request(question.log, stage).await?.outcome()
+    }
+
+    /// Sends this process's new secrets and receives those of the others.
+    ///
+    /// A provider does this before it responds to the host, so a secret is registered before the host can pass it on.
+    pub(crate) async fn sync_secrets(&self) {
+        // A connection failure is permanent: no event can be sent after it, and the next hook reports it.
+        let _ = self.request(None, |id| ToWrapper::SyncSecrets { id }).await;
     }
 
     /// Waits until everything that is planned has been looked at.
@@ -207,12 +221,9 @@ impl Remote {
         connection.expect(id, Waiting { answer, log: log.cloned() })?;
         let _asked = Asked { connection, id };
         {
-            let _turn = connection.sending.lock().unwrap_or_else(PoisonError::into_inner);
-            let mut news = self.known.take_news();
-            while !news.is_empty() {
-                let rest = news.split_off(news.len().min(SECRETS_A_LINE));
-                connection.send(&ToWrapper::Secrets(news));
-                news = rest;
+            let mut sent = connection.secrets_sent.lock().unwrap_or_else(PoisonError::into_inner);
+            for secrets in secret_batches(&self.known, &mut sent) {
+                connection.send(&ToWrapper::Secrets(secrets));
             }
             let _ = connection.lines.send(Some(text));
         }
@@ -245,7 +256,8 @@ impl Remote {
         let connection = Arc::new(Connection {
             lines,
             next: AtomicU64::new(0),
-            sending: Mutex::default(),
+            secrets_sent: Mutex::default(),
+            known: self.known.clone(),
             pending: Mutex::default(),
             log: OnceLock::new(),
         });
@@ -331,6 +343,7 @@ impl Connection {
                     log.log(level.into(), &module, &message, &[]);
                 }
             }
+            ToProvider::Secrets(secrets) => self.known.import_shared(secrets),
             ToProvider::Welcome | ToProvider::Refused(_) | ToProvider::Beat => {}
         }
     }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::io;
+use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -15,14 +16,18 @@ use tokio::task::{AbortHandle, JoinHandle, JoinSet};
 
 use super::endpoint::{Listener, Reader, Writer};
 use super::operation::{Operation, Peer};
+use super::review::Reviews;
 use super::stream::{Located, Stream};
-use super::wire::{Answer, Ask, BEAT, FORM, HELLO_LIMIT, Hello, LONGEST, Terms, ToProvider, ToWrapper, line};
-use crate::configuration::Configuration;
-use crate::engine::{Engine, EngineOptions, Label, Outcome, Question, REPORTED, Who};
+use super::wire::{
+    Answer, Ask, BEAT, FORM, HELLO_LIMIT, Hello, LONGEST, StageAsk, Terms, ToProvider, ToWrapper, line, secret_batches,
+};
+use crate::configuration::{Configuration, ReportOptions};
+use crate::engine::{Engine, EngineOptions, Label, Outcome, Question, Who};
 use crate::process::{Framing, Piece};
-use crate::protocol::{Action, AddressSource, Run, ShutdownReason};
+use crate::protocol::{Action, AddressSource, HostKind, Run, ShutdownReason};
 use crate::redaction::View;
 use crate::run::operation_of;
+use crate::saved_plan::PlanCommand;
 use crate::{Hook, Moment};
 
 /// How long the provider processes of a command that has ended have to end themselves.
@@ -52,11 +57,13 @@ pub struct WrapperOptions {
 pub struct Wrapper {
     shared: Arc<Shared>,
     tasks: Vec<JoinHandle<()>>,
+    tell: Tell,
 }
 
 struct Shared {
     engine: Arc<Engine>,
-    operation: Operation,
+    operation: Arc<Operation>,
+    reviews: Reviews,
     configuration: Configuration,
     terms: Terms,
     token: String,
@@ -80,13 +87,24 @@ impl Wrapper {
     /// # Errors
     /// There is nowhere to listen.
     pub async fn start(options: WrapperOptions) -> io::Result<Self> {
+        Self::start_with_report(options, ReportOptions::default()).await
+    }
+
+    /// Like [`start`](Self::start), with explicit report settings.
+    ///
+    /// # Errors
+    /// The socket cannot be created.
+    pub async fn start_with_report(options: WrapperOptions, report: ReportOptions) -> io::Result<Self> {
         let WrapperOptions { engine, arguments, token, tell, stream } = options;
         let listener = Listener::bind(&engine.run, &token).await?;
         let configuration = engine.configuration.clone();
-        let engine = Engine::new(engine);
+        let engine = Engine::with_report(engine, report);
         let told = stream.as_ref().map(|(stream, _)| Arc::clone(stream));
+        let operation =
+            Arc::new(Operation::new(Arc::clone(&engine), operation_of(&arguments), Arc::clone(&tell), told.clone()));
         let shared = Arc::new(Shared {
-            operation: Operation::new(Arc::clone(&engine), operation_of(&arguments), tell, told.clone()),
+            reviews: Reviews::new(Arc::clone(&engine), Arc::clone(&operation), Arc::clone(&tell)),
+            operation,
             engine,
             terms: Terms::from(&configuration),
             configuration,
@@ -105,15 +123,35 @@ impl Wrapper {
             tasks.push(tokio::spawn(async move {
                 loop {
                     stream.summarized().await;
-                    shared.operation.plan_is_told().await;
+                    // The review of a plan file completes the stage instead.
+                    if shared.reviews.direct_host().is_none() {
+                        shared.operation.plan_is_told().await;
+                    }
                 }
             }));
         }
-        Ok(Self { shared, tasks })
+        Ok(Self { shared, tasks, tell })
+    }
+
+    /// Call before starting the command. If it applies a saved plan, integrations check that plan now. Returns whether the
+    /// command may start.
+    ///
+    /// If the command writes a saved plan, its plan events are deferred until [`Self::command_succeeded`].
+    pub async fn admit_command(&self, program: &Path, arguments: &[String]) -> bool {
+        match PlanCommand::of_child(program, arguments) {
+            Some(command) => self.shared.reviews.before_command(command).await,
+            None => true,
+        }
+    }
+
+    /// Checks the saved plan that the command has written, if any. [`Self::finish`] reports a refusal.
+    pub async fn command_succeeded(&self) {
+        self.shared.reviews.after_command().await;
     }
 
     /// The user has asked the command to stop.
     pub fn interrupt(&self) {
+        self.shared.reviews.interrupt();
         self.shared.engine.interrupt();
     }
 
@@ -125,6 +163,9 @@ impl Wrapper {
         self.shared.read_all().await;
         let refused = self.shared.operation.finish().await;
         self.shared.engine.shutdown(ShutdownReason::Complete).await;
+        if let Some(warning) = self.shared.engine.report_error() {
+            (self.tell)(warning);
+        }
         self.tasks.iter().for_each(JoinHandle::abort);
         refused
     }
@@ -166,6 +207,7 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
     let (mut tasks, mut running) = (JoinSet::new(), HashMap::<u64, AbortHandle>::new());
     // What is about the run and not only about this process comes to its end: a refusal would be lost with the process otherwise.
     let mut lasting = JoinSet::new();
+    let mut secrets_sent = 0;
     while let Ok(Piece::Line(text)) = framing.next(&mut reader).await {
         let Ok(message) = serde_json::from_slice::<ToWrapper>(text) else { break };
         while tasks.try_join_next().is_some() || lasting.try_join_next().is_some() {}
@@ -175,7 +217,14 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
         let (id, task) = match message {
             ToWrapper::Hello(_) => break,
             ToWrapper::Secrets(secrets) => {
-                shared.engine.known().learn_news(secrets);
+                shared.engine.known().import_shared(secrets);
+                continue;
+            }
+            ToWrapper::SyncSecrets { id } => {
+                for secrets in secret_batches(shared.engine.known(), &mut secrets_sent) {
+                    let _ = lines.send(line(&ToProvider::Secrets(secrets)));
+                }
+                answer(&lines, id, Ok(Outcome::default()));
                 continue;
             }
             ToWrapper::Interrupt => {
@@ -196,7 +245,7 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
             ToWrapper::Stage(stage) => {
                 let (id, log) = (stage.id, log_of(stage.id));
                 let owed = Owed::new(answers, id);
-                lasting.spawn(async move { owed.pay(Ok(shared.operation.stage(&peer, *stage, &log).await)) });
+                lasting.spawn(async move { owed.pay(Ok(shared.stage(&peer, *stage, &log).await)) });
                 continue;
             }
             ToWrapper::Changes { id } => {
@@ -300,12 +349,27 @@ impl Shared {
             );
         }
         let connection = self.next.fetch_add(1, Ordering::Relaxed) + 1;
-        Ok(Peer { connection, host: process.unwrap_or_default().into() })
+        Ok(Peer { connection, host: self.reviews.direct_host().unwrap_or_else(|| process.unwrap_or_default().into()) })
+    }
+
+    /// Handles the start or end of a provider's stage, unless its host applies a refused plan.
+    async fn stage(&self, peer: &Peer, stage: StageAsk, log: &Arc<dyn LogSink>) -> Outcome {
+        if stage.run.host == HostKind::Terraform
+            && let Err(refusal) = self.reviews.admit(&peer.host).await
+        {
+            return Outcome { diagnostics: refusal.into(), denied: true };
+        }
+        self.operation.stage(peer, stage, log).await
     }
 
     /// Asks about an instance.
     async fn ask(&self, peer: &Peer, mut ask: Ask, log: &Arc<dyn LogSink>) -> Result<Outcome, String> {
-        let located = self.locate(peer, &ask).await;
+        if self.reviews.supersedes(&ask) {
+            return Ok(Outcome::default());
+        }
+        let secrets = self.engine.known().with_scope(std::mem::take(&mut ask.secrets));
+        let planned = self.reviews.amend(peer, &mut ask, &secrets);
+        let located = self.locate(peer, &ask).await.or(planned);
         self.operation.adopt(&mut ask.run);
         for message in &mut ask.messages {
             amend(message, &ask.run, located.as_ref());
@@ -321,6 +385,7 @@ impl Shared {
             id: ask.resource_id.as_deref(),
             action: ask.action,
             label: &label,
+            secrets: Some(&secrets),
             repeated: ask.repeated,
             log: Some(log),
         };
@@ -336,8 +401,8 @@ impl Shared {
     fn views<'a>(&'a self, question: &Question<'_>, ask: &'a Ask) -> Result<Vec<(View<'a>, &'a Json)>, String> {
         let message = |at: usize| ask.messages.get(at).ok_or_else(|| "a message is missing".to_owned());
         let mut views = Vec::new();
-        if self.configuration.report.is_some() {
-            views.push((REPORTED, message(ask.report.unwrap_or(usize::MAX))?));
+        if let Some(view) = self.engine.report_view(question) {
+            views.push((view, message(ask.report.unwrap_or(usize::MAX))?));
         }
         for integration in self.configuration.integrations.iter().filter(|one| question.may_concern(one)) {
             let at = ask.views.iter().find(|(name, _)| *name == integration.name).map_or(usize::MAX, |(_, at)| *at);

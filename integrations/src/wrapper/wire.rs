@@ -16,16 +16,16 @@ use crate::Hook;
 use crate::configuration::{Configuration, Dynamic, FailMode, Integration, Values};
 use crate::engine::Outcome;
 use crate::protocol::{Action, Counts, Host, Run};
-use crate::redaction::Secret;
+use crate::redaction::{Known, Secret};
 
 /// The form of these messages. Another program has another number, and neither understands the other.
-pub(super) const FORM: u32 = 2;
+pub(super) const FORM: u32 = 3;
 
 /// The longest line in either direction, in bytes: an event of the longest line to an integration, in each of several views.
 pub(super) const LONGEST: usize = 128 << 20;
 
 /// How many secrets are told in a line.
-pub(super) const SECRETS_A_LINE: usize = 500;
+const SECRETS_A_LINE: usize = 500;
 
 /// How long who has connected may take to say who it is.
 pub(super) const HELLO_LIMIT: Duration = Duration::from_secs(10);
@@ -40,6 +40,10 @@ pub(super) enum ToWrapper {
     Hello(Hello),
     /// What must not be shown from now on.
     Secrets(Vec<Secret>),
+    /// Requests the secrets of the other processes. They arrive before the response.
+    SyncSecrets {
+        id: u64,
+    },
     Ask(Box<Ask>),
     Stage(Box<StageAsk>),
     /// Something is about to be changed: the plan is complete.
@@ -68,6 +72,8 @@ pub(super) enum ToProvider {
         module: String,
         message: String,
     },
+    /// Secrets of the run that this process has not received yet.
+    Secrets(Vec<Secret>),
     Answer(Answer),
     /// Still there.
     Beat,
@@ -99,6 +105,8 @@ pub(super) struct Ask {
     pub(super) resource_id: Option<String>,
     pub(super) action: Option<Action>,
     pub(super) label: String,
+    /// The secrets that apply only to this request.
+    pub(super) secrets: Vec<Secret>,
     pub(super) repeated: bool,
     /// What is sent, once for each view.
     pub(super) messages: Vec<Json>,
@@ -248,6 +256,11 @@ impl From<Level> for LogLevel {
             Level::Error => Self::Error,
         }
     }
+}
+
+/// The shared secrets added since `cursor`, in batches of one line each.
+pub(super) fn secret_batches(known: &Known, cursor: &mut usize) -> Vec<Vec<Secret>> {
+    known.export_shared(cursor).chunks(SECRETS_A_LINE).map(<[Secret]>::to_vec).collect()
 }
 
 /// A message as a line.

@@ -1,0 +1,97 @@
+//! A bounded set of secrets, indexed by audience.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use denobridge_core::mask::{Secrets, is_long};
+use serde::{Deserialize, Serialize};
+
+use super::secrets::Reach;
+
+/// The maximum number of secrets. Beyond it, events have no values and every message is `(sensitive)`.
+pub const MAXIMUM_SECRETS: usize = 50_000;
+
+/// The maximum size of all secrets in bytes, including their encodings. Exceeding it has the same effect.
+pub const MAXIMUM_BYTES: usize = 128 << 20;
+
+/// The estimated size of a secret's encodings, as a multiple of its length.
+const ENCODING_FACTOR: usize = 8;
+
+/// A shorter secret hides only values that equal it: the secret `0` must not hide `0.0.0.0/0` from a policy.
+const SHORTEST_SUBSTRING: usize = 4;
+
+/// A secret, as the processes of a run exchange it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Secret {
+    pub(super) text: Arc<str>,
+    pub(super) reach: Reach,
+}
+
+impl std::fmt::Debug for Secret {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Secret(…)")
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Store {
+    /// Every insertion in order, so that another process can catch up from an offset.
+    pub(super) journal: Vec<Secret>,
+    /// The secrets that are matched anywhere in a string.
+    pub(super) substrings: Secrets,
+    /// The remaining secrets. Messages lose them where they form a whole word.
+    pub(super) words: Secrets,
+    /// The `substrings` that are also hidden from `values = "full"`.
+    never_sent: Secrets,
+    reaches: HashMap<Arc<str>, Reach>,
+    bytes: usize,
+}
+
+impl Store {
+    pub(super) fn is_full(&self) -> bool {
+        self.reaches.len() > MAXIMUM_SECRETS || self.bytes > MAXIMUM_BYTES
+    }
+
+    pub(super) fn insert(&mut self, secret: Secret) {
+        if self.is_full() || self.is_secret(&secret.text, secret.reach) {
+            return;
+        }
+        if self.reaches.insert(Arc::clone(&secret.text), secret.reach).is_none() {
+            self.bytes += secret.text.len() * ENCODING_FACTOR;
+        }
+        if !self.is_full() {
+            self.index(&secret);
+        }
+        // The secret that exceeds a limit is recorded too, so that the other processes also fail closed.
+        self.journal.push(secret);
+    }
+
+    fn index(&mut self, Secret { text, reach }: &Secret) {
+        if text.trim().len() < SHORTEST_SUBSTRING {
+            self.words.add_text(text);
+            return;
+        }
+        let mut parts = Secrets::default();
+        parts.add_text(text);
+        // The short lines of a long secret would match in other resources.
+        let parts = if is_long(text) { parts.long() } else { parts };
+        self.substrings.extend(&parts);
+        if *reach == Reach::Nobody {
+            self.never_sent.extend(&parts);
+        }
+    }
+
+    /// Whether `text` equals a secret that is at least as restricted as `reach`.
+    pub(super) fn is_secret(&self, text: &str, reach: Reach) -> bool {
+        self.reaches.get(text).is_some_and(|known| *known >= reach)
+    }
+
+    /// Whether `text` contains a secret that is at least as restricted as `reach`.
+    pub(super) fn has_secret(&self, text: &str, reach: Reach) -> bool {
+        let secrets = match reach {
+            Reach::Full => &self.substrings,
+            Reach::Nobody => &self.never_sent,
+        };
+        self.is_secret(text, reach) || secrets.contains(text)
+    }
+}

@@ -1,0 +1,132 @@
+//! Redaction of events, reports and logs, tested through the layer with real integration processes.
+
+mod echo;
+mod properties;
+
+use denobridge_core::Call;
+use denobridge_core::cty::{Marks, Value};
+use denobridge_integrations::configuration::Values;
+use denobridge_integrations::protocol::HostKind;
+use serde_json::{Value as Json, json};
+
+use crate::bed::{ADDRESS, Bed, new};
+use crate::support::Fake;
+use crate::wrapper::{Around, OTHER};
+use echo::{Procedure, object};
+
+const KEY: &str = "-----BEGIN KEY-----\nMIIcanary0123456789\n-----END KEY-----\n";
+
+/// The events, the log and every report file.
+fn outputs(fake: &Fake, bed: &Bed) -> String {
+    let reports = std::fs::read_dir(bed.folder.path().join("report")).unwrap().map(|entry| entry.unwrap().path());
+    let files = reports.chain([fake.record()]).map(|path| std::fs::read_to_string(path).unwrap());
+    files.chain(fake.log.lines()).collect::<Vec<_>>().join("\n")
+}
+
+fn last_event(fake: &Fake, hook: &str) -> Json {
+    fake.received().into_iter().rfind(|line| line["method"] == hook).unwrap()["params"].take()
+}
+
+fn props(name: &str, value: Value) -> Value {
+    object("props", Value::object([(name, value)]))
+}
+
+#[tokio::test]
+async fn a_secret_of_one_provider_is_redacted_for_running_and_later_providers() {
+    for source in Procedure::HOOKED.into_iter().chain([Procedure::Configure]) {
+        let fake = Fake::new(json!({}));
+        let run = Around::new(&[&fake], "terraform apply").await;
+        let [owner, running, later] = [ADDRESS, OTHER, OTHER].map(|address| run.process(address, HostKind::Terraform));
+        running.plan(None, Some(new("first"))).await;
+        // An ephemeral result is secret without being declared.
+        let password = if matches!(source, Procedure::Open) { "" } else { KEY };
+        source.call(&echo::provider(&owner, KEY), &Call::new(), &object("password", Value::string(password))).await;
+        owner.finish().await;
+        for consumer in [running, later] {
+            consumer.plan(None, Some(new(KEY))).await;
+            assert_eq!(last_event(&fake, "pre_plan_resource")["proposed_state"]["name"], "(sensitive)", "{source:?}");
+            consumer.finish().await;
+        }
+        run.wrapper.finish().await;
+        assert!(!outputs(&fake, &owner).contains("canary"), "{source:?}");
+    }
+}
+
+#[tokio::test]
+async fn secrets_in_the_local_state_are_known_before_their_provider_starts() {
+    let fake = Fake::new(json!({}));
+    let run = Around::new(&[&fake], "terraform plan").await;
+    let instance = json!({
+        "attributes": {"props": {"value": {"keys": ["ordinary", KEY]}, "type": ["map", ["list", "string"]]}},
+        "sensitive_attributes": [[
+            {"type": "get_attr", "value": "props"},
+            {"type": "index", "value": {"value": "keys", "type": "string"}},
+            {"type": "index", "value": {"value": 1, "type": "number"}},
+        ]],
+    });
+    let state = json!({"resources": [{"instances": [instance]}]});
+    std::fs::write(run.folder.path().join("terraform.tfstate"), state.to_string()).unwrap();
+    let bed = run.process(ADDRESS, HostKind::Terraform);
+    bed.configure(false).await;
+    for (name, shown) in [(KEY, "(sensitive)"), ("ordinary", "ordinary")] {
+        bed.read(new(name)).await;
+        assert_eq!(last_event(&fake, "pre_refresh_resource")["prior_state"]["name"], shown);
+    }
+    bed.finish().await;
+    run.wrapper.finish().await;
+}
+
+#[tokio::test]
+async fn marks_survive_responses_for_values_that_text_cannot_match() {
+    let mut fake = Fake::new(json!({}));
+    fake.integration.values = Values::Full;
+    let bed = Bed::new(&[&fake]);
+    let value = props("flag", Value::bool(true).with_marks(Marks::SECRET));
+    for procedure in Procedure::HOOKED {
+        procedure.call(&echo::provider(&bed, "id-1"), &Call::new(), &value).await;
+    }
+    bed.finish().await;
+    assert_eq!(last_event(&fake, "post_apply_resource")["new_state"]["props"], json!({}));
+    assert!(!outputs(&fake, &bed).contains(r#""flag":true"#));
+}
+
+#[tokio::test]
+async fn short_and_guessed_secrets_do_not_affect_other_resources() {
+    let fake = Fake::new(json!({"post_plan_resource": {"result": {"status": "warn", "message": "no public-read"}}}));
+    let run = Around::new(&[&fake], "terraform apply").await;
+    let bed = run.process(ADDRESS, HostKind::Terraform);
+    let sources = [
+        props("token_scope", Value::string("public")),
+        props("region", Value::string("public")),
+        props("pin", Value::string("read").with_marks(Marks::SECRET)),
+        object("password", Value::string("no")),
+        object("password", Value::string("long first line\nread")),
+    ];
+    for source in &sources {
+        for procedure in [Procedure::Configure, Procedure::Refresh, Procedure::Open] {
+            procedure.call(&echo::provider(&bed, "id-1"), &Call::new(), source).await;
+        }
+    }
+    let bucket = props("acl", Value::string("public-read"));
+    Procedure::Plan.call(&echo::provider(&bed, "public-read"), &Call::new(), &bucket).await;
+    bed.finish().await;
+    run.wrapper.finish().await;
+    let event = last_event(&fake, "post_plan_resource");
+    assert_eq!(event["planned_state"]["props"]["acl"], "public-read");
+    assert_eq!(event["diagnostics"][0]["summary"], "echo public-read");
+    assert!(outputs(&fake, &bed).contains("no public-read"));
+}
+
+#[tokio::test]
+async fn secrets_change_neither_attribute_names_nor_values_that_share_a_digit() {
+    let fake = Fake::new(json!({}));
+    let bed = Bed::new(&[&fake]);
+    let secrets = Value::tuple(["copies", "source", "key", "0"].map(Value::string));
+    let value = props("source_range", Value::string("0.0.0.0/0")).with_attribute("password", secrets);
+    Procedure::Plan.call(&echo::provider(&bed, "id-1"), &Call::new(), &value).await;
+    bed.finish().await;
+    let event = last_event(&fake, "post_plan_resource");
+    assert_eq!(event["planned_state"]["props"], json!({"source_range": "0.0.0.0/0"}));
+    assert_eq!(event["planned_state"]["copies"], json!({"key": "id-1"}));
+    assert_eq!(event["diagnostics"][0]["attribute"], r#"copies["key"]"#);
+}

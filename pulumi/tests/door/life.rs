@@ -341,7 +341,8 @@ async fn older_state_is_upgraded_and_newer_state_refused() {
     let old = object(json!({ "id": "id-a", "oldLabel": "a", "size": 1, "__meta": "{\"form\":1,\"schemaVersion\":0}" }));
     let given = json!({ "thingName": "a" });
     let diff = door.diff(&old, given.clone(), given.clone(), &[]).await;
-    assert_eq!(diff.changes(), DiffChanges::DiffNone, "{diff:?}");
+    // No property changes, but only an update gives dependent resources the migrated outputs.
+    assert_eq!((diff.changes(), diff.diffs.len(), diff.replaces.len()), (DiffChanges::DiffSome, 0, 0), "{diff:?}");
     let newer = object(json!({ "id": "id-a", "__meta": "{\"form\":1,\"schemaVersion\":2}" }));
     let failure = door.update(&newer, given, false).await.expect_err("refuses");
     assert!(failure.message().contains("created by a newer provider version"), "{}", failure.message());

@@ -15,6 +15,7 @@ pub mod planning;
 pub mod provider;
 pub mod recording;
 pub mod schema;
+pub mod url;
 
 pub use call::{Call, CallError};
 pub use diagnostics::{Diagnostic, Diagnostics, Severity};

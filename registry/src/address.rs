@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use denobridge_core::url::redact_url;
 use thiserror::Error;
 
 /// Where a provider is looked for when its address names no host, as the Go bridge does.
@@ -48,6 +49,10 @@ impl ProviderAddress {
     /// It has another number of parts, or a part that is no name.
     pub fn parse(text: &str) -> Result<Self, AddressError> {
         let fault = |reason: String| AddressError { address: text.to_owned(), reason };
+        if text.rsplit_once('@').is_some_and(|(_, rest)| rest.contains('/')) {
+            let reason = "it contains credentials\nhint: use a `credentials` block or a TF_TOKEN_ variable".to_owned();
+            return Err(AddressError { address: redact_url(text), reason });
+        }
         if let Some((_, version)) = text.split_once('@') {
             return Err(fault(format!("a version stands behind it, as a word of its own: {version:?}")));
         }
@@ -118,7 +123,7 @@ pub(crate) fn normal_part(given: &str, what: &str) -> Result<String, String> {
 
 /// A host as it is compared: its name by IDNA, and no port where it is the usual one.
 pub(crate) fn normal_hostname(given: &str) -> Result<String, String> {
-    let reason = |reason: &str| format!("the hostname {given:?} {reason}");
+    let reason = |reason: &str| format!("the hostname {:?} {reason}", redact_url(given));
     if given.is_empty() {
         return Err("its hostname is empty".to_owned());
     }

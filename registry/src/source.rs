@@ -85,7 +85,7 @@ impl Source {
     pub(crate) fn place(&self) -> String {
         match self {
             Self::Registry(registry) => format!("the registry {}", registry.host()),
-            Self::NetworkMirror(mirror) => format!("the mirror {}", mirror.url()),
+            Self::NetworkMirror(mirror) => format!("the mirror {}", crate::http::shown(mirror.url())),
             Self::FilesystemMirror(mirror) => format!("the folder {}", mirror.folder().display()),
             Self::Unsupported { kind, .. } => kind.clone(),
         }

@@ -3,6 +3,7 @@
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, CommandFactory as _, FromArgMatches as _, Parser};
+use denobridge_core::url::redact_urls;
 use denobridge_pulumi::PackageError;
 use denobridge_registry::{Environment, is_local_path};
 use denobridge_sdk_gen::Repairs;
@@ -79,9 +80,9 @@ pub(super) fn parse(
 ) -> Result<Asked, PackageError> {
     let mut command = command(plugin, takes_scripts, environment);
     let parsed = command.try_get_matches_from_mut(words).and_then(|matches| Words::from_arg_matches(&matches));
-    let words = parsed.map_err(|error| PackageError::InvalidParameter(text(error)))?;
+    let words = parsed.map_err(|error| PackageError::InvalidParameter(redact_urls(&text(error))))?;
     let usage = command.render_usage();
-    let refuse = |problem| PackageError::InvalidParameter(format!("{problem}\n\n{usage}"));
+    let refuse = |problem| PackageError::InvalidParameter(redact_urls(&format!("{problem}\n\n{usage}")));
     if takes_scripts && words.provider.first().is_some_and(|word| is_of_scripts(word)) {
         return words.scripts().map(Asked::Scripts).map_err(refuse);
     }

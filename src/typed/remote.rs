@@ -13,6 +13,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use denobridge_core::Call;
+use denobridge_core::url::redact_url;
 use reqwest::Url;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
@@ -138,7 +139,7 @@ impl Remote<'_> {
 
 /// What the URL names.
 async fn named(url: &str) -> Result<Named, FolderError> {
-    let parsed = Url::parse(url).map_err(|error| elsewhere(url, &error.to_string()))?;
+    let parsed = Url::parse(url).map_err(|error| elsewhere(&redact_url(url), &error.to_string()))?;
     let path = parsed.path().trim_end_matches('/');
     let last = path.rsplit('/').next().unwrap_or(path).to_owned();
     if last != MANIFEST {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use denobridge_core::url::redact_url;
 use reqwest::Url;
 
 use super::document::{Body, Item, Value};
@@ -142,8 +143,12 @@ fn method(kind: &str, block: &Body, environment: &Environment) -> Result<Method,
 /// Tokens may go to a mirror, so that it must be protected by TLS. Addresses of its documents are relative to it, so that
 /// it must end as a folder.
 fn mirror_url(text: &str) -> Result<Url, String> {
-    let url = Url::parse(text).ok().filter(|url| url.scheme() == "https" && url.has_host());
-    let mut url = url.ok_or_else(|| format!("the url {text:?} of a network_mirror does not begin with https://"))?;
+    let invalid = |reason: &str| format!("the url {:?} of a network_mirror {reason}", redact_url(text));
+    let mut url = match Url::parse(text) {
+        Ok(url) if url.scheme() == "https" => url,
+        Err(error) if text.starts_with("https://") => return Err(invalid(&format!("is invalid: {error}"))),
+        _ => return Err(invalid("does not begin with https://")),
+    };
     if !url.path().ends_with('/') {
         let folder = format!("{}/", url.path());
         url.set_path(&folder);

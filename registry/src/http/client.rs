@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::path::Path;
 use std::time::Duration;
 
+use denobridge_core::url::redact_urls;
 use reqwest::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue, LOCATION, RETRY_AFTER, USER_AGENT};
 use reqwest::{Certificate, Response, StatusCode, Url};
 
@@ -173,7 +174,9 @@ impl Http {
         }
         let wait = response.headers().get(RETRY_AFTER).and_then(|wait| wait.to_str().ok()?.trim().parse().ok());
         let body = self.read(response, url, access, ERROR_BYTES).await.unwrap_or_default();
-        let answer = Answer { status: status.as_u16(), said: said(&body), retry_after: wait.map(Duration::from_secs) };
+        // The response to a signed URL may quote the signature in any format.
+        let said = said(&body).filter(|_| url.query().is_none());
+        let answer = Answer { status: status.as_u16(), said, retry_after: wait.map(Duration::from_secs) };
         Err(error(url, access, Fault::Status(answer)))
     }
 
@@ -298,7 +301,7 @@ fn said(body: &[u8]) -> Option<String> {
         Err(_) if text.contains('<') || text.trim().lines().count() != 1 => return None,
         Err(_) => text.into_owned(),
     };
-    let line: String = text.trim().chars().filter(|letter| !letter.is_control()).take(200).collect();
+    let line: String = redact_urls(text.trim()).chars().filter(|letter| !letter.is_control()).take(200).collect();
     (!line.is_empty()).then_some(line)
 }
 

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use denobridge_core::url::{redact_url, redact_urls};
 use reqwest::Url;
 
 /// Nobody answered, or not what was asked for. Names the host, and whether it got a token.
@@ -176,13 +177,7 @@ fn is_certificate(reason: &str) -> bool {
 
 /// An address without what may be secret in it.
 pub(crate) fn shown(url: &Url) -> String {
-    let mut url = url.clone();
-    url.set_query(None);
-    url.set_fragment(None);
-    // Fails for addresses that cannot have them.
-    let _ = url.set_password(None);
-    let _ = url.set_username("");
-    url.to_string()
+    redact_url(url.as_str())
 }
 
 /// What an HTTP client says first, and what goes without saying.
@@ -199,7 +194,7 @@ pub(super) fn causes(error: &dyn std::error::Error) -> String {
         }
         source = cause.source();
     }
-    texts.join(": ")
+    redact_urls(&texts.join(": "))
 }
 
 #[cfg(test)]

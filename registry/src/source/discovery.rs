@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use denobridge_core::url::redact_url;
 use reqwest::Url;
 use serde_json::Value;
 
@@ -68,7 +69,7 @@ pub(super) async fn token_of(url: &Url, configuration: &CliConfiguration) -> Res
 
 fn service_url(base: &Url, service: &str) -> Result<Url, InstallError> {
     let url = base.join(service).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-    let mut url = url.ok_or_else(|| answer(base, format!("{service:?} is no address of a service")))?;
+    let mut url = url.ok_or_else(|| answer(base, format!("{:?} is no address of a service", redact_url(service))))?;
     if !url.path().ends_with('/') {
         let folder = format!("{}/", url.path());
         url.set_path(&folder);

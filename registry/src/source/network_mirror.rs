@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use denobridge_core::url::redact_url;
 use reqwest::Url;
 use semver::Version;
 use serde::Deserialize;
@@ -92,7 +93,9 @@ impl NetworkMirror {
         let archives: Archives = parse(&document)?;
         let Some(archive) = archives.archives.get(&platform.to_string()) else { return Ok(None) };
         let url = document.url.join(&archive.url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-        let url = url.ok_or_else(|| answer(&document.url, format!("{:?} is no address of an archive", archive.url)))?;
+        let url = url.ok_or_else(|| {
+            answer(&document.url, format!("{:?} is no address of an archive", redact_url(&archive.url)))
+        })?;
         let required = known(archive.hashes.iter().flatten());
         if required.is_empty() && archive.hashes.as_ref().is_some_and(|hashes| !hashes.is_empty()) {
             return Err(answer(&document.url, "its hashes are in none of the known schemes zh: and h1:"));

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use denobridge_core::url::redact_url;
 use reqwest::Url;
 use semver::Version;
 use serde::Deserialize;
@@ -176,7 +177,7 @@ impl Registry {
         let url = |given: &str, name| {
             let url = asked.join(given).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
             url.filter(|_| !given.is_empty())
-                .ok_or_else(|| answer(asked, format!("its {name} {given:?} is no address")))
+                .ok_or_else(|| answer(asked, format!("its {name} {:?} is no address", redact_url(given))))
         };
         let archive = url(&metadata.download_url, "download_url")?;
         let checksum = Sum::parse(&metadata.shasum);

@@ -16,6 +16,7 @@ mod release;
 mod tests;
 
 use super::http::causes;
+use denobridge_core::url::redact_url;
 use semver::Version;
 use std::io;
 use std::path::PathBuf;
@@ -67,7 +68,7 @@ pub enum InstallError {
     #[error("there is no folder to keep it in: set the environment variable HOME or {CACHE_VARIABLE}")]
     NoFolder,
     /// Nobody answered.
-    #[error("{address} cannot be reached: {reason}")]
+    #[error("{} cannot be reached: {reason}", redact_url(address))]
     Unreachable {
         /// What was asked.
         address: String,
@@ -75,13 +76,13 @@ pub enum InstallError {
         reason: String,
     },
     /// The address is there and what it should name is not.
-    #[error("{address} does not exist")]
+    #[error("{} does not exist", redact_url(address))]
     NotThere {
         /// What was asked.
         address: String,
     },
     /// Another answer than success.
-    #[error("{address} answered with status {status}{}", if *limited { ": too many requests without a token; set GITHUB_TOKEN" } else { "" })]
+    #[error("{} answered with status {status}{}", redact_url(address), if *limited { ": too many requests without a token; set GITHUB_TOKEN" } else { "" })]
     Status {
         /// What was asked.
         address: String,
@@ -91,7 +92,7 @@ pub enum InstallError {
         limited: bool,
     },
     /// The answer makes no sense.
-    #[error("{address} answered with something else than expected: {reason}")]
+    #[error("{} answered with something else than expected: {reason}", redact_url(address))]
     Answer {
         /// What was asked.
         address: String,
@@ -123,7 +124,10 @@ pub enum InstallError {
         reason: String,
     },
     /// The archive is not what was published.
-    #[error("{address} has the SHA-256 {found}, and {expected} was published: it was damaged or replaced on its way")]
+    #[error(
+        "{} has the SHA-256 {found}, and {expected} was published: it was damaged or replaced on its way",
+        redact_url(address)
+    )]
     Checksum {
         /// The archive.
         address: String,
@@ -133,7 +137,7 @@ pub enum InstallError {
         found: String,
     },
     /// The archive cannot be unpacked.
-    #[error("{address} cannot be unpacked: {reason}")]
+    #[error("{} cannot be unpacked: {reason}", redact_url(address))]
     Archive {
         /// The archive.
         address: String,

@@ -1,0 +1,90 @@
+//! Removes credentials from URLs before they appear in errors or logs.
+//!
+//! No URL parser is used, because errors must also name URLs that fail to parse.
+
+/// Returns `url` without its user name, password, query and fragment. A query may hold a token or a signature.
+#[must_use]
+pub fn redact_url(url: &str) -> String {
+    let is_scheme = |scheme: &str| !scheme.contains([':', '@', '?', '#']);
+    let start = url.split_once("://").filter(|(scheme, _)| is_scheme(scheme)).map_or(0, |(scheme, _)| scheme.len() + 3);
+    let (scheme, rest) = url.split_at(start);
+    let location = without_user_info(rest).split(['?', '#']).next().unwrap_or_default();
+    format!("{scheme}{location}")
+}
+
+/// Redacts every `scheme://` URL in a message. `?…` marks a removed query; fragments are kept.
+#[must_use]
+pub fn redact_urls(text: &str) -> String {
+    let mut redacted = String::with_capacity(text.len());
+    for word in text.split_inclusive(ends_url) {
+        let mut parts = word.split("://");
+        redacted.extend(parts.next());
+        for url in parts.map(without_user_info) {
+            redacted.push_str("://");
+            match url.split_once('?').filter(|(_, query)| *query != trailer(query)) {
+                Some((location, _)) => {
+                    redacted.extend([location, "?…", trailer(word)]);
+                    break;
+                }
+                None => redacted.push_str(url),
+            }
+        }
+    }
+    redacted
+}
+
+fn ends_url(character: char) -> bool {
+    character.is_whitespace() || character.is_control() || matches!(character, '"' | '<' | '>')
+}
+
+/// The punctuation that follows a URL in a sentence.
+fn trailer(word: &str) -> &str {
+    word.split_at(word.trim_end_matches(|character| ends_url(character) || ".,:;)]'`\\".contains(character)).len()).1
+}
+
+/// Removes `user:password@` from the part of a URL that follows the scheme.
+fn without_user_info(rest: &str) -> &str {
+    let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
+    // An unescaped `/`, `?` or `#` in a password ends the authority early, so the password looks like a port.
+    let has_valid_port =
+        authority.ends_with(']') || authority.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok());
+    let separator = authority.rfind('@').or_else(|| rest.rfind('@').filter(|_| !has_valid_port));
+    separator.map_or(rest, |index| rest.split_at(index + 1).1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn credentials_are_removed_from_valid_and_invalid_urls() {
+        for user in ["", "token@", "u:pw@", ":pw@", "u:p@w@", "u:p/w@", "u:/pw@", "u:p?w@", "u:p#w@", "u:p w@", "ü:é@"]
+        {
+            for scheme in ["https://", "htps://", ""] {
+                for host in ["host", "host:8443", "[::1]", "host:port"] {
+                    let url = format!("{scheme}{user}{host}/a?sig=secret#secret");
+                    assert_eq!(redact_url(&url), format!("{scheme}{host}/a"), "{url}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn urls_are_redacted_inside_messages() {
+        for (text, expected) in [
+            ("Import 'https://u:pw@h/a.ts?t=1' failed.", "Import 'https://h/a.ts?…' failed."),
+            ("(http://h/?to=http://u:pw@i/&sig=1): 404", "(http://h/?…): 404"),
+            ("socks5://u:pw@h,http://u:pw@i\n", "socks5://h,http://i\n"),
+        ] {
+            assert_eq!(redact_urls(text), expected);
+            assert_eq!(redact_urls(expected), expected);
+        }
+    }
+
+    #[test]
+    fn text_without_credentials_is_unchanged() {
+        for text in ["https://h:8080/@std/a@1.0/b.ts:3:4", "jsr:@a/b@1", "a@b.c?d", "is it https://h/a#b? ", "://"] {
+            assert_eq!(redact_urls(text), text);
+        }
+    }
+}

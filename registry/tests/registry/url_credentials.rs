@@ -1,0 +1,33 @@
+//! Errors never show the credentials in a URL.
+
+use crate::machine::world;
+
+#[tokio::test]
+async fn mirror_errors_omit_credentials() {
+    let (_authority, mirror, machine) = world().await;
+    let host = mirror.host();
+    for url in [
+        format!("https://reader:hunter2@{host}/mirror/"),
+        format!("https://hunter2@{host}/mirror/?signature=hunter2"),
+        format!("http://reader:hunter2@{host}/mirror/"),
+        format!("https://reader:hunter2/x@{host}/mirror/"),
+        format!("reader:hunter2@{host}/mirror/"),
+    ] {
+        machine.configure(&format!("provider_installation {{ network_mirror {{ url = {url:?} }} }}"));
+        let error = machine.told(&format!("{host}/acme/none"), "").await;
+        assert!(error.contains("HOST/mirror/") && !error.contains("hunter2"), "{url}: {error}");
+    }
+}
+
+#[tokio::test]
+async fn address_and_proxy_errors_omit_credentials() {
+    let (_authority, registry, mut machine) = world().await;
+    let host = registry.host();
+    let error = machine.told(&format!("reader:hunter2@{host}/acme/none"), "").await;
+    assert!(error.contains("contains credentials") && !error.contains("hunter2"), "{error}");
+
+    for proxy in [format!("ftp://reader:hunter2@{host}"), format!("http://reader:hunter2@{host}x")] {
+        let error = machine.set("HTTPS_PROXY", &proxy).told(&format!("{host}/acme/none"), "").await;
+        assert!(error.contains("HTTPS_PROXY") && !error.contains("hunter2"), "{proxy}: {error}");
+    }
+}

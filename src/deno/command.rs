@@ -10,9 +10,9 @@ use std::path::{Path, PathBuf};
 pub struct Permissions {
     /// Everything, except what `deny` takes away again.
     pub all: bool,
-    /// `--allow-…` for each entry; says nothing beside `all`.
+    /// Grants. Ignored when `all` is set.
     pub allow: Vec<String>,
-    /// `--deny-…` for each entry; wins over `allow` and `all`.
+    /// Denials, which override `allow` and `all`.
     pub deny: Vec<String>,
 }
 
@@ -26,19 +26,11 @@ impl Permissions {
         if self.all {
             return None;
         }
-        let is_denied = |name: &str| self.deny.iter().any(|denied| denied == name);
+        let is_denied = |name: &str| self.deny.iter().any(|denied| denied == name || denied == "all");
         let mut entries = self.allow.iter().map(String::as_str);
         // With a list of programs that it may run, it could put another in the place of one of them.
-        let runs = self.allow.iter().any(|entry| entry.starts_with("run="));
+        let runs = !is_denied("run") && self.allow.iter().any(|entry| entry.starts_with("run="));
         entries.find(|entry| (EVERYTHING.contains(entry) || (*entry == "write" && runs)) && !is_denied(entry))
-    }
-
-    fn arguments(&self) -> impl Iterator<Item = OsString> {
-        let all = self.all.then(|| OsString::from("--allow-all"));
-        let allow: &[String] = if self.all { &[] } else { &self.allow };
-        let allow = allow.iter().map(|entry| OsString::from(format!("--allow-{entry}")));
-        let deny = self.deny.iter().map(|entry| OsString::from(format!("--deny-{entry}")));
-        all.into_iter().chain(allow).chain(deny)
     }
 }
 
@@ -165,7 +157,7 @@ pub enum Mode {
     Serve,
 }
 
-/// Deno's arguments for a script.
+/// Deno's arguments for a script that runs in the current directory.
 pub fn arguments(
     mode: Mode,
     location: &Location,
@@ -181,7 +173,7 @@ pub fn arguments(
     arguments.extend(configuration.arguments());
     // Standard input carries the calls: a question asked there could never be answered.
     arguments.push("--no-prompt".into());
-    arguments.extend(permissions.arguments());
+    arguments.extend(permissions.flags(Path::new(".")));
     arguments.push(location.argument());
     arguments
 }
@@ -232,7 +224,17 @@ mod tests {
             "run -q --no-prompt --allow-read --allow-net=host:443 --deny-write --deny-env=A,B /s.ts"
         );
         let all = Permissions { all: true, ..some };
-        assert_eq!(line(None, &all), "run -q --no-prompt --allow-all --deny-write --deny-env=A,B /s.ts");
+        assert_eq!(
+            line(None, &all),
+            "run -q --no-prompt --allow-read --allow-net --allow-env --allow-run --allow-sys --allow-ffi --allow-import \
+             --deny-write --deny-env=A,B /s.ts"
+        );
+        let repeated = Permissions {
+            all: false,
+            allow: list(&["env=A", "read", "env=B,A", "read=a"]),
+            deny: list(&["net=a", "net"]),
+        };
+        assert_eq!(line(None, &repeated), "run -q --no-prompt --allow-env=A,B --allow-read --deny-net /s.ts");
     }
 
     #[test]

@@ -63,7 +63,8 @@ pub(crate) fn is_needed(name: &OsStr) -> bool {
     name.is_some_and(|name| NEEDED.iter().any(|pattern| fits(&name, pattern)))
 }
 
-fn fits(name: &str, pattern: &str) -> bool {
+/// Whether a variable matches a name or a `PREFIX*` pattern.
+pub(super) fn fits(name: &str, pattern: &str) -> bool {
     pattern.strip_suffix('*').map_or(name == pattern, |start| name.starts_with(start))
 }
 

@@ -11,6 +11,7 @@ use super::find::FindError;
 use super::http::UnknownTransport;
 use super::message::{METHOD_NOT_FOUND, RpcError};
 use super::permission::Denied;
+use denobridge_core::url::redact_urls;
 use std::fmt;
 use std::path::PathBuf;
 use std::process::ExitStatus;
@@ -292,7 +293,7 @@ impl ScriptError {
     /// What failed, as a title: no full stop.
     pub fn summary(&self) -> String {
         use ScriptErrorKind as Kind;
-        let script = &self.script;
+        let script = redact_urls(&self.script);
         match &self.kind {
             Kind::Deno(error) => error.summary().to_owned(),
             Kind::Missing { .. } => format!("Script {script} does not exist"),
@@ -334,7 +335,7 @@ impl ScriptError {
     pub fn detail(&self) -> String {
         use ScriptErrorKind as Kind;
         let method = self.method.as_deref().unwrap_or("health");
-        match &self.kind {
+        let detail = match &self.kind {
             Kind::Deno(error) => format!("To run {}: {error}.", self.script),
             Kind::Missing { path } => format!("There is no file {}.", path.display()),
             Kind::NoPath => "`path` is empty.".to_owned(),
@@ -389,7 +390,8 @@ impl ScriptError {
             Kind::Unreachable { address, reason, .. } => format!("Calling {address} failed: {reason}."),
             Kind::NotAdmitted { status } => format!("Its address answered with status {status}."),
             Kind::Folder { path } => format!("{} is a folder, not a file.", path.display()),
-        }
+        };
+        redact_urls(&detail)
     }
 }
 

@@ -1,4 +1,15 @@
-//! Recognises Deno's refusals, to tell the user which permission to add.
+//! Validates permissions, translates them into Deno's flags, and recognises Deno's permission errors.
+
+#[cfg(test)]
+#[cfg(unix)]
+mod enforcement_tests;
+mod flags;
+mod rule;
+mod validate;
+mod variables;
+
+pub(crate) use flags::DEFAULT_IMPORT_HOSTS;
+pub(crate) use rule::Rule;
 
 /// A refusal by Deno's permission check.
 #[derive(Debug, Clone, PartialEq, Eq)]

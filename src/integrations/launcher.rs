@@ -59,6 +59,9 @@ impl Launcher for ProcessLauncher {
             command.current_dir(&integration.directory);
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
             command.env_clear().envs(environment_of(&integration, std::env::vars_os().collect()));
+            if let Program::Script { permissions, .. } = &integration.program {
+                permissions_of(permissions).hide_denied_variables(&mut command).await;
+            }
             let name = command.get_program().to_string_lossy().into_owned();
             let spawned = children::spawn(command, watcher).await;
             let spawned = spawned.map_err(|error| io::Error::new(error.kind(), format!("{name}: {error}")))?;
@@ -93,8 +96,10 @@ fn program(words: &[String], directory: &Path) -> io::Result<Command> {
 /// The command of a script, as for any other script.
 fn script(deno: &Path, script: &str, permissions: &Json, directory: &Path) -> io::Result<Command> {
     let location = Location::parse(script, directory)?;
+    let permissions = permissions_of(permissions);
+    permissions.validate(directory).map_err(io::Error::other)?;
     let mut command = Command::new(deno);
-    command.args(script_arguments(Mode::Run, &location, &ConfigurationFile::Discovered, &permissions_of(permissions))?);
+    command.args(script_arguments(Mode::Run, &location, &ConfigurationFile::Discovered, &permissions, directory)?);
     Ok(command)
 }
 
@@ -173,7 +178,11 @@ mod tests {
         assert_eq!(line(json!("all")), "deno run -q --no-prompt --allow-all /d/s.ts");
         assert_eq!(line(json!(["read", "net=a:1"])), "deno run -q --no-prompt --allow-read --allow-net=a:1 /d/s.ts");
         let table = json!({"all": true, "deny": ["write"]});
-        assert_eq!(line(table), "deno run -q --no-prompt --allow-all --deny-write /d/s.ts");
+        assert_eq!(
+            line(table),
+            "deno run -q --no-prompt --allow-read --allow-net --allow-env --allow-run --allow-sys --allow-ffi \
+             --allow-import --deny-write /d/s.ts"
+        );
         let table = json!({"allow": ["env=A"]});
         assert_eq!(line(table), "deno run -q --no-prompt --allow-env=A /d/s.ts");
     }

@@ -4,6 +4,7 @@ use std::sync::{Arc, LazyLock};
 
 use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::mask::Secrets;
+use denobridge_core::url::redact_urls;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::Context;
 use serde_json::{Value as Json, json};
@@ -30,7 +31,12 @@ pub(super) fn validate(config: &Value) -> Diagnostics {
         let detail = format!("{}{advice}", error.detail());
         Diagnostic::error(error.summary(), detail).at(Path::root().attribute(name))
     });
-    errors.chain(permissions_that_amount_to_all(config)).collect()
+    errors.chain(validate_permissions(config).err()).chain(permissions_that_amount_to_all(config)).collect()
+}
+
+/// Validates the `permissions` of a configuration or an import.
+pub(super) fn validate_permissions(object: &Value) -> Result<(), Diagnostic> {
+    Ok(permissions(object).validate(".".as_ref())?)
 }
 
 fn permissions_that_amount_to_all(config: &Value) -> Option<Diagnostic> {
@@ -215,12 +221,12 @@ impl<'c> ScriptCall<'c> {
 
     /// The answer cannot be used.
     pub fn wrong(&self, wrong: &WrongAnswer) -> Diagnostic {
-        self.operation.wrong_answer(&self.spec.script, wrong)
+        self.operation.wrong_answer(&redact_urls(&self.spec.script), wrong)
     }
 
     /// The script did something that it must not; `what` goes on after its name.
     pub fn failed(&self, what: impl std::fmt::Display) -> Diagnostic {
-        self.operation.failed(format!("Script {} {what}", self.spec.script))
+        self.operation.failed(format!("Script {} {what}", redact_urls(&self.spec.script)))
     }
 }
 

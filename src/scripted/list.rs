@@ -32,6 +32,7 @@ impl ErasedListResource for ScriptList {
 }
 
 async fn list(context: &Context, query: ListQuery, found: &Found) -> Result<Diagnostics, Diagnostic> {
+    super::call::validate_permissions(&query.config)?;
     let call = ScriptCall::new(context, Operation::List, &query.config, &[])?;
     let mut left = usize::try_from(query.limit).ok().filter(|limit| *limit > 0);
     let (mut said, mut cursor) = (Diagnostics::new(), Json::Null);

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use denobridge_core::call::LogLevel;
 use denobridge_core::cty::{Path, PathStep, Value, ValueKind};
 use denobridge_core::mask::Secrets;
+use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Diagnostic, Diagnostics, Severity};
 use serde_json::Value as Json;
 
@@ -161,7 +162,7 @@ impl Reports<'_> {
             "warning" => Severity::Warning,
             // The contract knows no others, and Terraform could not show them.
             other => {
-                let message = self.masked(format!("{}: {other}: {summary}: {detail}", self.script));
+                let message = self.masked(format!("{}: {other}: {summary}: {detail}", redact_urls(self.script)));
                 self.call.log(LogLevel::Info, "script", &message);
                 return None;
             }

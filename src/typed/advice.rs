@@ -5,7 +5,7 @@ use denobridge_core::Diagnostic;
 
 use super::ScriptPackage;
 use super::package::PackageScript;
-use super::permissions::{Effective, Grant, effective};
+use super::permissions::{Grant, includes, overlooked};
 use crate::deno::{ScriptError, ScriptErrorKind};
 use crate::scripted::Owner;
 
@@ -18,6 +18,7 @@ pub(super) struct Adviser {
     /// Location, file and requests of each script.
     scripts: Vec<(String, String, Vec<String>)>,
     grant: Grant,
+    deny: Vec<String>,
     /// Whether it is about functions, which have no permissions at all.
     of_functions: bool,
 }
@@ -30,8 +31,14 @@ impl Adviser {
             provider: provider.to_owned(),
             scripts: package.scripts.iter().map(script).collect(),
             grant,
+            deny: Vec::new(),
             of_functions: false,
         }
+    }
+
+    /// Adds the consumer's denials.
+    pub fn with_denials(self, deny: Vec<String>) -> Self {
+        Self { deny, ..self }
     }
 
     /// The same for functions.
@@ -39,12 +46,12 @@ impl Adviser {
         Self { of_functions: true, ..self }
     }
 
-    /// A warning about what is asked for and not in force, if there is any.
+    /// Warns about overlooked requests. A narrower grant or a denial is deliberate, and causes no warning.
     pub fn refused(&self) -> Option<Diagnostic> {
         let refused: Vec<(&str, Vec<String>)> = self
             .scripts
             .iter()
-            .map(|(_, file, asks)| (file.as_str(), effective(asks, &self.grant).refused))
+            .map(|(_, file, asks)| (file.as_str(), overlooked(asks, &self.grant, &self.deny)))
             .filter(|(_, refused)| !refused.is_empty())
             .collect();
         if refused.is_empty() {
@@ -86,12 +93,12 @@ impl Adviser {
                     .to_owned(),
             );
         }
-        let wanted = [entry.to_owned()];
-        let Effective { granted, .. } = effective(&wanted, &Grant { all: false, allow: asks.clone() });
-        // A target that is asked for only in part is one that the package has not thought of.
-        if granted == wanted {
+        if includes(&self.deny, entry) {
+            return Some(format!("hint: `permissions.deny` in the provider configuration denies {entry:?}"));
+        }
+        if includes(asks, entry) {
             let asked = format!("The package {} asks for it ({file}), and it is not granted.", self.package);
-            return Some(format!("{asked} {}", self.how_to_grant(&wanted)));
+            return Some(format!("{asked} {}", self.how_to_grant(&[entry.to_owned()])));
         }
         Some(format!(
             "The package {} does not ask for it, so it cannot be granted. Its author has to add {entry:?} to `permissions` of \
@@ -130,6 +137,7 @@ mod tests {
             provider: "my_infra".to_owned(),
             scripts,
             grant: Grant { all: false, allow },
+            deny: Vec::new(),
             of_functions: false,
         }
     }
@@ -146,6 +154,14 @@ mod tests {
           Pulumi: pulumi config set my-infra:permissions '{"allow":["read","write=/srv"]}'
         "#);
         assert_eq!(adviser(&["read", "write"]).refused(), None);
+    }
+
+    #[test]
+    fn narrow_grants_and_denials_cause_no_warning() {
+        assert_eq!(adviser(&["read=/srv/a", "write=/srv/a,/srv/b"]).refused(), None);
+        let read_only = adviser(&["read"]).with_denials(vec!["write".to_owned()]);
+        assert_eq!(read_only.refused(), None);
+        assert!(read_only.denied("/p/bucket.ts", "write=/srv/a").unwrap().contains("`permissions.deny`"));
     }
 
     #[test]

@@ -16,7 +16,7 @@ use super::advice::Adviser;
 use super::component::PackageData;
 use super::error::SchemaFault;
 use super::names::camel_case;
-use super::permissions::{Grant, effective};
+use super::permissions::{Grant, granted};
 use super::schema::{
     Place, Property, Role, attribute, markdown, object_with_defaults, only_given, read_object, script_object,
 };
@@ -78,7 +78,18 @@ impl Configuration {
 
     /// What is wrong with a configuration, as far as it is known.
     pub fn validate(&self, config: &Value) -> Diagnostics {
-        self.checked(&self.filled(config)).1
+        let mut diagnostics = self.checked(&self.filled(config)).1;
+        diagnostics.extend(self.invalid_permission(config.attribute(PERMISSIONS)));
+        diagnostics
+    }
+
+    /// Validates the consumer's entries, and the requests of which any part is granted.
+    fn invalid_permission(&self, permissions: Option<&Value>) -> Option<Diagnostic> {
+        let grant = grant(permissions);
+        let requests = self.package.scripts.iter().flat_map(|script| &script.asks);
+        let requests = requests.filter(|request| !granted(std::slice::from_ref(request), &grant).is_empty());
+        let allow = grant.allow.iter().chain(requests).cloned().collect();
+        Permissions { all: false, allow, deny: list(permissions, "deny") }.validate(".".as_ref()).err().map(Into::into)
     }
 
     /// A schema may require what it has a default for.
@@ -109,10 +120,10 @@ impl Configuration {
         // A script that is asked with less than it will have fails for no reason.
         settings.is_unknown |= !is_known;
         let grant = grant(grants);
-        let adviser = Adviser::new(&self.package, &self.provider, grant.clone());
         let deny = list(grants, "deny");
+        let adviser = Adviser::new(&self.package, &self.provider, grant.clone()).with_denials(deny.clone());
         let permissions = self.package.scripts.iter().map(|script| {
-            let allow = effective(&script.asks, &grant).granted;
+            let allow = granted(&script.asks, &grant);
             (script.file.clone(), Permissions { all: false, allow, deny: deny.clone() })
         });
         let permissions = permissions.collect();

@@ -13,6 +13,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use denobridge_core::call::LogLevel;
+use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{Conventions, PackageError, PackageOptions, ServedPackage};
 use denobridge_registry::Environment;
@@ -105,10 +106,11 @@ impl ScriptPackages {
                 self.plugin.name
             ))
         })?;
-        let again = self.command(&script, &kept);
+        let again = self.command(&redact_urls(&script), &kept);
         let wishes = Wishes { name: Some(kept.name.clone()), allow: kept.allow.clone(), is_known: true };
         let opened = self.open(call, &script, &wishes, Some(&kept)).await;
         let Loaded { mut opened, skipped, .. } = opened.map_err(|reason| {
+            let script = redact_urls(&script);
             PackageError::Unavailable(format!(
                 "cannot load the package {name} from {script}: {reason}\nhint: restore the scripts; existing resources cannot \
                  be refreshed or destroyed without them. If they moved or changed on purpose, regenerate the SDK from their \
@@ -135,7 +137,7 @@ impl ScriptPackages {
     /// Loads the package, unless the call is cancelled. For an existing SDK (`kept`), broken local files are skipped.
     async fn open(&self, call: &Call, location: &str, wishes: &Wishes, kept: Option<&Kept>) -> Result<Loaded, String> {
         tokio::select! {
-            opened = self.read(call, location, wishes, kept) => opened,
+            opened = self.read(call, location, wishes, kept) => opened.map_err(|error| redact_urls(&error)),
             () = call.cancellation().cancelled() => Err("cancelled while the scripts were being read".to_owned()),
         }
     }

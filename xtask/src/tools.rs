@@ -130,6 +130,7 @@ fn locate(project: &Project, store: &Store, tool: Tool) -> Result<Option<Found>>
 fn recipe(project: &Project, store: &Store, tool: Tool) -> Result<Recipe> {
     match tool.source()? {
         Source::Deno => Ok(deno::recipe()),
+        Source::OldestDeno => Ok(deno::oldest_recipe()),
         Source::Go => go::recipe(project, tool),
         Source::CondaProgram(program) => Ok(program.recipe(tool)),
         Source::CondaEnvironment => Ok(conda::environment_recipe(store)),
@@ -142,6 +143,7 @@ fn make(project: &Project, store: &Store, tool: Tool) -> Result<Found> {
     let recipe = recipe(project, store, tool)?;
     let (how, path) = match tool.source()? {
         Source::Deno => deno::download(store, &recipe)?,
+        Source::OldestDeno => ("downloaded from npm", deno::download_oldest(store, &recipe)?),
         Source::Go => ("built", go::build(project, store, tool, &recipe)?),
         Source::CondaProgram(program) => ("installed from conda-forge", program.install(project, store, &recipe)?),
         Source::CondaEnvironment => {

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use denobridge_core::call::Call;
+use denobridge_core::url::redact_urls;
 use tokio_util::sync::CancellationToken;
 
 use crate::cli::local::package::Settings;
@@ -37,7 +38,7 @@ pub(super) async fn describe(
             collector.collect(&call, &folder, config_file.as_deref(), &[file_name(path)]).await
         }
     };
-    let collected = collected.map_err(|error| error.to_string())?.pop();
+    let collected = collected.map_err(|error| redact_urls(&error.to_string()))?.pop();
     Ok(Described { location, outcome: collected.map_or(Outcome::NotAScript, |script| script.outcome) })
 }
 
@@ -48,6 +49,7 @@ pub(super) fn file_name(path: &Path) -> String {
 
 /// The output of `denobridge try SCRIPT schema`.
 pub(super) fn render(script: &str, outcome: Outcome) -> Result<String, String> {
+    let script = redact_urls(script);
     match outcome {
         Outcome::Described(description) => {
             serde_json::to_string_pretty(&description).map_err(|error| error.to_string())
@@ -56,6 +58,6 @@ pub(super) fn render(script: &str, outcome: Outcome) -> Result<String, String> {
             "{script} does not say what it is: it has no method `schema`. With the authoring library, give its provider schemas"
         )),
         Outcome::NotAScript => Err(format!("{script} is no script: it serves nothing")),
-        Outcome::Failed(reason) => Err(format!("{script}: {reason}")),
+        Outcome::Failed(reason) => Err(format!("{script}: {}", redact_urls(&reason))),
     }
 }

@@ -18,6 +18,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
+use denobridge_core::url::redact_urls;
 use denobridge_framework::host::Host;
 
 pub(super) use arguments::Arguments;
@@ -116,7 +117,7 @@ impl Run<'_> {
 
 async fn drive(run: &Run<'_>, target: &Target) -> Result<bool, Failure> {
     let Run { arguments, printer, .. } = run;
-    let name = instance_name(&arguments.script);
+    let name = instance_name(&redact_urls(&arguments.script));
     let cleanup = target.host.with_call(local::call(printer, &run.interrupts.abort));
     if target.kind != Kind::Resource {
         let mut findings = Findings::new(printer);

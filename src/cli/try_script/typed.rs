@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use denobridge_core::url::redact_urls;
 use denobridge_core::{Diagnostic, Provider};
 use denobridge_framework::host::Host;
 use serde_json::{Value as Json, json};
@@ -29,7 +30,10 @@ pub(super) async fn target(run: &Run<'_>) -> Result<Option<Target>, Failure> {
     let mut description = match outcome {
         Outcome::Described(description) => *description,
         Outcome::Failed(reason) if location.file().is_none_or(Path::exists) => {
-            warn_untyped(run, &format!("{}: {}", run.arguments.script, reason.lines().next().unwrap_or_default()));
+            warn_untyped(
+                run,
+                &redact_urls(&format!("{}: {}", run.arguments.script, reason.lines().next().unwrap_or_default())),
+            );
             return Ok(None);
         }
         _ => return Ok(None),
@@ -79,7 +83,7 @@ fn kind(arguments: &Arguments, description: &Description) -> Result<Kind, String
         typed::Kind::Function => Kind::Function,
     };
     if arguments.kind.is_some_and(|given| given != declared) {
-        let (script, declared) = (&arguments.script, json!(description.kind));
+        let (script, declared) = (redact_urls(&arguments.script), json!(description.kind));
         return Err(format!(
             "--kind does not match {script}, which declares the kind {declared}\n  \
              hint: omit --kind, or pass --no-schema"
@@ -135,7 +139,12 @@ fn provider(
         description: None,
         config: manifest.and_then(|manifest| manifest.config.clone()).or(implied_config_schema(settings)?),
         config_file: launch.config_file.clone(),
-        scripts: vec![PackageScript { file: file_name(Path::new(&location)), location, description, asks }],
+        scripts: vec![PackageScript {
+            file: file_name(Path::new(&redact_urls(&location))),
+            location,
+            description,
+            asks,
+        }],
     };
     settings.provider(&package, run.runtime, PERMISSION_HINT)
 }

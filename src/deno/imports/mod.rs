@@ -32,17 +32,19 @@ use crate::files::{hexadecimal, write_if_changed};
 /// Version requirements that are mapped in advance, for modules that cannot be scanned.
 const VERSIONS: [&str; 10] = ["", "@*", "@0", "@^0", "@0.1", "@^0.1", "@~0.1", "@0.1.0", "@^0.1.0", "@~0.1.0"];
 
-/// [`command::arguments`] with the flags that the script's imports need.
+/// [`command::arguments`] for a script that runs in `directory`, with the flags that its imports need.
 pub(crate) fn script_arguments(
     mode: Mode,
     script: &Location,
     configuration: &ConfigurationFile,
     permissions: &Permissions,
+    directory: &Path,
 ) -> io::Result<Vec<OsString>> {
     let configuration = configuration.in_mode(mode, script);
-    let mut arguments = command::arguments(mode, script, &configuration, permissions);
+    let mut arguments = command::arguments(mode, script, &configuration, &Permissions::default());
+    let flags = [permissions.flags(directory), Imports::of_script(&configuration, script).flags()?];
     let before_script = arguments.len() - 1;
-    arguments.splice(before_script..before_script, Imports::of_script(&configuration, script).flags()?);
+    arguments.splice(before_script..before_script, flags.concat());
     Ok(arguments)
 }
 

@@ -25,7 +25,8 @@ fn flags(files: &[(&str, &str)]) -> io::Result<Vec<OsString>> {
 fn assert_runs(files: &[(&str, &str)]) {
     let (_folder, script) = project(files);
     let mut arguments =
-        script_arguments(Mode::Run, &script, &ConfigurationFile::Discovered, &Permissions::default()).unwrap();
+        script_arguments(Mode::Run, &script, &ConfigurationFile::Discovered, &Permissions::default(), Path::new("."))
+            .unwrap();
     arguments.insert(1, "--cached-only".into());
     let output = Command::new(deno()).args(arguments).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

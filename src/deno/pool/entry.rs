@@ -280,12 +280,19 @@ impl Entry {
 
     async fn launch_of(&self, mode: Mode, log: &Arc<dyn LogSink>) -> Result<Launch, ScriptErrorKind> {
         let program = self.program(log).await?;
-        let arguments = script_arguments(mode, &self.location, &self.configuration, &self.spec.permissions)
-            .map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
+        let arguments = script_arguments(
+            mode,
+            &self.location,
+            &self.configuration,
+            &self.spec.permissions,
+            &self.working_directory,
+        )
+        .map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
         Ok(Launch {
             program,
             arguments,
             working_directory: self.working_directory.clone(),
+            permissions: self.spec.permissions.clone(),
             inherited: self.spec.inherited.clone(),
             environment: self.spec.environment.clone(),
             configuration: Arc::clone(&self.pool.options.configuration),

@@ -133,7 +133,8 @@ fn imported(given: Vec<(&'static str, Value)>, private: &mut PrivateData) -> Out
         return Outcome::failed(problem);
     }
     let nothing = empty_block(&schema::resource().block);
-    Outcome::of(given.into_iter().fold(nothing, |state, (name, value)| state.with_attribute(name, value)))
+    let state = given.into_iter().fold(nothing, |state, (name, value)| state.with_attribute(name, value));
+    super::call::validate_permissions(&state).map_or_else(Outcome::failed, |()| Outcome::of(state))
 }
 
 /// Remembers that nothing is known of the object but what the import says.

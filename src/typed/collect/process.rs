@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
+use denobridge_core::url::redact_urls;
 use rand::Rng as _;
 use serde::Deserialize;
 use serde_json::Value as Json;
@@ -21,7 +22,7 @@ use crate::children::{self, Spawned};
 use crate::deno::command::{ConfigurationFile, Location};
 use crate::deno::error::{Exit, Output};
 use crate::deno::imports::Imports;
-use crate::deno::permission::Denied;
+use crate::deno::permission::{DEFAULT_IMPORT_HOSTS, Denied};
 use crate::deno::stderr::{Lines, Tail};
 
 /// The program that asks the scripts, in TypeScript.
@@ -32,17 +33,6 @@ const LONGEST: usize = 16 << 20;
 const SLACK: Duration = Duration::from_secs(1);
 /// How long to wait for the last words and the end of a Deno that has closed its output.
 const END: Duration = Duration::from_secs(1);
-/// From where Deno lets any module be imported; naming others replaces them.
-/// <https://docs.deno.com/runtime/fundamentals/security/#importing-from-the-web>
-const IMPORT_FROM: [&str; 7] = [
-    "deno.land:443",
-    "jsr.io:443",
-    "esm.sh:443",
-    "raw.esm.sh:443",
-    "cdn.jsdelivr.net:443",
-    "raw.githubusercontent.com:443",
-    "gist.githubusercontent.com:443",
-];
 
 /// A script to ask.
 pub(super) struct Script {
@@ -164,7 +154,7 @@ impl Running {
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
         let message = format!("asking {} scripts in {} what they are", scripts.len(), round.folder.display());
-        call.log(LogLevel::Debug, "collect", &message);
+        call.log(LogLevel::Debug, "collect", &redact_urls(&message));
         let mut spawned = children::spawn(command, Arc::clone(&options.watcher)).await.map_err(not_started)?;
         let mark = format!("{:032x} ", rand::rng().random::<u128>());
         let text = module(&mark, options.limit, scripts);
@@ -254,7 +244,7 @@ fn arguments(configuration: &ConfigurationFile, import_from: &[String]) -> Vec<O
     let mut arguments: Vec<OsString> = ["run", "-q", "--no-prompt"].map(Into::into).into();
     arguments.extend(configuration.arguments());
     if !import_from.is_empty() {
-        let hosts: Vec<&str> = IMPORT_FROM.into_iter().chain(import_from.iter().map(String::as_str)).collect();
+        let hosts: Vec<&str> = DEFAULT_IMPORT_HOSTS.into_iter().chain(import_from.iter().map(String::as_str)).collect();
         arguments.push(format!("--allow-import={}", hosts.join(",")).into());
     }
     arguments

@@ -31,6 +31,8 @@ pub const CONDA_ENVIRONMENT: [&str; 6] = [
 pub enum Tool {
     /// Runs the scripts.
     Deno,
+    /// The oldest supported Deno, which the permission tests also run.
+    OldestDeno,
     /// The Terraform version that the tests run on.
     Terraform,
     /// The oldest supported Terraform version, which runs a few cases.
@@ -72,6 +74,7 @@ pub enum Tool {
 /// How a tool is installed.
 pub enum Source {
     Deno,
+    OldestDeno,
     Go,
     CondaProgram(CondaProgram),
     CondaEnvironment,
@@ -91,7 +94,7 @@ pub struct CondaProgram {
 impl Tool {
     /// The tools that `cargo test` needs, the slowest to install last.
     pub fn for_tests() -> impl Iterator<Item = Self> {
-        let downloads = [Self::Terraform, Self::OldestTerraform, Self::OpenTofu, Self::Deno];
+        let downloads = [Self::Terraform, Self::OldestTerraform, Self::OpenTofu, Self::Deno, Self::OldestDeno];
         let providers = [Self::TimeProvider, Self::EverythingProvider, Self::ClassicProvider];
         downloads.into_iter().chain(providers).chain([Self::PulumiYaml, Self::Pulumi])
     }
@@ -105,6 +108,7 @@ impl Tool {
     pub fn name(self) -> String {
         let name = match self {
             Self::Deno => "deno",
+            Self::OldestDeno => "deno-oldest",
             Self::Terraform => "terraform",
             Self::OldestTerraform => "terraform-1.11",
             Self::OpenTofu => "tofu-1.11",
@@ -147,6 +151,7 @@ impl Tool {
                 provider(name, version.with_context(|| format!("provider {name} has no pinned version"))?, "providers")
             }
             Self::Deno => Source::Deno,
+            Self::OldestDeno => Source::OldestDeno,
             Self::CondaEnvironment => Source::CondaEnvironment,
             Self::Python => Source::Python,
             Self::Pulumi

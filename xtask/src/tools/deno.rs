@@ -11,11 +11,14 @@ use crate::process;
 
 const VERSION_ON_PYPI: &str = "2.9.8";
 const VERSION_ON_NPM: &str = "2.9.6";
+/// The oldest supported version.
+const OLDEST_VERSION: &str = "2.0.0";
 
 /// Leaves Deno's binary somewhere below a folder.
 type Fetch = fn(&Path) -> Result<PathBuf>;
 
-const SOURCES: [(&str, Fetch); 2] = [("downloaded from PyPI", from_pypi), ("downloaded from npm", from_npm)];
+const SOURCES: [(&str, Fetch); 2] =
+    [("downloaded from PyPI", from_pypi), ("downloaded from npm", |work| from_npm(work, VERSION_ON_NPM))];
 
 /// Deno 2 on PATH. Deno itself is asked where it is: a version manager's shim costs a fifth of a second at every start.
 pub fn on_path() -> Option<(PathBuf, String)> {
@@ -34,6 +37,22 @@ pub fn recipe() -> Recipe {
         version: VERSION_ON_PYPI.to_owned(),
         fingerprint: format!("PyPI {VERSION_ON_PYPI}, npm {VERSION_ON_NPM}"),
     }
+}
+
+pub fn oldest_recipe() -> Recipe {
+    Recipe {
+        name: "deno-oldest".to_owned(),
+        path: store::executable("bin", "deno-oldest"),
+        version: OLDEST_VERSION.to_owned(),
+        fingerprint: format!("npm {OLDEST_VERSION}"),
+    }
+}
+
+pub fn download_oldest(store: &Store, recipe: &Recipe) -> Result<PathBuf> {
+    let work = store.work_folder()?;
+    let binary = from_npm(work.path(), OLDEST_VERSION)?;
+    check(&binary)?;
+    store.keep(recipe, &binary)
 }
 
 /// Fetches Deno with whichever of pip and npm is there, and says which it was.
@@ -63,11 +82,11 @@ fn from_pypi(work: &Path) -> Result<PathBuf> {
 }
 
 /// The package `deno` is a shim in JavaScript; npm picks the optional package with this platform's binary beside it.
-fn from_npm(work: &Path) -> Result<PathBuf> {
+fn from_npm(work: &Path, version: &str) -> Result<PathBuf> {
     let npm = if cfg!(windows) { "npm.cmd" } else { "npm" };
     let mut install = Command::new(npm);
     install.args(["install", "--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--silent", "--prefix"]);
-    process::capture(install.arg(work).arg(format!("deno@{VERSION_ON_NPM}")))?.success()?;
+    process::capture(install.arg(work).arg(format!("deno@{version}")))?.success()?;
     let file_name = format!("deno{}", std::env::consts::EXE_SUFFIX);
     let platforms = files(&work.join("node_modules").join("@deno"))?;
     let mut binaries = platforms.map(|package| package.join(&file_name)).filter(|binary| binary.is_file());

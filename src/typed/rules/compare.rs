@@ -112,7 +112,11 @@ impl Comparer<'_> {
         actual: &'v Value,
         wanted: &Value,
     ) -> impl Fn(&Key) -> &'v Value + use<'v> {
-        let pairs = self.pairs(node, actual, wanted);
+        // Pairing by content is quadratic in the number of changed elements.
+        let pairs = match wanted.as_elements() {
+            Some(items) if !node.has_rules() => (0..items.len()).map(Some).collect(),
+            _ => self.pairs(node, actual, wanted),
+        };
         move |key| match key {
             Key::Index(at) => pairs.get(*at).copied().flatten().map_or(&ABSENT, |at| Key::Index(at).of(actual)),
             Key::Field(_) => key.of(actual),

@@ -200,6 +200,17 @@ impl<'s> Node<'s> {
         self.replaces || self.input.descendants().get(REPLACES).any(|value| value == true)
     }
 
+    /// Whether any rule applies to the value or to a part of it.
+    pub(super) fn has_rules(&self) -> bool {
+        let (input, output) = (self.input.descendants(), self.output.descendants());
+        let is_used = |keyword| input.get(keyword).chain(output.get(keyword)).next().is_some();
+        let is_prop_and_output = input.field_names().any(|name| output.declares(name));
+        self.replaces
+            || !self.equality.is_empty()
+            || is_prop_and_output
+            || [COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, STABLE, "default"].into_iter().any(is_used)
+    }
+
     /// Whether the children are planned one by one, because they are or contain attributes.
     pub(super) fn has_nested_attributes(&self) -> bool {
         self.shape.is_some_and(Shape::has_object)

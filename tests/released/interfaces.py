@@ -53,6 +53,8 @@ def _command(box: Sandbox, command: str) -> Iterator[str]:
         yield from (f"{command} accepts {value}" for value in values.split(", "))
     subcommands = text.partition("Commands:\n")[2].partition("\n\n")[0]
     for name in re.findall(r"^  (?!help\b)(\S+)", subcommands, re.MULTILINE):
+        # A subcommand is written like an accepted value, so one may replace the other.
+        yield f"{command} accepts {name}"
         yield from _command(box, f"{command} {name}")
 
 

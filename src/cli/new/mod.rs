@@ -28,7 +28,7 @@ pub struct Arguments {
     #[arg(long, global = true, value_name = "FOLDER", default_value = ".")]
     dir: PathBuf,
     /// Import the library as `@denobridge/script-sdk` instead of by path. Kept for compatibility: nothing comes from JSR.
-    #[arg(long, global = true, hide = true)]
+    #[arg(long, global = true)]
     jsr: bool,
 }
 

@@ -190,7 +190,7 @@ fn entries_that_deno_would_misread_are_rejected() {
     for entry in ["read=Acme, Inc", "write=b,Acme, Inc/new/file,a", "ffi=a/x,y,z,b", "run=end,/tool"] {
         assert!(error(entry, "").contains("at its comma") && error("", entry).contains("at its comma"), "{entry}");
     }
-    for entry in ["env=A, B", "read=", "read=a,,b"] {
+    for entry in ["env=A, B", "read=", "read=a,,b", "read=~/.ssh", "write=b,a/*"] {
         assert!(error("", entry).starts_with("cannot deny"), "{entry}");
     }
     for entry in ["read=a,b", "read=/a,/b", "write=a/x,y", "env=a/x,y,z", "read=é,ü"] {

@@ -22,6 +22,10 @@ pub(crate) enum InvalidPermission {
          hint: separate values with a single comma, or omit `=` to deny the whole permission"
     )]
     BlankInDenial(String),
+    #[error(
+        "cannot deny {0:?}: Deno does not expand `~` or `*` in a path\nhint: write the full path of a file or directory"
+    )]
+    PatternInDenial(String),
 }
 
 impl From<InvalidPermission> for Diagnostic {
@@ -48,6 +52,13 @@ impl Permissions {
                 && targets.split(',').any(|target| target.is_empty() || target.trim() != target)
             {
                 return Err(InvalidPermission::BlankInDenial(entry.clone()));
+            }
+            let is_pattern =
+                |path: &str| (path.starts_with('~') || path.contains('*')) && !directory.join(path).exists();
+            if let Some(("read" | "write" | "ffi" | "run", targets)) = entry.split_once('=')
+                && targets.split(',').any(is_pattern)
+            {
+                return Err(InvalidPermission::PatternInDenial(entry.clone()));
             }
         }
         Ok(())

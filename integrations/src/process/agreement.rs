@@ -80,7 +80,7 @@ impl Agreement {
 
     /// The subscribed hooks at which some event can pass the filter.
     pub(super) fn usable(&self) -> impl Iterator<Item = Hook> {
-        let no_types = self.filter.types.as_ref().is_some_and(Vec::is_empty);
+        let no_types = self.filter.types.as_ref().is_some_and(|types| types.iter().all(|name| name.contains('*')));
         let no_actions = self.filter.actions.as_ref().is_some_and(Vec::is_empty);
         Hook::ALL.iter().copied().filter(|hook| self.hooks.contains(*hook)).filter(move |hook| match hook {
             Hook::PostPlan | Hook::PreApply | Hook::PostApply => !no_types && !no_actions,
@@ -95,7 +95,10 @@ impl Agreement {
         }
         let subscribe = "subscribe to a hook such as `pre-plan` or `pre-apply` in the response to `initialize`";
         Some(if self.hooks != Hooks::default() {
-            ("its filter matches nothing".to_owned(), "remove the empty `types` or `actions` list from the filter")
+            (
+                "its filter matches nothing".to_owned(),
+                "list exact names in `types` and `actions`, without wildcards, or remove the filter",
+            )
         } else if !self.unknown.is_empty() {
             (format!("it subscribes to unknown hooks (`{}`)", self.unknown.join("`, `")), subscribe)
         } else if !self.excluded.is_empty() {

@@ -58,7 +58,7 @@ impl Layers {
     pub fn around(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
         let provider = recorded(provider, self.recorder.as_ref());
         match &self.integrations {
-            Some(integrations) => integrations.around(provider, address),
+            Some(integrations) => integrations.around(provider, address, self.recorder.as_ref()),
             None => provider,
         }
     }

@@ -11,12 +11,13 @@ use std::time::Duration;
 
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
+use denobridge_core::recording::Recorder;
 use denobridge_integrations::configuration::{Configuration, ConfigurationFile, Discovery, Search};
 use denobridge_integrations::process::Limits;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run::{HostProcess, RunFolder};
 use denobridge_integrations::wrapper::{Endpoint, PATIENCE};
-use denobridge_integrations::{Engine, EngineOptions, Hooks, HooksOptions, Integrated, WithinOptions};
+use denobridge_integrations::{Engine, EngineOptions, Hooks, HooksOptions, Integrated, RunSecrets, WithinOptions};
 use tokio::time::timeout;
 
 use crate::children::Watcher;
@@ -105,11 +106,20 @@ impl Integrations {
 
     /// The provider of that source address, about which integrations are asked. One that they cannot be asked about since what
     /// declares them is wrong cannot be configured.
-    pub(crate) fn around(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
+    pub(crate) fn around(
+        &self,
+        provider: Arc<dyn Provider>,
+        address: &str,
+        recorder: Option<&Arc<Recorder>>,
+    ) -> Arc<dyn Provider> {
         match &self.engine {
             Ok(engine) => {
                 let hooks = Arc::new(Hooks::new(Arc::clone(engine), self.options(address)));
                 self.hooks.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::clone(&hooks));
+                let provider = match recorder {
+                    Some(recorder) => RunSecrets::around(provider, Arc::clone(&hooks), Arc::clone(recorder)),
+                    None => provider,
+                };
                 Arc::new(Layered(Integrated::new(provider, hooks)))
             }
             Err(reason) => Arc::new(Layered(Refusal::new(provider, Arc::clone(reason)))),

@@ -76,8 +76,9 @@ impl Named {
         if self.files.is_decided {
             return Ok(());
         }
-        let open =
-            || (file.to_owned(), self.files.open(Path::new(file)).around(Arc::clone(&self.provider), &self.address));
+        let open = || {
+            (file.to_owned(), self.files.open(Path::new(file)).around(Arc::clone(&self.provider), &self.address, None))
+        };
         let (chosen, _) = self.chosen.get_or_init(open);
         match chosen == file {
             true => Ok(()),

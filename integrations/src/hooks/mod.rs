@@ -31,7 +31,7 @@ use crate::engine::{Engine, Outcome, Question, Who};
 use crate::protocol::{
     Action, DiagnosticMessage, Event, Host, HostKind, InstanceEvent, Operation, Phase, Provider, Run,
 };
-use crate::redaction::{self, View};
+use crate::redaction::{self, ShortSecrets, View};
 use crate::run::{HostProcess, Place, operation_of};
 use crate::state_file::Addresses;
 
@@ -80,6 +80,7 @@ pub struct Hooks {
     /// What imports have found and nobody has read yet.
     imported: Mutex<Vec<(Arc<str>, DynamicValue)>>,
     addresses: OnceLock<Addresses>,
+    stored_secrets: Mutex<ShortSecrets>,
 }
 
 /// Everything that was asked about one request, until its answer is there.
@@ -124,6 +125,7 @@ impl Hooks {
             repeats: Repeats::default(),
             imported: Mutex::default(),
             addresses: OnceLock::new(),
+            stored_secrets: Mutex::default(),
         }
     }
 

@@ -1,6 +1,6 @@
 //! Decodes requests and responses, and collects their secrets before any event is built.
 
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 use denobridge_core::DynamicValue;
 use denobridge_core::cty::{Type, Value};
@@ -38,6 +38,9 @@ impl Hooks {
             *value = encoded.decode(&component.ty).map_err(|error| error.to_string())?;
             known.learn(&component.schema.block, value);
         }
+        if let Some(prior) = values.first() {
+            self.stored_secrets.lock().unwrap_or_else(PoisonError::into_inner).add_to(&known, prior);
+        }
         self.engine.sync_secrets().await;
         // A new configuration overrides the prior state's marks: policies must see a value that is no longer secret.
         let mut inputs: Vec<Value> = values.iter().skip(1).filter(|value| !value.is_null()).cloned().collect();
@@ -68,12 +71,13 @@ impl Hooks {
     }
 
     /// Under `denobridge run`, collects the secrets of all providers from the local state file.
-    pub(super) fn learn_state_file(&self) {
+    pub(crate) fn learn_state_file(&self) {
         if self.engine.shares_secrets()
             && let Some(path) = &self.place.state_file
             && let Ok(state) = std::fs::read(path)
         {
-            self.engine.known().learn_state(&state);
+            *self.stored_secrets.lock().unwrap_or_else(PoisonError::into_inner) =
+                self.engine.known().learn_state(&state);
         }
     }
 }

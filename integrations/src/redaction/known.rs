@@ -150,7 +150,7 @@ fn add(store: &RwLock<Store>, secret: Secret) {
     store.write().unwrap_or_else(PoisonError::into_inner).insert(secret);
 }
 
-fn text_of(leaf: &Value) -> Arc<str> {
+pub(super) fn text_of(leaf: &Value) -> Arc<str> {
     match leaf.kind() {
         ValueKind::String(text) => Arc::clone(text),
         ValueKind::Number(number) => number.to_string().into(),

@@ -33,6 +33,7 @@ pub use paths::{path_text, scrubbed_path};
 pub use project::{id, identity, project};
 pub(crate) use store::Secret;
 pub use store::{MAXIMUM_BYTES, MAXIMUM_SECRETS};
+pub(crate) use stored::ShortSecrets;
 pub use texts::diagnostics;
 
 /// How much an integration sees. Two integrations with equal views see the same of a value.

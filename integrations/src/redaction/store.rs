@@ -23,7 +23,7 @@ const SHORTEST_SUBSTRING: usize = 4;
 /// A secret, as the processes of a run exchange it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Secret {
-    pub(super) text: Arc<str>,
+    pub(crate) text: Arc<str>,
     pub(super) reach: Reach,
 }
 

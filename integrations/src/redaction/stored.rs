@@ -3,11 +3,17 @@
 //! Terraform does not always visit the source of a secret before the resources that hold a copy: resources that were
 //! removed from the configuration are refreshed in any order. The state records which attributes are sensitive.
 
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_core::mask::is_long;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::Known;
-use super::secrets::{Evidence, Reach};
+use super::known::text_of;
+use super::secrets::{Evidence, Reach, each_leaf};
 
 #[derive(Deserialize)]
 struct State {
@@ -42,30 +48,58 @@ impl Step {
     }
 }
 
+/// The sensitive values that are too short to apply to other resources: attribute names and values, by object ID.
+#[derive(Default)]
+pub(crate) struct ShortSecrets(HashMap<String, Vec<(String, Arc<str>)>>);
+
+impl ShortSecrets {
+    /// Adds those that `prior` holds to the scoped set of its request.
+    pub(crate) fn add_to(&self, known: &Known, prior: &Value) {
+        let id = prior.attribute("id").and_then(Value::as_str).unwrap_or_default();
+        for (name, secret) in self.0.get(id).into_iter().flatten() {
+            let Some(attribute) = prior.attribute(name) else { continue };
+            each_leaf(attribute, &mut |leaf| {
+                if text_of(leaf) == *secret {
+                    known.insert(Arc::clone(secret), Reach::Full, Evidence::Declared);
+                }
+            });
+        }
+    }
+}
+
 impl Known {
-    /// Stores the values that a state file marks as sensitive. Encrypted or invalid state has none.
-    pub(crate) fn learn_state(&self, state: &[u8]) {
-        let Ok(state) = serde_json::from_slice::<State>(state) else { return };
+    /// Stores the long values that a state file marks as sensitive, and returns the short ones. Encrypted or invalid state
+    /// has none.
+    pub(crate) fn learn_state(&self, state: &[u8]) -> ShortSecrets {
+        let mut short = ShortSecrets::default();
+        let Ok(state) = serde_json::from_slice::<State>(state) else { return short };
         for instance in state.resources.iter().flat_map(|resource| &resource.instances) {
+            let id = instance.attributes["id"].as_str().unwrap_or_default();
             for path in &instance.sensitive_attributes {
+                let name = path.first().and_then(|step| step.value.as_str()).unwrap_or_default();
                 let value = path.iter().try_fold(&instance.attributes, |parent, step| {
                     step.follow(untyped(parent)).or_else(|| step.follow(parent))
                 });
-                if let Some(value) = value {
-                    self.learn_stored(value);
+                for text in value.into_iter().flat_map(scalars) {
+                    match is_long(&text) {
+                        true => self.insert(text, Reach::Full, Evidence::Declared),
+                        false => short.0.entry(id.to_owned()).or_default().push((name.to_owned(), text)),
+                    }
                 }
             }
         }
+        short
     }
+}
 
-    fn learn_stored(&self, value: &Json) {
-        match untyped(value) {
-            Json::String(text) => self.insert(text.as_str().into(), Reach::Full, Evidence::Declared),
-            Json::Number(number) => self.insert(number.to_string().into(), Reach::Full, Evidence::Declared),
-            Json::Array(items) => items.iter().for_each(|item| self.learn_stored(item)),
-            Json::Object(fields) => fields.values().for_each(|field| self.learn_stored(field)),
-            Json::Null | Json::Bool(_) => {}
-        }
+/// The strings and numbers in a stored value.
+fn scalars(value: &Json) -> Vec<Arc<str>> {
+    match untyped(value) {
+        Json::String(text) => vec![text.as_str().into()],
+        Json::Number(number) => vec![number.to_string().into()],
+        Json::Array(items) => items.iter().flat_map(scalars).collect(),
+        Json::Object(fields) => fields.values().flat_map(scalars).collect(),
+        Json::Null | Json::Bool(_) => Vec::new(),
     }
 }
 

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 
 use super::Change;
 use crate::protocol::Action;
-use crate::redaction::path_text;
+use crate::redaction::{Known, path_text};
 
 impl Change {
     /// Whether a provider's event with these params could be about this change. `applied` is the action being applied.
@@ -24,11 +24,21 @@ impl Change {
 
     /// Removes every position that the plan marks as sensitive from an event's params, and lists it under `redacted`.
     pub(crate) fn redact(&self, params: &mut Json) {
+        // The provider does not know the marks, so it cannot recognise copies of the short values.
+        let known = Known::default().scoped();
+        self.register_secrets(&known);
+        if let Some(diagnostics) = params.get_mut("diagnostics").and_then(Json::as_array_mut) {
+            let fields = diagnostics.iter_mut().filter_map(Json::as_object_mut).flatten();
+            for (_, text) in fields.filter(|(name, _)| matches!(name.as_str(), "summary" | "detail")) {
+                *text = known.scrub_json(text.take());
+            }
+        }
         // A failed change returns the prior state as its new state.
         for (name, value) in self.states().into_iter().chain([("new_state", &self.prior)]) {
             let Some(state) = params.get_mut(name) else { continue };
             let mut removed = Vec::new();
             remove_marked(state, value, &Path::root(), &mut removed);
+            replace_copies(state, &known, &Path::root(), &mut removed);
             if removed.iter().any(|path| path == "id") {
                 params["resource"]["id"] = Json::Null;
             }
@@ -96,4 +106,23 @@ fn remove_marked(sent: &mut Json, planned: &Value, path: &Path, removed: &mut Ve
         _ => {}
     }
     false
+}
+
+/// Replaces the strings in `sent` that repeat a known secret.
+fn replace_copies(sent: &mut Json, known: &Known, path: &Path, replaced: &mut Vec<Json>) {
+    match sent {
+        Json::String(text) if known.hides(text) => {
+            *sent = MASK.into();
+            replaced.push(path_text(path).into());
+        }
+        Json::Array(items) => {
+            (0..)
+                .zip(items)
+                .for_each(|(index, item)| replace_copies(item, known, &path.clone().index(index), replaced));
+        }
+        Json::Object(fields) => fields.iter_mut().for_each(|(name, field)| {
+            replace_copies(field, known, &path.clone().attribute(name.as_str()), replaced);
+        }),
+        _ => {}
+    }
 }

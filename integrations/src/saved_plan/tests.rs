@@ -99,6 +99,19 @@ fn marks_redact_later_events_by_position() {
 }
 
 #[test]
+fn copies_of_short_marked_values_are_redacted_in_their_own_resource() {
+    let mut params = json!({
+        "new_state": {"result": ["1", "10"]},
+        "diagnostics": [{"summary": "invalid pin 1"}],
+        "redacted": {"new_state": []},
+    });
+    replacement().changes[0].redact(&mut params);
+    assert_eq!(params["new_state"], json!({"result": ["(sensitive)", "10"]}));
+    assert_eq!(params["diagnostics"][0]["summary"], "invalid pin (sensitive)");
+    assert_eq!(params["redacted"]["new_state"], json!(["result[0]"]));
+}
+
+#[test]
 fn unsupported_documents_are_errors() {
     for (document, expected) in [
         (json!({"format_version": "1.0", "values": {}}), "not a plan"),

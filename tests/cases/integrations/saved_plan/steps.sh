@@ -44,6 +44,11 @@ python3 events.py < gate.jsonl
 no_secrets
 same "$(grep -c 'q7z.*correct-horse' trusted.jsonl)" 2 'events with values = "full"'
 
+step "the marks in the local state cover a later plan and its recording"
+DENOBRIDGE_RECORD=$SANDBOX/recording.jsonl guarded 0 "$host" -chdir=root plan
+no_secrets
+nowhere correct-horse "$SANDBOX/recording.jsonl"
+
 step "a policy can refuse -replace"
 replace='-replace=module.site["eu"].time_offset.day[1]'
 DENY=replace_by_request guarded 1 "$host" -chdir=root plan -no-color "$replace" -out=replace

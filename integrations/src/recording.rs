@@ -1,0 +1,90 @@
+//! Under `denobridge run`, keeps the secrets of other providers out of this provider's recording.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use async_trait::async_trait;
+use denobridge_core::provider::*;
+use denobridge_core::recording::Recorder;
+use denobridge_core::{Call, CallError, Provider};
+
+use crate::hooks::Hooks;
+
+/// Passes the run's secrets to a recorder before each request. It belongs between the hooks and the recorded provider.
+pub struct RunSecrets {
+    inner: Arc<dyn Provider>,
+    hooks: Arc<Hooks>,
+    recorder: Arc<Recorder>,
+    /// How many secrets the recorder has received.
+    cursor: Mutex<usize>,
+    /// A provider joins the run when it is configured. One that only validates must not count as a participant.
+    has_joined: AtomicBool,
+}
+
+impl RunSecrets {
+    /// Wraps a provider that `recorder` records. Outside a run, returns the provider as it is.
+    #[must_use]
+    pub fn around(inner: Arc<dyn Provider>, hooks: Arc<Hooks>, recorder: Arc<Recorder>) -> Arc<dyn Provider> {
+        if !hooks.engine().shares_secrets() {
+            return inner;
+        }
+        hooks.learn_state_file();
+        Arc::new(Layered(Self { inner, hooks, recorder, cursor: Mutex::default(), has_joined: AtomicBool::new(false) }))
+    }
+
+    async fn update_recorder(&self) {
+        let engine = self.hooks.engine();
+        if self.has_joined.load(Ordering::Relaxed) {
+            engine.sync_secrets().await;
+        }
+        let mut cursor = self.cursor.lock().unwrap_or_else(PoisonError::into_inner);
+        for secret in engine.known().export_shared(&mut cursor) {
+            self.recorder.placeholders().text(&secret.text);
+        }
+    }
+}
+
+/// Implements the layer for the requests that can be the first to contain a value from another provider.
+macro_rules! update_before {
+    ($($method:ident($request:ty) -> $response:ty;)*) => {
+        #[async_trait]
+        impl Layer for RunSecrets {
+            fn inner(&self) -> &dyn Provider {
+                &*self.inner
+            }
+
+            async fn configure_provider(
+                &self,
+                call: &Call,
+                request: ConfigureProviderRequest,
+            ) -> Result<ConfigureProviderResponse, CallError> {
+                self.has_joined.store(true, Ordering::Relaxed);
+                self.update_recorder().await;
+                self.inner.configure_provider(call, request).await
+            }
+
+            $(async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {
+                self.update_recorder().await;
+                self.inner.$method(call, request).await
+            })*
+        }
+    };
+}
+
+update_before! {
+    validate_provider_config(ValidateProviderConfigRequest) -> ValidateProviderConfigResponse;
+    validate_resource_config(ValidateResourceConfigRequest) -> ValidateResourceConfigResponse;
+    validate_data_resource_config(ValidateDataResourceConfigRequest) -> ValidateDataResourceConfigResponse;
+    validate_ephemeral_resource_config(ValidateEphemeralResourceConfigRequest) -> ValidateEphemeralResourceConfigResponse;
+    validate_list_resource_config(ValidateListResourceConfigRequest) -> ValidateListResourceConfigResponse;
+    validate_action_config(ValidateActionConfigRequest) -> ValidateActionConfigResponse;
+    upgrade_resource_state(UpgradeResourceStateRequest) -> UpgradeResourceStateResponse;
+    move_resource_state(MoveResourceStateRequest) -> MoveResourceStateResponse;
+    import_resource_state(ImportResourceStateRequest) -> ImportResourceStateResponse;
+    read_resource(ReadResourceRequest) -> ReadResourceResponse;
+    plan_resource_change(PlanResourceChangeRequest) -> PlanResourceChangeResponse;
+    apply_resource_change(ApplyResourceChangeRequest) -> ApplyResourceChangeResponse;
+    read_data_source(ReadDataSourceRequest) -> ReadDataSourceResponse;
+    plan_action(PlanActionRequest) -> PlanActionResponse;
+    call_function(CallFunctionRequest) -> CallFunctionResponse;
+}

@@ -154,7 +154,7 @@ impl PackageSource for OwnPackage {
             Parameter::None => self.package(call).await,
             Parameter::Arguments(words) => Err(PackageError::InvalidParameter(format!(
                 "the plugin {name} {version} takes no parameters, and was given `{}`; add its package without them",
-                words.join(" ")
+                denobridge_core::url::redact_urls(&words.join(" "))
             ))),
             Parameter::Value { name: wanted, .. } => Err(PackageError::InvalidParameter(format!(
                 "the package {wanted} was made by a plugin that takes parameters; {name} {version} does not. Install the \

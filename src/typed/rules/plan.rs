@@ -55,10 +55,12 @@ impl Planner<'_> {
             (false, _) => ABSENT.clone(),
         }
     }
+}
 
+impl Comparer<'_> {
     /// The attributes whose change replaces the object. A path ends at a collection, whose elements may come and go.
     pub fn replacements(self, node: &Node<'_>, prior: &Value, config: &Value) -> Vec<Path> {
-        if !self.comparer.replaces(node, prior, config) {
+        if !self.replaces(node, prior, config) {
             return Vec::new();
         }
         let mut paths = Vec::new();

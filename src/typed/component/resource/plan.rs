@@ -33,7 +33,8 @@ impl TypedResource {
         let base = if prior.is_null() { plan.planned().clone() } else { prior.clone() };
         let object = |fields: &Value| layout.planned_object(&base, &config, fields);
         let mut draft = self.draft(context, plan, &config).await?;
-        let mut props_change = !self.same_fields(&object(&draft.unchanged), &prior);
+        let mut unchanged = object(&draft.unchanged);
+        let mut props_change = !self.same_fields(&unchanged, &prior);
 
         let change = self.generic_change(context, [&config, &prior, &object(&draft.full)], &plan.private);
         let props = part(if props_change { &change.planned } else { &change.prior }, "props").clone();
@@ -49,7 +50,8 @@ impl TypedResource {
                 stored => config.with_attribute(property.terraform.clone(), stored.clone()),
             });
             draft = self.draft(context, plan, &kept).await?;
-            props_change = !self.same_fields(&object(&draft.unchanged), &prior);
+            unchanged = object(&draft.unchanged);
+            props_change = !self.same_fields(&unchanged, &prior);
         }
 
         let mut planned = match props_change || generic.has_changes() {
@@ -57,7 +59,7 @@ impl TypedResource {
                 let filled = scripted::planned_defaults(&plan.private).added_to(&props);
                 object(&self.predicted(context, &config, &draft.applied, &filled, response.planned_state).await?)
             }
-            false => object(&draft.unchanged),
+            false => unchanged.clone(),
         };
         if layout.tracks_secrets() {
             planned = planned.with_attribute(SECRETS_VERSION, part(generic.planned(), scripted::VERSION).clone());
@@ -68,7 +70,7 @@ impl TypedResource {
         if plan.kind() == PlanKind::Update {
             // Discard the framework's plan, which knows neither equality rules nor stable values.
             plan.keep_prior();
-            let requested = self.requested_replacements(&generic, &prior, &object(&draft.unchanged));
+            let requested = self.requested_replacements(&generic, &prior, &unchanged);
             let marked = match props_change && !response.keeps_props {
                 true => self.marked_replacements(context, plan, &config, &stored).await?,
                 false => Vec::new(),

@@ -7,7 +7,7 @@ use denobridge_framework::{Context, PlanEdit, PrivateData};
 
 use super::{TypedResource, part, private};
 use crate::scripted::planned_defaults;
-use crate::typed::rules::{Comparer, Node, Planner, with_fallback};
+use crate::typed::rules::{Comparer, Node, with_fallback};
 
 impl TypedResource {
     /// The changed attributes that the schema marks `x-replaces`. `stored` is the private data before planning.
@@ -23,11 +23,7 @@ impl TypedResource {
         let next = planned_defaults(&plan.private).added_to(&layout.fields(config));
         let assuming = async |fallback: &Value| {
             let replacements = |comparer: Comparer<'_>, root: &Node<'_>| {
-                Planner { comparer, applies: true }.replacements(
-                    root,
-                    &with_fallback(comparer, root, &prior, fallback),
-                    &next,
-                )
+                comparer.replacements(root, &with_fallback(comparer, root, &prior, fallback), &next)
             };
             let objects = [config, plan.prior(), &layout.with_fields(config, fallback)];
             self.component.evaluate(context, (&self.schema, &objects), replacements).await

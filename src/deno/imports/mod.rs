@@ -4,7 +4,7 @@
 //! - A script imports the embedded [`library`] by name. Deno accepts only one import map, so it gets a copy of the
 //!   project's map with the library added.
 //! - A script inside a Node.js project imports an `npm:` package that the project has not installed. Deno would look only
-//!   in `node_modules`, so it is told to use its own cache.
+//!   in `node_modules`, so a flag selects its global cache.
 
 mod map;
 mod node;

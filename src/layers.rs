@@ -4,13 +4,22 @@ use std::sync::Arc;
 
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
+use denobridge_core::provider::reencode::Reencode;
 use denobridge_core::recording::Recorder;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use thiserror::Error;
 
-use crate::bridged::PluginIdentity;
+use crate::identity::PluginIdentity;
 use crate::integrations::{Integrations, Named, NamedFiles};
-use crate::recording::{self, RecordError, recorded};
+use crate::recorder::{self, RecordError, recorded};
+
+/// Encodes and decodes every value if `DENOBRIDGE_REENCODE` is set, so that tests cover the wire format in process.
+pub(crate) fn layered(provider: Arc<dyn Provider>) -> Arc<dyn Provider> {
+    match std::env::var_os("DENOBRIDGE_REENCODE") {
+        Some(_) => Arc::new(Layered(Reencode::new(provider))),
+        None => provider,
+    }
+}
 
 /// A layer that was asked for cannot be had.
 #[derive(Debug, Error)]
@@ -39,7 +48,7 @@ impl Layers {
             HostKind::Terraform => "terraform",
             HostKind::Pulumi => "pulumi",
         };
-        let recorder = recording::from_environment(tool, plugin)?;
+        let recorder = recorder::from_environment(tool, plugin)?;
         Ok(Self {
             recorder,
             integrations: Integrations::of_process(kind),

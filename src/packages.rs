@@ -4,23 +4,16 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use denobridge_core::provider::GetProviderSchemaRequest;
-use denobridge_core::schema::ProviderSchema;
 use denobridge_core::{Call, Provider};
-use denobridge_framework::ErasedResource as _;
-use denobridge_pulumi::{
-    ComponentKind, FormerType, OwnPackage, PackageError, PackageOptions, PackageSource, Parameter, ServedPackage,
-    plugin,
-};
-use denobridge_sdk_gen::generate;
+use denobridge_pulumi::{OwnPackage, PackageError, PackageSource, Parameter, ServedPackage, plugin};
+use denobridge_scripts::scripted::PROVIDER_NAME;
 
-use crate::bridged::{AnyProvider, Asked, Bridge, PluginIdentity};
-use crate::plugins::TERRAFORM_ADDRESS;
-use crate::scripted::{ACTION, DATA_SOURCE, EPHEMERAL_RESOURCE, FUNCTION, PROVIDER_NAME, RESOURCE, ScriptResource};
+use crate::bridged::{AnyProvider, Asked, Bridge};
+use crate::generic_package::describe;
+use crate::identity::PluginIdentity;
 use crate::typed::{ScriptPackages, ScriptParameter};
 
-/// The version of the plugin and of its generic package: three numbers, no `v`.
-pub const VERSION: &str = env!("CARGO_PKG_VERSION");
+pub use crate::identity::VERSION;
 
 /// What the plugin is without parameters.
 pub enum Unparameterized {
@@ -51,50 +44,6 @@ pub async fn scripts_package(call: &Call, provider: Arc<dyn Provider>) -> Result
     let plugin = plugin(PROVIDER_NAME, VERSION).describe(|package| describe(package, DOWNLOAD_URL));
     plugin.source_of_each(provider).package(call).await
 }
-
-fn describe(package: &mut PackageOptions, download_url: Option<&str>) {
-    package.display_name = Some("Deno scripts".to_owned());
-    package.description = Some("Manage anything with TypeScript: a script run by Deno is a resource.".to_owned());
-    package.keywords = vec!["category/utility".to_owned(), "kind/native".to_owned()];
-    package.plugin_download_url = download_url.map(str::to_owned);
-    package.license = Some(env!("CARGO_PKG_LICENSE").to_owned());
-    package.component_names = COMPONENT_NAMES
-        .map(|(kind, terraform, pulumi)| ((kind, terraform.to_owned()), pulumi.to_owned()))
-        .into_iter()
-        .collect();
-}
-
-/// The generic resource: its objects can become those of a package of scripts.
-pub(crate) fn generic_resource() -> Option<FormerType> {
-    let mut options =
-        PackageOptions { name: PROVIDER_NAME.to_owned(), version: VERSION.to_owned(), ..PackageOptions::default() };
-    describe(&mut options, None);
-    let resources = [(RESOURCE.into(), ScriptResource.schema())].into();
-    // It makes a package, as it does with all the others beside it.
-    let package = generate(&ProviderSchema { resources, ..ProviderSchema::default() }, &options).ok()?;
-    let names = package.names.components().next().cloned()?;
-    Some(FormerType { provider_address: TERRAFORM_ADDRESS.to_owned(), names })
-}
-
-/// What a provider has, by its own word; otherwise why it is not known, in the provider's words where it said any.
-pub(crate) async fn schema_of(call: &Call, provider: &dyn Provider) -> Result<Arc<ProviderSchema>, String> {
-    let answer = provider.get_provider_schema(call, GetProviderSchemaRequest {}).await;
-    let answer = answer.map_err(|error| error.to_string())?;
-    match answer.diagnostics.errors().next() {
-        Some(error) => Err(format!("{}: {}", error.summary, error.detail)),
-        None => Ok(answer.schema),
-    }
-}
-
-/// What programs in Pulumi call the components of the embedded provider.
-const COMPONENT_NAMES: [(ComponentKind, &str, &str); 6] = [
-    (ComponentKind::Resource, RESOURCE, "Script"),
-    (ComponentKind::DataSource, DATA_SOURCE, "getScript"),
-    (ComponentKind::EphemeralResource, EPHEMERAL_RESOURCE, "openScript"),
-    (ComponentKind::Action, ACTION, "ScriptAction"),
-    (ComponentKind::Function, FUNCTION, "callScript"),
-    (ComponentKind::ListResource, RESOURCE, "listScript"),
-];
 
 /// All packages of the plugin: one without parameters, and any Terraform provider and any package of scripts with them.
 pub struct Packages {
@@ -144,13 +93,12 @@ impl PackageSource for Packages {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plugins::embedded;
-    use crate::scripted::Runtime;
+    use denobridge_scripts::scripted::{ScriptedOptions, provider};
 
     #[tokio::test]
     async fn the_schema_of_a_release_says_where_the_plugin_is_downloaded_from() {
         for url in [None, Some("github://api.github.com/owner/repository")] {
-            let provider = embedded(Runtime::default()).unwrap();
+            let provider = provider(ScriptedOptions::default()).unwrap();
             let source = plugin(PROVIDER_NAME, VERSION).describe(|package| describe(package, url)).source(provider);
             let served = source.package(&Call::new()).await.unwrap();
             assert_eq!(served.package.schema.to_value()["pluginDownloadURL"].as_str(), url);

@@ -5,8 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_core::Provider;
-use denobridge_core::provider::Layered;
-use denobridge_core::provider::reencode::Reencode;
 use denobridge_framework::BuildError;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_pulumi::{Ending, Invocation, Options, PackageSource};
@@ -15,22 +13,18 @@ use denobridge_terraform::{ServeError, ServeOptions};
 use thiserror::Error;
 
 use crate::bridged::{Bridge, PluginIdentity};
-use crate::layers::{Layers, LayersError};
-use crate::packages::{Packages, Unparameterized, VERSION, generic_resource};
-use crate::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
+use crate::generic_package::generic_resource;
+use crate::layers::{Layers, LayersError, layered};
+use crate::packages::{Packages, Unparameterized, VERSION};
 use crate::sidecar::SidecarError;
 use crate::typed::{self, LivePackage, RecordedScripts, Release, ReleaseSource, ScriptPackages, TypedError};
 use crate::wrapped::{self, WrapError, Wrapped};
+use denobridge_scripts::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
 
-/// Where Terraform users find the provider. Configurations and states written for the provider of that address work
-/// with this one, so it serves under the same.
-pub const TERRAFORM_ADDRESS: &str = "registry.terraform.io/brad-jones/denobridge";
+pub use crate::identity::TERRAFORM_ADDRESS;
 
 /// Names of Pulumi's own plugin for any Terraform provider, whose place we can take.
 pub const GO_PLUGIN_NAMES: [&str; 2] = ["terraform-provider", "terraform-bridge"];
-
-/// Set to anything: every value at the seam is encoded and decoded again. For tests.
-const REENCODE: &str = "DENOBRIDGE_REENCODE";
 
 /// How long scripts have to end after the Pulumi engine was killed: nobody is left to tell what they did.
 const ORPHAN_GRACE: Duration = Duration::from_millis(300);
@@ -70,14 +64,6 @@ pub enum PluginError {
 /// None that depends on input.
 pub fn embedded(runtime: Runtime) -> Result<Arc<dyn Provider>, BuildError> {
     scripted::provider(ScriptedOptions { runtime, deno: None }).map(layered)
-}
-
-/// A provider of ours with the layers that this process wants around it.
-pub(crate) fn layered(provider: Arc<dyn Provider>) -> Arc<dyn Provider> {
-    match std::env::var_os(REENCODE) {
-        Some(_) => Arc::new(Layered(Reencode::new(provider))),
-        None => provider,
-    }
 }
 
 /// What this process is to Terraform, with its layers, and its address: the scripts that it was released with, or any script.

@@ -15,6 +15,7 @@ pub mod planning;
 pub mod provider;
 pub mod recording;
 pub mod schema;
+pub mod suggest;
 pub mod url;
 
 pub use call::{Call, CallError};

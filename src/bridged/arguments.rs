@@ -10,8 +10,8 @@ use denobridge_sdk_gen::Repairs;
 
 use super::value::repairs_named;
 use super::{View, Wanted, WantedProvider};
-use crate::typed::folder::check_permission;
-use crate::typed::{WantedScripts, is_url};
+use denobridge_scripts::typed::folder::check_permission;
+use denobridge_scripts::typed::{WantedScripts, is_url};
 
 /// Set to something true, it shows options in the help that are for the makers of documentation.
 const SHOW_ALL: &str = "PULUMI_DEV";

@@ -11,7 +11,7 @@ use semver::Version;
 
 use super::value::Record;
 use super::{WantedProvider, reattach};
-use crate::files::without_dots;
+use denobridge_process::files::without_dots;
 
 /// Who speaks in the log.
 const MODULE: &str = "registry";

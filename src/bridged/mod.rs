@@ -28,36 +28,16 @@ use denobridge_sdk_gen::{Repairs, needs_identifier_repair};
 use denobridge_terraform::ForeignProvider;
 use futures::future::join_all;
 
-use crate::children::Watcher;
 use crate::layers::Layers;
-use crate::packages::schema_of;
+use denobridge_core::provider::schema_of;
+use denobridge_process::children::Watcher;
 
+pub use crate::identity::PluginIdentity;
 pub use any_provider::AnyProvider;
 pub(crate) use arguments::{Asked, Parsed};
 pub(crate) use find::kept_path;
 pub use recorded::RecordedPackage;
 pub(crate) use start::{WatchedSpawner, start_limit};
-
-/// The plugin that foreign providers are packages of.
-#[derive(Clone, Debug)]
-pub struct PluginIdentity {
-    /// Its name, as in `pulumi-resource-NAME`.
-    pub name: String,
-    /// Its version: three numbers, no `v`.
-    pub version: String,
-}
-
-impl PluginIdentity {
-    /// Pulumi finds a plugin by the name of the package, so a package that is called like this plugin could not be told from it.
-    pub(crate) fn refuse_own_name(&self, package: &str) -> Result<(), PackageError> {
-        if package != self.name {
-            return Ok(());
-        }
-        Err(PackageError::InvalidParameter(format!(
-            "the package cannot be called {package}, since this plugin is; choose another name with --provider-name"
-        )))
-    }
-}
 
 /// What a parameter asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]

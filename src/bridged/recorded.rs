@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::find::Found;
 use super::{PluginIdentity, View, value};
-use crate::packages::schema_of;
+use denobridge_core::provider::schema_of;
 
 /// See the module.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

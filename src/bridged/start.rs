@@ -15,7 +15,7 @@ use futures::future::BoxFuture;
 
 use super::find::{Found, Place};
 use super::log::ProviderLog;
-use crate::children::{self, Watcher};
+use denobridge_process::children::{self, Watcher};
 
 /// The variable for how long a provider may take until it says where it listens, in seconds. Beside [`DEFAULT_START_LIMIT`] a
 /// slow disk or a scanner of new programs may want more.

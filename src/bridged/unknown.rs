@@ -6,7 +6,7 @@ use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
 use denobridge_core::provider::{GetProviderSchemaRequest, Provider as _};
 use denobridge_core::schema::ProviderSchema;
-use denobridge_pulumi::similar;
+use denobridge_core::suggest::similar;
 use denobridge_terraform::ForeignProvider;
 
 use super::View;

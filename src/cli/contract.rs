@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 
-use crate::contracts::Contract;
+use denobridge_scripts::contracts::Contract;
 
 /// Arguments of `denobridge contract`.
 #[derive(Debug, Args)]

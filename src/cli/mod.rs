@@ -19,8 +19,6 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
-pub(crate) use new::LIBRARY_FOLDER;
-
 /// Infrastructure written once as TypeScript, used from Terraform and from Pulumi.
 #[derive(Debug, Parser)]
 #[command(name = "denobridge", version, arg_required_else_help = true)]

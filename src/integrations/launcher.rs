@@ -15,10 +15,10 @@ use denobridge_integrations::process::{Launched, Launcher, ProcessGroup};
 use futures::future::BoxFuture;
 use serde_json::Value as Json;
 
-use crate::children::{self, Group, Watcher};
-use crate::deno::command::{ConfigurationFile, Location, Mode};
-use crate::deno::imports::script_arguments;
-use crate::deno::{Deno, Permissions, Search, environment};
+use denobridge_deno::command::{ConfigurationFile, Location, Mode};
+use denobridge_deno::imports::script_arguments;
+use denobridge_deno::{Deno, Permissions, Search, environment};
+use denobridge_process::children::{self, Group, Watcher};
 
 /// Starts integrations.
 pub struct ProcessLauncher {
@@ -71,14 +71,16 @@ impl Launcher for ProcessLauncher {
                     integration.name
                 );
             }
-            Ok(Launched { child: spawned.child, group: Box::new(spawned.group) })
+            Ok(Launched { child: spawned.child, group: Box::new(LaunchedGroup(spawned.group)) })
         })
     }
 }
 
-impl ProcessGroup for Group {
+struct LaunchedGroup(Group);
+
+impl ProcessGroup for LaunchedGroup {
     fn ask_to_end(&self) {
-        self.terminate();
+        self.0.terminate();
     }
 }
 
@@ -138,8 +140,8 @@ mod tests {
     use tokio::io::AsyncReadExt;
 
     use super::*;
-    use crate::children::WatcherProgram;
-    use crate::deno::testing::deno;
+    use denobridge_process::children::WatcherProgram;
+    use denobridge_test_support::deno;
 
     fn integration(program: Program, directory: &Path) -> Integration {
         Integration::new("x", program, directory)

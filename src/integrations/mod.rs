@@ -20,11 +20,11 @@ use denobridge_integrations::wrapper::{Endpoint, PATIENCE};
 use denobridge_integrations::{Engine, EngineOptions, Hooks, HooksOptions, Integrated, RunSecrets, WithinOptions};
 use tokio::time::timeout;
 
-use crate::children::Watcher;
-use crate::packages::VERSION;
+use crate::identity::VERSION;
+use denobridge_process::children::Watcher;
 
 pub use launcher::ProcessLauncher;
-pub(crate) use named::{Named, NamedFiles, SETTING};
+pub(crate) use named::{Named, NamedFiles};
 use refusal::Refusal;
 
 /// How long integrations have to end after the host was killed.

@@ -10,11 +10,9 @@ use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderRespo
 use denobridge_core::{Call, CallError, Diagnostic, Provider};
 use denobridge_integrations::configuration::VARIABLE;
 use denobridge_integrations::protocol::HostKind;
+use denobridge_scripts::scripted::INTEGRATIONS_SETTING as SETTING;
 
 use super::Integrations;
-
-/// The setting of the embedded provider.
-pub(crate) const SETTING: &str = "integrations";
 
 /// The integrations of each file that a provider of this process has named.
 pub(crate) struct NamedFiles {

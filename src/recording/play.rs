@@ -15,8 +15,8 @@ use serde_json::{Value as Json, json};
 use super::read::Process;
 use crate::bridged::{AnyProvider, PluginIdentity, RecordedPackage};
 use crate::packages::{VERSION, scripts_package};
-use crate::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
 use crate::typed::RecordedScripts;
+use denobridge_scripts::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
 
 /// What became of one call of the tool.
 #[derive(Debug)]

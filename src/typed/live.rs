@@ -12,10 +12,10 @@ use serde::{Deserialize, Serialize};
 use super::folder::{Host, Inventory, Opened, Skipped, Wishes, open_tolerant};
 use super::unavailable::{guarded_provider, placeholders};
 use super::{CollectorOptions, PackageScript, RecordedScripts, Release, ScriptPackage};
-use crate::files::write_aside;
 use crate::layers::Layers;
-use crate::scripted::Runtime;
 use crate::sidecar::{FORM, Sidecar, SidecarError};
+use denobridge_process::files::write_atomically;
+use denobridge_scripts::scripted::Runtime;
 
 /// Terraform waits 60 seconds for a provider to start.
 const START_TIMEOUT: Duration = Duration::from_secs(55);
@@ -97,7 +97,7 @@ impl LivePackage {
         let placeholders = placeholders(package, earlier, skipped);
         if let Ok(json) = serde_json::to_vec(&package.with_scripts(placeholders.iter().chain(&package.scripts))) {
             // The snapshot is a cache, so a read-only mirror is not an error.
-            let _ = write_aside(&self.snapshot, &json);
+            let _ = write_atomically(&self.snapshot, &json);
         }
         placeholders
     }

@@ -19,19 +19,18 @@ use denobridge_pulumi::{Conventions, PackageError, PackageOptions, ServedPackage
 use denobridge_registry::Environment;
 use denobridge_sdk_gen::BasePlugin;
 
-use super::collect::{Collector, CollectorOptions};
 use super::folder::{self, Host, Inventory, Manifest, Opened, Skipped, Wishes};
 use super::location::{WantedScripts, is_local, is_url, local};
 use super::offer::{Changes, Offer};
-use super::parameter::{Kept, Pin, ScriptParameter};
-use super::remote::Remote;
-use super::sdk::{self, Target};
-use super::{RecordedScripts, ScriptPackage, TypedError, component_names, provider, schema_warnings, type_prefix};
+use super::parameter::{Kept, ScriptParameter};
+use super::remote::{Pin, Remote};
+use super::sdk::{self, Target, package_options};
+use super::{Collector, CollectorOptions, RecordedScripts, ScriptPackage, provider, schema_warnings};
 use crate::bridged::{PluginIdentity, kept_path};
-use crate::layers::Layers;
-use crate::packages::{generic_resource, schema_of};
-use crate::plugins::layered;
-use crate::scripted::{Runtime, ScriptedOptions};
+use crate::generic_package::generic_resource;
+use crate::layers::{Layers, layered};
+use denobridge_core::provider::schema_of;
+use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
 
 /// Who speaks in the log.
 const MODULE: &str = "package";
@@ -179,27 +178,6 @@ impl ScriptPackages {
         }
         described.served(Some(parameter))
     }
-}
-
-/// What a package says of itself, as Pulumi's schema has it.
-///
-/// # Errors
-/// Its components cannot have the names that they should.
-pub(super) fn package_options(package: &ScriptPackage, manifest: &Manifest) -> Result<PackageOptions, TypedError> {
-    let manifest = manifest.clone();
-    Ok(PackageOptions {
-        name: package.name.clone(),
-        version: package.version.clone(),
-        type_prefix: Some(type_prefix(package)?),
-        description: manifest.description,
-        homepage: manifest.homepage,
-        license: manifest.license,
-        repository: manifest.repository,
-        publisher: manifest.publisher,
-        component_names: component_names(package)?,
-        primitive_results_in_objects: true,
-        ..PackageOptions::default()
-    })
 }
 
 fn cannot_be(package: &ScriptPackage, reason: &dyn Display) -> PackageError {

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::folder::Inventory;
 use super::offer::Offer;
+use super::remote::Pin;
 use super::sdk::Target;
 
 /// The form that is written here. One of a later version of ours has a higher number.
@@ -52,16 +53,6 @@ pub struct Kept {
     /// The languages that the SDK was generated for.
     #[serde(default)]
     pub(super) target: Target,
-}
-
-/// What pins a package that comes from elsewhere.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Pin {
-    /// SHA-256 of `denobridge.json`, in hexadecimal digits; none for a single script.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub manifest: Option<String>,
-    /// Deno's lock file over all modules that its scripts load.
-    pub lock: String,
 }
 
 impl Kept {

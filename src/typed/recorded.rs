@@ -13,8 +13,8 @@ use serde_json::json;
 use super::folder::Manifest;
 use super::packages::Described;
 use super::{Release, ScriptPackage, provider};
-use crate::bridged::PluginIdentity;
-use crate::scripted::{Runtime, ScriptedOptions};
+use crate::identity::PluginIdentity;
+use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
 
 /// See the module.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -18,13 +18,13 @@ use denobridge_sdk_gen::Package;
 use serde::{Deserialize, Serialize};
 
 use super::folder::{Manifest, Skipped};
-use super::packages::package_options;
+use super::sdk::package_options;
 use super::unavailable::{guarded_provider, placeholders};
 use super::{PackageScript, ScriptPackage, TypedError, sdk};
-use crate::deno::command::NO_CONFIG;
-use crate::packages::schema_of;
-use crate::scripted::Runtime;
 use crate::sidecar::{FORM, Sidecar, SidecarError};
+use denobridge_core::provider::schema_of;
+use denobridge_deno::command::NO_CONFIG;
+use denobridge_scripts::scripted::Runtime;
 
 /// What a released package is.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -21,9 +21,9 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::bridged::{WatchedSpawner, start_limit};
-use crate::children::Watcher;
 use crate::layers::{Layers, LayersError};
 use crate::sidecar::{FORM, Sidecar, SidecarError};
+use denobridge_process::children::Watcher;
 use observer::Around;
 
 /// A provider that this program stands before.

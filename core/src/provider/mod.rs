@@ -14,8 +14,22 @@ use std::sync::Arc;
 use async_trait::async_trait;
 
 use crate::call::{Call, CallError};
+use crate::schema::ProviderSchema;
 
 pub use messages::*;
+
+/// Requests a provider's schema.
+///
+/// # Errors
+/// Returns the message of a failed call or of the first error diagnostic.
+pub async fn schema_of(call: &Call, provider: &dyn Provider) -> Result<Arc<ProviderSchema>, String> {
+    let response = provider.get_provider_schema(call, GetProviderSchemaRequest {}).await;
+    let response = response.map_err(|error| error.to_string())?;
+    match response.diagnostics.errors().next() {
+        Some(error) => Err(format!("{}: {}", error.summary, error.detail)),
+        None => Ok(response.schema),
+    }
+}
 
 /// The same thing around every procedure of a provider: counting, timing, a limit. What looks into requests or answers is a
 /// [`Layer`].

@@ -10,8 +10,8 @@ use super::BuildError;
 use super::archive::{self, Content, Entry};
 use super::mirror::installable_version;
 use super::target::Target;
-use crate::files::{copy_aside, hexadecimal};
 use crate::typed::Release;
+use denobridge_process::files::copy_atomically;
 
 /// The version of Terraform's protocol that the provider needs of its host.
 const TERRAFORM_PROTOCOL: &str = "6.0";
@@ -63,7 +63,7 @@ impl Layout<'_> {
             let name = self.zip_name(target);
             let file = folder.join(&name);
             // A mirror has what is newest, and somebody may be reading what was there before.
-            copy_aside(&release.join(&name), &file).map_err(writing(&file))?;
+            copy_atomically(&release.join(&name), &file).map_err(writing(&file))?;
             files.push(file);
         }
         Ok(files)
@@ -123,7 +123,7 @@ fn sums(file: &Path, files: &[PathBuf]) -> Result<PathBuf, BuildError> {
     for summed in files {
         let content = std::fs::read(summed).map_err(writing(summed))?;
         let name = summed.file_name().unwrap_or_default().to_string_lossy();
-        text += &format!("{}  {name}\n", hexadecimal(&Sha256::digest(&content)));
+        text += &format!("{}  {name}\n", hex::encode(Sha256::digest(&content)));
     }
     std::fs::write(file, text).map_err(writing(file))?;
     Ok(file.to_owned())

@@ -31,11 +31,11 @@ use self::mirror::{Address, installable_version, previous_release, reject_confli
 use self::modules::{Files, ModulesError};
 use self::target::Target;
 use super::tell;
-use crate::deno::FindError;
-use crate::packages::schema_of;
-use crate::scripted::{Runtime, ScriptedOptions};
 use crate::typed::folder::{self, FolderError, Opened, Wishes};
 use crate::typed::{self, CollectError, Collector, CollectorOptions, Release, TypedError};
+use denobridge_core::provider::schema_of;
+use denobridge_deno::FindError;
+use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
 
 /// Arguments shared by `denobridge build` and `denobridge dev`.
 #[derive(Debug, Args)]

@@ -12,11 +12,11 @@ use serde::Deserialize;
 use thiserror::Error;
 
 use super::archive::{Content, Entry};
-use crate::deno::command::{ConfigurationFile, Location, NO_CONFIG};
-use crate::deno::imports::Imports;
-use crate::deno::library;
-use crate::files::without_dots;
 use crate::typed::{Release, ScriptPackage};
+use denobridge_deno::command::{ConfigurationFile, Location, NO_CONFIG};
+use denobridge_deno::imports::Imports;
+use denobridge_deno::library;
+use denobridge_process::files::without_dots;
 
 /// Why the modules of scripts are not known.
 #[derive(Debug, Error)]
@@ -223,7 +223,7 @@ impl Info {
 #[cfg(unix)]
 mod tests {
     use super::*;
-    use crate::deno::testing;
+    use denobridge_test_support as testing;
 
     /// A folder with files in it, and a Deno whose starts are counted.
     fn bench(files: &[(&str, &str)]) -> (tempfile::TempDir, PathBuf) {

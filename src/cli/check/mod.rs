@@ -25,7 +25,7 @@ use super::local::permissions::PermissionFlags;
 use super::local::printer::{Printer, Verbosity};
 use super::local::style::Style;
 use super::local::{self, Failure};
-use crate::scripted::Runtime;
+use denobridge_scripts::scripted::Runtime;
 use lifecycle::Lifecycle;
 use subject::Subject;
 

@@ -7,10 +7,10 @@ use denobridge_registry::Platform;
 use super::probe::{Machine, ask, version};
 use super::{Finding, Verdict};
 use crate::cli::install::Tool;
-use crate::deno::install::InstallError;
-use crate::deno::version::version_of;
-use crate::deno::{Deno, FindError};
-use crate::packages::VERSION;
+use crate::identity::VERSION;
+use denobridge_deno::install::InstallError;
+use denobridge_deno::version::version_of;
+use denobridge_deno::{Deno, FindError};
 
 /// Everything, in the order in which things rely on each other.
 pub(super) async fn all(machine: &Machine) -> Vec<Finding> {

@@ -8,8 +8,8 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use crate::cli::install::Homes;
-use crate::deno::install::cache_folder_of;
-use crate::deno::{DenoSource, Search, VersionWish};
+use denobridge_deno::install::cache_folder_of;
+use denobridge_deno::{DenoSource, Search, VersionWish};
 
 /// How long a program may take to say which version it is: a first start on a slow disk takes seconds.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -40,7 +40,7 @@ impl Machine {
     pub fn deno_search(&self) -> Search {
         let source = DenoSource {
             configured: None,
-            variable: self.variable(crate::deno::find::ENVIRONMENT_VARIABLE).cloned(),
+            variable: self.variable(denobridge_deno::find::ENVIRONMENT_VARIABLE).cloned(),
             search_path: self.variable("PATH").cloned(),
         };
         let cache = cache_folder_of(std::env::consts::OS, &|name| self.variable(name).cloned());

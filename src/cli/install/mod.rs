@@ -12,8 +12,8 @@ use thiserror::Error;
 pub(super) use place::Placed;
 
 use super::tell;
-use crate::packages::VERSION;
-use crate::scripted::PROVIDER_NAME;
+use crate::identity::VERSION;
+use denobridge_scripts::scripted::PROVIDER_NAME;
 
 /// Arguments of `denobridge install`.
 #[derive(Debug, Args)]

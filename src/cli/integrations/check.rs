@@ -14,9 +14,9 @@ use thiserror::Error;
 
 use super::events::{Event, Events, EventsError};
 use super::{Check, show};
-use crate::children::Watcher;
+use crate::identity::VERSION;
 use crate::integrations::ProcessLauncher;
-use crate::packages::VERSION;
+use denobridge_process::children::Watcher;
 
 /// Why nothing was asked.
 #[derive(Debug, Error)]

@@ -9,11 +9,11 @@ use serde_json::{Value as Json, json};
 
 use super::printer::Printer;
 use super::{Failure, input, names};
-use crate::deno::program::Search;
-use crate::deno::{DenoSource, ScriptError, ScriptErrorKind};
-use crate::scripted::{Owner, Runtime, ScriptedOptions};
 use crate::typed::folder::{self, MANIFEST};
 use crate::typed::{self, Collector, CollectorOptions, ScriptPackage};
+use denobridge_deno::program::Search;
+use denobridge_deno::{DenoSource, ScriptError, ScriptErrorKind};
+use denobridge_scripts::scripted::{Owner, Runtime, ScriptedOptions};
 
 /// The nearest directory above `script` that has a manifest.
 pub fn package_root(script: &Path) -> Option<PathBuf> {

@@ -14,7 +14,7 @@ use serde_json::Value as Json;
 use super::redactor::Redactor;
 use super::style::Style;
 use super::{diff, show};
-use crate::scripted::traffic;
+use denobridge_scripts::scripted::traffic;
 
 /// How much a [`Printer`] shows. Each level includes the previous one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,12 +8,12 @@ use jsonc_parser::cst::{CstInputValue, CstRootNode};
 use reqwest::Url;
 
 use super::{NewError, shell_word, write_error};
-use crate::deno::command::{ConfigurationFile, Location};
-use crate::deno::imports::{Imports, relative_url};
-use crate::deno::library::{self, CONFIG_MODULE, EXPORTS, FOLDER, NAME};
-use crate::files::{without_dots, write_if_changed};
 use crate::typed::config_type;
 use crate::typed::folder::Manifest;
+use denobridge_deno::command::{ConfigurationFile, Location};
+use denobridge_deno::imports::{Imports, relative_url};
+use denobridge_deno::library::{self, CONFIG_MODULE, EXPORTS, FOLDER, NAME};
+use denobridge_process::files::{without_dots, write_if_changed};
 
 /// `denobridge new sdk`: brings the copy in `folder` and the import map up to date. Returns the report.
 pub(super) fn update(folder: &Path) -> Result<String, NewError> {

@@ -15,9 +15,9 @@ use clap::{Args, Subcommand};
 use thiserror::Error;
 
 use super::tell;
-pub(crate) use crate::deno::library::FOLDER as LIBRARY_FOLDER;
 use crate::typed::TypedError;
 use crate::typed::folder::FolderError;
+pub(crate) use denobridge_deno::library::FOLDER as LIBRARY_FOLDER;
 
 /// Arguments of `denobridge new`.
 #[derive(Debug, Args)]

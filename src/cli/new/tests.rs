@@ -4,7 +4,7 @@ use clap::Parser;
 use serde_json::json;
 
 use super::*;
-use crate::deno::testing::deno;
+use denobridge_test_support::deno;
 
 fn new(folder: &Path, words: &[&str]) -> Result<String, NewError> {
     #[derive(Parser)]

@@ -7,8 +7,8 @@ use denobridge_core::url::redact_urls;
 use tokio_util::sync::CancellationToken;
 
 use crate::cli::local::package::Settings;
-use crate::deno::command::{Location, NO_CONFIG};
 use crate::typed::Outcome;
+use denobridge_deno::command::{Location, NO_CONFIG};
 
 /// A script and the result of requesting its schema.
 pub(super) struct Described {

@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 use super::arguments::Kind;
 use super::{Run, Target};
 use crate::cli::local::{self, Failure, input};
-use crate::scripted::{self, ScriptedOptions};
+use denobridge_scripts::scripted::{self, ScriptedOptions};
 
 pub(super) async fn target(run: &Run<'_>, kind: Kind) -> Result<Target, Failure> {
     let Run { arguments, inputs, .. } = run;

@@ -28,8 +28,8 @@ use super::local::interrupt::Interrupts;
 use super::local::printer::Printer;
 use super::local::style::Style;
 use super::local::{self, Failure};
-use crate::scripted::{self, Runtime};
 use arguments::{Inputs, Kind, Only};
+use denobridge_scripts::scripted::{self, Runtime};
 use session::Session;
 use state_file::StateFile;
 

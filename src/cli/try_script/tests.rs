@@ -9,9 +9,9 @@ use serde_json::{Value as Json, json};
 use tokio_util::sync::CancellationToken;
 
 use super::{Arguments, Interrupts, Printer, Style, run_with};
-use crate::children::{Watcher, WatcherProgram};
-use crate::deno::testing::deno;
-use crate::scripted::Runtime;
+use denobridge_process::children::{Watcher, WatcherProgram};
+use denobridge_scripts::scripted::Runtime;
+use denobridge_test_support::deno;
 
 #[derive(Parser)]
 struct CommandLine {

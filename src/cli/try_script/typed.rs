@@ -13,9 +13,9 @@ use super::describe::{Described, file_name};
 use super::{Run, Target};
 use crate::cli::local::package::{PermissionHint, Settings, package_root};
 use crate::cli::local::{self, Failure, input, names};
-use crate::deno::command::Location;
 use crate::typed::folder::Manifest;
 use crate::typed::{self, Description, Outcome, PackageScript, ScriptPackage};
+use denobridge_deno::command::Location;
 
 /// The package name when no manifest declares one.
 const DEFAULT_NAME: &str = "script";

@@ -7,9 +7,9 @@ use denobridge_registry::Platform;
 use super::super::install::Placed;
 use super::super::install::place::place as place_program;
 use super::{Arguments, WrapError};
-use crate::files;
 use crate::sidecar::Sidecar;
 use crate::wrapped::Wrapped;
+use denobridge_process::files;
 
 /// What was put where.
 pub(super) struct There {
@@ -32,7 +32,7 @@ pub(super) fn place(arguments: &Arguments, wrapped: &Wrapped) -> Result<There, W
     let ours = std::env::current_exe().map_err(failed(program.clone()))?;
     let placed = place_program(&ours, &program, arguments.copy).map_err(failed(program.clone()))?;
     let sidecar = folder.join(Sidecar::file_name(name));
-    files::write_aside(&sidecar, wrapped.sidecar().as_bytes()).map_err(failed(sidecar))?;
+    files::write_atomically(&sidecar, wrapped.sidecar().as_bytes()).map_err(failed(sidecar))?;
     Ok(There { mirror, folder, program, placed })
 }
 

@@ -1,0 +1,112 @@
+//! [Import maps](https://html.spec.whatwg.org/multipage/webappapis.html#import-maps) with absolute URLs, which can be
+//! stored in any folder.
+
+use std::collections::BTreeMap;
+
+use reqwest::Url;
+use serde::Serialize;
+use serde_json::Value as Json;
+
+/// Targets by specifier. `None` blocks the import.
+type Specifiers = BTreeMap<String, Option<String>>;
+
+/// An import map.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct ImportMap {
+    imports: Specifiers,
+    scopes: BTreeMap<String, Specifiers>,
+}
+
+impl ImportMap {
+    /// Reads `imports` and `scopes` of the document at `base`.
+    pub fn parse(document: &Json, base: &Url) -> Self {
+        let specifiers = |object: &Json| -> Specifiers {
+            let entries = object.as_object().into_iter().flatten();
+            entries.map(|(key, target)| (absolute(key, base), target.as_str().map(|url| absolute(url, base)))).collect()
+        };
+        let scopes = document["scopes"].as_object().into_iter().flatten();
+        let scopes = scopes.filter_map(|(scope, object)| Some((base.join(scope).ok()?.into(), specifiers(object))));
+        Self { imports: specifiers(&document["imports"]), scopes: scopes.collect() }
+    }
+
+    /// Makes `"zod": "npm:zod"` cover `zod/mini`, as Deno does in `deno.json` but not in a standalone map.
+    pub fn with_package_subpaths(mut self) -> Self {
+        for specifiers in self.tables() {
+            for (key, target) in specifiers.clone() {
+                if let Some((scheme @ ("jsr" | "npm"), package)) = target.as_deref().and_then(|url| url.split_once(':'))
+                    && !key.ends_with('/')
+                {
+                    let prefix = format!("{scheme}:/{}/", package.trim_matches('/'));
+                    specifiers.entry(format!("{key}/")).or_insert(Some(prefix));
+                }
+            }
+        }
+        self
+    }
+
+    /// Applies the imports of a workspace member to the modules in its folder.
+    pub fn add_member(&mut self, folder: Url, member: Self) {
+        self.scopes.entry(folder.into()).or_default().extend(member.imports);
+    }
+
+    /// Replaces each target for which `replacement` returns another.
+    pub fn redirect(&mut self, replacement: impl Fn(&str) -> Option<String>) {
+        for target in self.tables().flat_map(BTreeMap::values_mut).flatten() {
+            if let Some(replacement) = replacement(target) {
+                *target = replacement;
+            }
+        }
+    }
+
+    /// Maps a specifier that has no entry yet.
+    pub fn insert_default(&mut self, specifier: String, target: String) {
+        self.imports.entry(specifier).or_insert(Some(target));
+    }
+
+    /// Maps a specifier for one module.
+    pub fn insert_scoped(&mut self, module: &Url, specifier: &str, target: String) {
+        self.scopes.entry(module.to_string()).or_default().insert(specifier.to_owned(), Some(target));
+    }
+
+    /// Resolves an import of `module`. An unmapped bare specifier is returned unchanged.
+    pub fn resolve(&self, specifier: &str, module: &Url) -> String {
+        let specifier = absolute(specifier, module);
+        let tables = matches(&self.scopes, module.as_str()).map(|(table, _)| table).chain([&self.imports]);
+        let entry = tables.flat_map(|table| matches(table, &specifier)).next();
+        let mapped = entry.and_then(|(target, rest)| Some(format!("{}{rest}", target.as_ref()?)));
+        mapped.unwrap_or(specifier)
+    }
+
+    /// The map for a file at `base`, with relative paths.
+    pub fn relative_to(self, base: &Url) -> Self {
+        let relative = |text: String| Url::parse(&text).ok().and_then(|url| relative_url(base, &url)).unwrap_or(text);
+        let table = |table: Specifiers| -> Specifiers {
+            table.into_iter().map(|(key, target)| (relative(key), target.map(relative))).collect()
+        };
+        let scopes = self.scopes.into_iter().map(|(scope, specifiers)| (relative(scope), table(specifiers)));
+        Self { imports: table(self.imports), scopes: scopes.collect() }
+    }
+
+    fn tables(&mut self) -> impl Iterator<Item = &mut Specifiers> {
+        self.scopes.values_mut().chain([&mut self.imports])
+    }
+}
+
+/// The entries whose key is `name` or a folder of it, longest first, each with the rest of `name`.
+fn matches<'a, T>(entries: &'a BTreeMap<String, T>, name: &'a str) -> impl Iterator<Item = (&'a T, &'a str)> {
+    entries.iter().rev().filter_map(move |(key, value)| {
+        let rest = name.strip_prefix(key.as_str())?;
+        (rest.is_empty() || key.ends_with('/')).then_some((value, rest))
+    })
+}
+
+/// The specifier with which the file at `base` refers to `target`; `None` if they have different origins.
+pub fn relative_url(base: &Url, target: &Url) -> Option<String> {
+    let path = base.make_relative(target)?;
+    Some(if path.starts_with("../") { path } else { format!("./{}", path.trim_start_matches('/')) })
+}
+
+fn absolute(specifier: &str, base: &Url) -> String {
+    let is_path = ["/", "./", "../"].iter().any(|prefix| specifier.starts_with(prefix));
+    base.join(specifier).ok().filter(|_| is_path).map_or_else(|| specifier.to_owned(), String::from)
+}

@@ -1,0 +1,145 @@
+//! The Deno flags that a script needs to resolve its imports.
+//!
+//! Most scripts need none. There are two exceptions:
+//! - A script imports the embedded [`library`] by name. Deno accepts only one import map, so it gets a copy of the
+//!   project's map with the library added.
+//! - A script inside a Node.js project imports an `npm:` package that the project has not installed. Deno would look only
+//!   in `node_modules`, so a flag selects its global cache.
+
+mod map;
+mod node;
+mod project;
+mod scan;
+mod standalone;
+#[cfg(test)]
+mod tests;
+
+use std::ffi::OsString;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use reqwest::Url;
+use sha2::{Digest as _, Sha256};
+
+use self::map::ImportMap;
+pub use self::map::relative_url;
+use self::project::Project;
+use self::scan::Scan;
+use super::command::{self, ConfigurationFile, Location, Mode, Permissions};
+use super::library::{self, EXPORTS, NAME};
+use denobridge_process::files::write_if_changed;
+
+/// Version requirements that are mapped in advance, for modules that cannot be scanned.
+const VERSIONS: [&str; 10] = ["", "@*", "@0", "@^0", "@0.1", "@^0.1", "@~0.1", "@0.1.0", "@^0.1.0", "@~0.1.0"];
+
+/// [`command::arguments`] for a script that runs in `directory`, with the flags that its imports need.
+pub fn script_arguments(
+    mode: Mode,
+    script: &Location,
+    configuration: &ConfigurationFile,
+    permissions: &Permissions,
+    directory: &Path,
+) -> io::Result<Vec<OsString>> {
+    let configuration = configuration.in_mode(mode, script);
+    let mut arguments = command::arguments(mode, script, &configuration, &Permissions::default());
+    let flags = [permissions.flags(directory), Imports::of_script(&configuration, script).flags()?];
+    let before_script = arguments.len() - 1;
+    arguments.splice(before_script..before_script, flags.concat());
+    Ok(arguments)
+}
+
+/// The imports of scripts that share a Deno configuration.
+pub struct Imports {
+    project: Project,
+    scan: Scan,
+}
+
+impl Imports {
+    /// Scans scripts. Deno searches for its configuration from `folder`, which remote scripts do not have.
+    pub fn new(configuration: &ConfigurationFile, folder: Option<&Path>, scripts: &[Location]) -> Self {
+        let project = Project::find(configuration, folder);
+        Self { scan: Scan::new(&project, scripts), project }
+    }
+
+    /// Scans a script that is Deno's main module.
+    pub fn of_script(configuration: &ConfigurationFile, script: &Location) -> Self {
+        Self::new(configuration, script.file().and_then(Path::parent), std::slice::from_ref(script))
+    }
+
+    /// The configuration that applies to the scripts.
+    pub fn project(&self) -> &Project {
+        &self.project
+    }
+
+    /// Whether a script imports an `npm:` package that Deno would fail to find in `node_modules`.
+    pub fn needs_npm_cache(&self) -> bool {
+        self.project.defaults_to_node_modules()
+            && self.scan.npm.iter().any(|import| !node::satisfies(&import.module, &import.specifier))
+    }
+
+    /// Whether a script imports a package that is installed in `node_modules`.
+    pub fn uses_node_modules(&self) -> bool {
+        self.scan.npm.iter().chain(&self.scan.bare).any(|import| node::satisfies(&import.module, &import.specifier))
+    }
+
+    /// The specifiers that resolve to the embedded library, each with the library file that it refers to.
+    pub fn library_imports(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.scan.library.iter().map(|(import, file)| (import.specifier.as_str(), file.as_str()))
+    }
+
+    /// The flags for `deno run`, `serve`, `info` and `cache`.
+    pub fn flags(&self) -> io::Result<Vec<OsString>> {
+        let mut flags = Vec::new();
+        if let Some(map) = self.import_map()? {
+            flags.extend(["--import-map".into(), map.into()]);
+        }
+        if self.needs_npm_cache() {
+            flags.push("--node-modules-dir=none".into());
+            if self.project.config.is_none() {
+                // Leave no deno.lock in a project that does not use Deno.
+                flags.push("--no-lock".into());
+            }
+        }
+        Ok(flags)
+    }
+
+    fn import_map(&self) -> io::Result<Option<PathBuf>> {
+        let imports = &self.scan.library;
+        match &self.project.map {
+            Ok(map) if !imports.is_empty() => self.write_map(map.clone()).map(Some).map_err(|error| {
+                io::Error::other(format!(
+                    "cannot write {NAME} to the cache: {error}\nhint: set DENOBRIDGE_CACHE to a writable folder"
+                ))
+            }),
+            // A script that is not known to use the library must run without a writable cache.
+            Ok(map) if self.scan.is_incomplete => Ok(self.write_map(map.clone()).ok()),
+            Err(error) if imports.iter().any(|(import, _)| !import.specifier.starts_with(NAME)) => {
+                Err(io::Error::other(format!(
+                    "cannot add {NAME} to the import map: {error}\nhint: use a valid, local import map"
+                )))
+            }
+            _ => Ok(None),
+        }
+    }
+
+    /// Adds the library to `map` and stores both in the cache.
+    fn write_map(&self, mut map: ImportMap) -> io::Result<PathBuf> {
+        let folder = library::extract()?;
+        let base = Url::from_directory_path(&folder).map_err(|()| io::Error::other("invalid cache path"))?;
+        let url = |module: &str| format!("{base}{module}");
+        map.redirect(|target| library::module_of(target).map(url));
+        for name in VERSIONS.iter().map(|version| format!("jsr:{NAME}{version}")).chain([NAME.to_owned()]) {
+            for export in &EXPORTS {
+                map.insert_default(format!("{name}{}", export.subpath), url(export.file));
+            }
+        }
+        // A module's own scope also takes precedence over the scopes that Deno adds for workspace members.
+        for (import, module) in &self.scan.library {
+            map.insert_scoped(&import.module, &import.specifier, url(module));
+        }
+        let json = serde_json::to_vec(&map)?;
+        let path = folder.join("import-maps").join(format!("{}.json", hex::encode(&Sha256::digest(&json)[..8])));
+        write_if_changed(&path, &json)?;
+        Ok(path)
+    }
+}

@@ -1,0 +1,135 @@
+//! The configuration files that Deno applies to a script.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use globset::GlobBuilder;
+use jsonc_parser::ParseOptions;
+use reqwest::Url;
+use serde_json::Value as Json;
+
+use super::map::ImportMap;
+use crate::command::ConfigurationFile;
+use denobridge_process::files::without_dots;
+
+/// The nearest folder with a `deno.json` or `package.json`, together with its workspace.
+pub struct Project {
+    /// The folder; `None` if no configuration applies.
+    pub folder: Option<PathBuf>,
+    /// The folder's Deno configuration, or else its workspace's.
+    pub config: Option<PathBuf>,
+    /// Whether the folder or its workspace is a Node.js project.
+    pub has_package_json: bool,
+    /// The Deno configuration of the workspace, or of the folder outside of one.
+    pub(super) root_config: Option<PathBuf>,
+    settings: Json,
+    pub(super) map: io::Result<ImportMap>,
+}
+
+impl Project {
+    /// Repeats Deno's search, which starts in the absolute folder `start`.
+    pub fn find(configuration: &ConfigurationFile, start: Option<&Path>) -> Self {
+        let (folder, config) = match (configuration, start.map(without_dots)) {
+            (ConfigurationFile::File(file), _) => (file.parent().map(without_dots), Some(without_dots(file))),
+            (ConfigurationFile::Discovered, Some(start)) => {
+                let folder = start.ancestors().find(|folder| config_in(folder).is_some() || is_node_project(folder));
+                (folder.map(Path::to_owned), folder.and_then(config_in))
+            }
+            _ => (None, None),
+        };
+        let workspace = folder.as_deref().and_then(workspace_of);
+        let root_config = workspace.map_or_else(|| config.clone(), config_in);
+        let map = import_map(root_config.as_deref()).and_then(|mut map| {
+            if let Some(Ok(member)) = workspace.and(folder.as_deref()).map(Url::from_directory_path) {
+                map.add_member(member, import_map(config.as_deref())?);
+            }
+            Ok(map)
+        });
+        Self {
+            has_package_json: folder.as_deref().into_iter().chain(workspace).any(is_node_project),
+            settings: settings(root_config.as_deref()),
+            config: config.or_else(|| root_config.clone()),
+            folder,
+            root_config,
+            map,
+        }
+    }
+
+    /// The file that holds the project's `imports`: its configuration, or the local import map that it names.
+    pub fn import_map_file(&self) -> Option<PathBuf> {
+        let config = self.config.as_deref()?;
+        map_file(config, &settings(Some(config))).ok()
+    }
+
+    /// The lock file that Deno uses, which may not exist yet.
+    pub fn lock_file(&self) -> Option<PathBuf> {
+        let lock = &self.settings["lock"];
+        let name = lock.as_str().or(lock["path"].as_str()).unwrap_or("deno.lock");
+        Some(without_dots(&self.root_config.as_deref()?.parent()?.join(name)))
+    }
+
+    /// Whether Deno takes npm packages from `node_modules` only because it finds a `package.json`.
+    pub(super) fn defaults_to_node_modules(&self) -> bool {
+        self.has_package_json && self.settings["nodeModulesDir"].is_null() && self.settings["vendor"] != true
+    }
+}
+
+/// Reads JSON that may have comments and trailing commas.
+fn read_jsonc(path: &Path) -> io::Result<Json> {
+    let parse = |text: String| {
+        jsonc_parser::parse_to_serde_value(text.trim_start_matches('\u{feff}'), &ParseOptions::default())
+            .map_err(io::Error::other)
+    };
+    fs::read_to_string(path).and_then(parse).map_err(|error| io::Error::other(format!("{}: {error}", path.display())))
+}
+
+/// An invalid file counts as empty, because Deno reports it.
+pub(super) fn settings(file: Option<&Path>) -> Json {
+    file.and_then(|file| read_jsonc(file).ok()).unwrap_or_default()
+}
+
+fn config_in(folder: &Path) -> Option<PathBuf> {
+    ["deno.json", "deno.jsonc"].into_iter().map(|name| folder.join(name)).find(|file| file.is_file())
+}
+
+fn is_node_project(folder: &Path) -> bool {
+    folder.join("package.json").is_file()
+}
+
+/// The root of the Deno or npm workspace that lists `folder` as a member.
+fn workspace_of(folder: &Path) -> Option<&Path> {
+    folder.ancestors().skip(1).find(|root| {
+        let (deno, node) = (settings(config_in(root).as_deref()), settings(Some(&root.join("package.json"))));
+        let lists = [&deno["workspace"], &deno["workspace"]["members"], &node["workspaces"]];
+        let member = folder.strip_prefix(root).unwrap_or(folder);
+        lists.into_iter().filter_map(Json::as_array).flatten().filter_map(Json::as_str).any(|pattern| {
+            let glob = GlobBuilder::new(pattern.trim_start_matches("./").trim_end_matches('/'))
+                .literal_separator(true)
+                .build();
+            glob.is_ok_and(|glob| glob.compile_matcher().is_match(member))
+        })
+    })
+}
+
+/// Deno ignores `importMap` in a configuration that has `imports` or `scopes`.
+fn map_file(config: &Path, settings: &Json) -> io::Result<PathBuf> {
+    match settings["importMap"].as_str() {
+        Some(map) if settings["imports"].is_null() && settings["scopes"].is_null() => {
+            let url = file_url(config)?.join(map).ok().filter(|url| url.scheme() == "file");
+            let file = url.and_then(|url| url.to_file_path().ok());
+            file.ok_or_else(|| io::Error::other(format!("`importMap` in {} is not a local file", config.display())))
+        }
+        _ => Ok(config.to_owned()),
+    }
+}
+
+fn import_map(config: Option<&Path>) -> io::Result<ImportMap> {
+    let Some(config) = config else { return Ok(ImportMap::default()) };
+    let file = map_file(config, &read_jsonc(config)?)?;
+    let map = ImportMap::parse(&read_jsonc(&file)?, &file_url(&file)?);
+    Ok(if file == config { map.with_package_subpaths() } else { map })
+}
+
+fn file_url(path: &Path) -> io::Result<Url> {
+    Url::from_file_path(path).map_err(|()| io::Error::other(format!("{} is not an absolute path", path.display())))
+}

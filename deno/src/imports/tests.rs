@@ -1,0 +1,99 @@
+//! Runs Deno with the computed flags. `--cached-only` turns any download into a failure.
+
+use std::process::Command;
+
+use super::*;
+use denobridge_test_support::deno;
+
+const SCRIPT: &str = "my app/main.ts";
+
+fn project(files: &[(&str, &str)]) -> (tempfile::TempDir, Location) {
+    let folder = tempfile::tempdir().unwrap();
+    for (name, text) in files {
+        write_if_changed(&folder.path().join(name), text.as_bytes()).unwrap();
+    }
+    let script = Location::File(folder.path().join("my app/..").join(SCRIPT));
+    (folder, script)
+}
+
+fn flags(files: &[(&str, &str)]) -> io::Result<Vec<OsString>> {
+    let (_folder, script) = project(files);
+    Imports::of_script(&ConfigurationFile::Discovered, &script).flags()
+}
+
+#[track_caller]
+fn assert_runs(files: &[(&str, &str)]) {
+    let (_folder, script) = project(files);
+    let mut arguments =
+        script_arguments(Mode::Run, &script, &ConfigurationFile::Discovered, &Permissions::default(), Path::new("."))
+            .unwrap();
+    arguments.insert(1, "--cached-only".into());
+    let output = Command::new(deno()).args(arguments).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}
+
+#[test]
+fn every_spelling_resolves_without_a_configuration() {
+    assert_runs(&[
+        (SCRIPT, "import '@denobridge/script-sdk'; import 'jsr:@denobridge/script-sdk/compat'; import '../shared.ts';"),
+        ("shared.ts", "export { resource } from\n  \"jsr:@denobridge/script-sdk@^0.1.7/testing\";"),
+    ]);
+}
+
+#[test]
+fn modules_that_cannot_be_scanned_resolve_the_library() {
+    assert_runs(&[(SCRIPT, "import 'data:text/javascript,import%22jsr:@denobridge/script-sdk@^0.1%22';")]);
+}
+
+#[test]
+fn the_project_import_map_still_applies() {
+    let map = r#"{
+        "imports": { "sdk": "jsr:@denobridge/script-sdk@^0.1", "lib/": "./lib/" },
+        "scopes": { "./lib/": { "scoped": "./scoped.ts" } }
+    }"#;
+    let code = [(SCRIPT, "import 'lib/a.ts';"), ("lib/a.ts", "import 'sdk'; import 'scoped';"), ("scoped.ts", "")];
+    assert_runs(&[&code[..], &[("deno.json", map)]].concat());
+    let config = "// A comment.\n{ \"importMap\": \"../map.json\", \"fmt\": { \"lineWidth\": 100 }, }";
+    assert_runs(&[&code[..], &[("my app/deno.jsonc", config), ("map.json", map)]].concat());
+}
+
+#[test]
+fn workspace_maps_still_apply() {
+    assert_runs(&[
+        ("deno.json", r#"{ "workspace": ["./my app", "./other"], "imports": { "root": "./root.ts" } }"#),
+        ("my app/deno.json", r#"{ "imports": { "sdk": "jsr:@denobridge/script-sdk" } }"#),
+        (SCRIPT, "import 'root'; import 'sdk/testing'; import '@acme/other';"),
+        ("root.ts", ""),
+        ("other/deno.json", r#"{ "name": "@acme/other", "exports": "./mod.ts" }"#),
+        ("other/mod.ts", "import '@denobridge/script-sdk';"),
+    ]);
+}
+
+#[test]
+fn a_project_copy_takes_precedence() {
+    let config = r#"{ "imports": { "@denobridge/script-sdk": "./denobridge-sdk/mod.ts" } }"#;
+    assert!(flags(&[("deno.json", config), (SCRIPT, "import '@denobridge/script-sdk';")]).unwrap().is_empty());
+}
+
+#[test]
+fn a_remote_import_map_does_not_cause_a_download_of_the_library() {
+    let config = r#"{ "importMap": "https://example.invalid/map.json" }"#;
+    let error = flags(&[("deno.json", config), (SCRIPT, "import 'jsr:@denobridge/script-sdk';")]).unwrap_err();
+    assert!(error.to_string().contains("is not a local file"), "{error}");
+}
+
+#[test]
+fn node_modules_is_bypassed_only_for_packages_that_it_lacks() {
+    let installed = ("node_modules/@acme/api/package.json", r#"{ "name": "@acme/api", "version": "3.2.1" }"#);
+    for (specifier, is_bypassed) in [
+        ("@acme/api", false),
+        ("npm:@acme/api", false),
+        ("npm:@acme/api@3/client", false),
+        ("npm:@acme/api@3.1", true),
+        ("npm:@acme/api@^4", true),
+        ("npm:zod", true),
+    ] {
+        let flags = flags(&[("package.json", "{}"), installed, (SCRIPT, &format!("import '{specifier}';"))]).unwrap();
+        assert_eq!(flags.contains(&"--node-modules-dir=none".into()), is_bypassed, "{specifier}");
+    }
+}

@@ -1,0 +1,112 @@
+//! The script library (`script-sdk/`), embedded in the binary because it is not published in a registry.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+
+use include_dir::{Dir, DirEntry, include_dir};
+use sha2::{Digest as _, Sha256};
+
+use super::install::cache_folder;
+use denobridge_process::files::{without_dots, write_if_changed};
+
+/// The name that scripts import.
+pub const NAME: &str = "@denobridge/script-sdk";
+/// The folder that holds a project's own copy.
+pub const FOLDER: &str = "denobridge-sdk";
+/// The module that declares the type of the provider's configuration.
+pub const CONFIG_MODULE: &str = "src/config.ts";
+
+/// An entry point of the library.
+pub struct Export {
+    /// The part of an import specifier after the name.
+    pub subpath: &'static str,
+    /// The module, relative to the library's folder.
+    pub file: &'static str,
+    source: &'static [u8],
+}
+
+/// The `exports` of `script-sdk/deno.json`.
+pub static EXPORTS: [Export; 5] = [
+    Export { subpath: "", file: "mod.ts", source: include_bytes!("../../script-sdk/mod.ts") },
+    Export { subpath: "/compat", file: "compat.ts", source: include_bytes!("../../script-sdk/compat.ts") },
+    Export {
+        subpath: "/integration",
+        file: "integration.ts",
+        source: include_bytes!("../../script-sdk/integration.ts"),
+    },
+    Export { subpath: "/jsocket", file: "jsocket.ts", source: include_bytes!("../../script-sdk/jsocket.ts") },
+    Export { subpath: "/testing", file: "testing.ts", source: include_bytes!("../../script-sdk/testing.ts") },
+];
+
+static SOURCES: Dir<'static> = include_dir!("$CARGO_MANIFEST_DIR/../script-sdk/src");
+
+/// A digest of the library's source code.
+pub static DIGEST: LazyLock<String> = LazyLock::new(|| {
+    let digest = files().iter().fold(Sha256::new(), |digest, (_, source)| digest.chain_update(source));
+    hex::encode(&digest.finalize()[..8])
+});
+
+/// Every module, with its path relative to the library's folder.
+pub fn files() -> Vec<(PathBuf, &'static [u8])> {
+    let mut files: Vec<_> = EXPORTS.iter().map(|export| (PathBuf::from(export.file), export.source)).collect();
+    let mut pending: Vec<_> = SOURCES.entries().iter().collect();
+    while let Some(entry) = pending.pop() {
+        match entry {
+            DirEntry::Dir(folder) => pending.extend(folder.entries()),
+            DirEntry::File(file) => files.push((Path::new("src").join(file.path()), file.contents())),
+        }
+    }
+    files
+}
+
+/// The folder of the copy in the user's cache.
+pub fn cached_folder() -> io::Result<PathBuf> {
+    let cache = cache_folder().ok_or_else(|| io::Error::other("the user has no cache folder"))?;
+    Ok(without_dots(&std::path::absolute(cache)?).join("script-sdk").join(&*DIGEST))
+}
+
+/// Writes the copy in the user's cache, or repairs it, and returns its folder.
+pub(crate) fn extract() -> io::Result<PathBuf> {
+    let folder = cached_folder()?;
+    for (path, source) in files() {
+        write_if_changed(&folder.join(path), source)?;
+    }
+    Ok(folder)
+}
+
+/// The file that an import specifier refers to, if it names the library in any registry and version.
+///
+/// An unknown subpath is returned as a file name, so that the import fails without a request to the registry.
+pub fn module_of(specifier: &str) -> Option<&str> {
+    let name = ["jsr:/", "jsr:", "npm:/", "npm:"].iter().find_map(|scheme| specifier.strip_prefix(scheme));
+    let rest = name.unwrap_or(specifier).strip_prefix(NAME)?;
+    let (version, subpath) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    if !version.is_empty() && !version.starts_with('@') {
+        return None;
+    }
+    let export = EXPORTS.iter().find(|export| export.subpath == subpath);
+    Some(export.map_or(subpath.trim_start_matches('/'), |export| export.file))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value as Json, json};
+
+    use super::*;
+
+    #[test]
+    fn exports_match_the_library_manifest() {
+        let manifest: Json = serde_json::from_str(include_str!("../../script-sdk/deno.json")).unwrap();
+        let exports =
+            EXPORTS.iter().map(|export| (format!(".{}", export.subpath), json!(format!("./{}", export.file))));
+        assert_eq!(manifest["exports"], exports.collect::<Json>());
+    }
+
+    #[test]
+    fn similar_names_are_not_the_library() {
+        assert_eq!(module_of("jsr:/@denobridge/script-sdk@~0.1.3/testing"), Some("testing.ts"));
+        assert_eq!(module_of("jsr:@denobridge/script-sdk-extras"), None);
+        assert_eq!(module_of("./@denobridge/script-sdk"), None);
+    }
+}

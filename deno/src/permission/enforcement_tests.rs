@@ -1,0 +1,199 @@
+//! Checks random permission sets against the oldest and the newest supported Deno.
+//!
+//! The property: an operation succeeds exactly when some grant matches it and no denial does. Tables list the operations that
+//! each entry matches, so the expectation does not depend on the code under test.
+
+use std::collections::BTreeSet;
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
+
+use rand::rngs::StdRng;
+use rand::seq::SliceRandom as _;
+use rand::{Rng as _, SeedableRng as _};
+use serde_json::json;
+
+use crate::testing::{Bench, deno};
+use crate::version::{MINIMUM, version_of};
+use crate::{CallOptions, Limits, Permissions, ScriptSpec};
+
+/// Kinds, a target (empty for all targets), and the probed targets that it matches.
+type Row = (&'static str, &'static str, &'static str);
+
+const EVERY_VERSION: &[Row] = &[
+    ("read write ffi", "", "a/f a/b/f ab/f"),
+    ("read write ffi", ".", "a/f a/b/f ab/f"),
+    ("read write ffi", "a", "a/f a/b/f"),
+    ("read write ffi", "$DIR/a/b/", "a/b/f"),
+    ("read write ffi", "./ab/../a/f", "a/f"),
+    ("read write ffi", "ab,a/b/f", "ab/f a/b/f"),
+    ("env", "", "PROBE_A PROBE_AB PROBE_C"),
+    ("env", "PROBE_A", "PROBE_A"),
+    ("env", "PROBE_AB,PROBE_C", "PROBE_AB PROBE_C"),
+    ("net", "", "$ONE $TWO a.b.test:80 a.b.test:81 c.b.test:80"),
+    ("net", "127.0.0.1", "$ONE $TWO"),
+    ("net", "$ONE,a.b.test:80", "$ONE a.b.test:80"),
+    ("net", ":$PORT", "$TWO"),
+    ("net", "A.b.test", "a.b.test:80 a.b.test:81"),
+    ("sys", "", "uid gid"),
+    ("sys", "uid", "uid"),
+    ("sys", "gid", "gid"),
+    ("run", "", "$DIR/one $DIR/two"),
+    ("run", "$DIR/one", "$DIR/one"),
+    ("run", "./one,./two", "$DIR/one $DIR/two"),
+];
+
+const SINCE_2_4: &[Row] = &[
+    ("env", "PROBE_*", "PROBE_A PROBE_AB PROBE_C"),
+    ("env", "PROBE_A*", "PROBE_A PROBE_AB"),
+    ("net", "127.0.0.0/8", "$ONE $TWO"),
+    ("net import", "*.b.test", "a.b.test:80 a.b.test:81 c.b.test:80"),
+    ("net import", "*.b.test:80", "a.b.test:80 c.b.test:80"),
+    ("import", "", "a.b.test:80 a.b.test:81 c.b.test:80"),
+    ("import", "a.b.test", "a.b.test:80 a.b.test:81"),
+];
+
+struct Entry {
+    text: String,
+    matches: Vec<String>,
+}
+
+/// Files, programs, variables and listeners for the script to probe.
+struct Sandbox {
+    bench: Bench,
+    spec: ScriptSpec,
+    directory: PathBuf,
+    listeners: [TcpListener; 2],
+}
+
+impl Sandbox {
+    fn new(deno: PathBuf) -> Self {
+        let bench = Bench::new(Limits::default());
+        let directory = bench.folder.path().canonicalize().unwrap();
+        for folder in ["a", "a/b", "ab"] {
+            std::fs::create_dir(directory.join(folder)).unwrap();
+            std::fs::write(directory.join(folder).join("f"), "").unwrap();
+        }
+        for name in ["one", "two"] {
+            denobridge_registry_testing::write_executable(&directory.join(name), "#!/bin/sh\n").unwrap();
+        }
+        std::fs::write(directory.join("probe.ts"), include_str!("probe.ts")).unwrap();
+        let mut spec = bench.script(r#"case "probe": return (await import("./probe.ts")).run(params.probes);"#);
+        spec.deno = deno.into();
+        spec.working_directory = Some(directory.clone());
+        // Cargo sets LD_LIBRARY_PATH, with which Deno refuses to run listed programs.
+        spec.inherited = crate::Inherited::Only(Vec::new());
+        spec.environment = ["PROBE_A", "PROBE_AB", "PROBE_C"].map(|name| (name.into(), "set".into())).into();
+        spec.environment.push(("DENO_DIR".into(), directory.join("cache").into()));
+        spec.environment.push(("DENO_NO_UPDATE_CHECK".into(), "1".into()));
+        Self { bench, spec, directory, listeners: [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap()) }
+    }
+
+    fn entries(&self, rows: &[Row]) -> Vec<Entry> {
+        let [one, two] = self.listeners.each_ref().map(|listener| listener.local_addr().unwrap());
+        let entry = |kind: &str, target: &str| {
+            format!("{kind}={target}")
+                .trim_end_matches('=')
+                .replace("$DIR", self.directory.to_str().unwrap())
+                .replace("$ONE", &one.to_string())
+                .replace("$TWO", &two.to_string())
+                .replace("$PORT", &two.port().to_string())
+        };
+        let entries = rows.iter().flat_map(|(kinds, target, matches)| {
+            kinds.split(' ').map(|kind| Entry {
+                text: entry(kind, target),
+                matches: matches.split(' ').map(|probed| entry(kind, probed)).collect(),
+            })
+        });
+        entries.collect()
+    }
+
+    async fn permitted(self, permissions: &Permissions, probes: impl serde::Serialize) -> BTreeSet<String> {
+        let spec = ScriptSpec { permissions: permissions.clone(), ..self.spec };
+        let response =
+            self.bench.pool.call(&spec, "probe", &json!({ "probes": probes }), &CallOptions::default()).await;
+        self.bench.pool.shutdown().await;
+        let response = response.unwrap_or_else(|error| panic!("{permissions:?}: {error}"));
+        serde_json::from_value(response).unwrap()
+    }
+}
+
+fn matched<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> BTreeSet<String> {
+    entries.into_iter().flat_map(|entry| entry.matches.clone()).collect()
+}
+
+async fn check_random_sets(deno: PathBuf, rows: &[Row]) {
+    let seeds = std::env::var("DENOBRIDGE_TEST_PERMISSION_SEEDS").map_or(30, |count| count.parse().unwrap());
+    for seed in 0..seeds {
+        let sandbox = Sandbox::new(deno.clone());
+        let mut random = StdRng::seed_from_u64(seed);
+        let mut entries = sandbox.entries(rows);
+        entries.shuffle(&mut random);
+        let all = random.random_bool(0.2);
+        let [allow, deny] =
+            [0.4, 0.2].map(|chance| entries.iter().filter(|_| random.random_bool(chance)).collect::<Vec<_>>());
+        let texts = |entries: &[&Entry]| entries.iter().map(|entry| entry.text.clone()).collect();
+        let permissions = Permissions { all, allow: texts(&allow), deny: texts(&deny) };
+
+        let granted = if all { matched(&entries) } else { matched(allow) };
+        let permitted = sandbox.permitted(&permissions, matched(&entries)).await;
+        assert_eq!(permitted, &granted - &matched(deny), "seed {seed}: {permissions:?}");
+    }
+}
+
+fn oldest_deno() -> PathBuf {
+    let default = || denobridge_test_support::project().join(".tools/bin");
+    let path = std::env::var_os("DENOBRIDGE_TEST_TOOLS_BIN").map_or_else(default, PathBuf::from).join("deno-oldest");
+    assert!(path.is_file(), "{} is missing: run `cargo xtask tools`", path.display());
+    path
+}
+
+fn permissions(allow: &str, deny: &str) -> Permissions {
+    let list = |entries: &str| entries.split_terminator(';').map(str::to_owned).collect();
+    Permissions { all: false, allow: list(allow), deny: list(deny) }
+}
+
+#[tokio::test]
+async fn random_sets_are_enforced_by_the_oldest_deno() {
+    assert_eq!(version_of(&oldest_deno()).await.unwrap(), MINIMUM);
+    check_random_sets(oldest_deno(), EVERY_VERSION).await;
+}
+
+#[tokio::test]
+async fn random_sets_are_enforced_by_the_newest_deno() {
+    let is_recent = version_of(&deno()).await.unwrap() >= semver::Version::new(2, 4, 0);
+    check_random_sets(deno(), &[EVERY_VERSION, if is_recent { SINCE_2_4 } else { &[] }].concat()).await;
+}
+
+#[tokio::test]
+async fn shorthands_and_default_grants_respect_denials() {
+    let variables = ["env=PROBE_A", "env=PROBE_C"];
+    let imports = ["import=jsr.io:443", "import=esm.sh:443"];
+    for (deno, allow, deny, probes, expected) in [
+        (oldest_deno(), "all;env", "env=PROBE_A*", variables, Some("env=PROBE_C")),
+        (oldest_deno(), "env", "all", variables, None),
+        (deno(), "", "import", imports, None),
+        (deno(), "", "import=jsr.io", imports, Some("import=esm.sh:443")),
+        (deno(), "import=a.test", "import=a.test", imports, None),
+    ] {
+        let permitted = Sandbox::new(deno).permitted(&permissions(allow, deny), probes).await;
+        assert_eq!(Vec::from_iter(permitted), expected.as_slice(), "allow {allow}, deny {deny}");
+    }
+}
+
+#[test]
+fn entries_that_deno_would_misread_are_rejected() {
+    let folder = tempfile::tempdir().unwrap();
+    for name in ["Acme, Inc", "a/x,y,z", "b", "end,"] {
+        std::fs::create_dir_all(folder.path().join(name)).unwrap();
+    }
+    let error = |allow, deny| permissions(allow, deny).validate(folder.path()).unwrap_err().to_string();
+    for entry in ["read=Acme, Inc", "write=b,Acme, Inc/new/file,a", "ffi=a/x,y,z,b", "run=end,/tool"] {
+        assert!(error(entry, "").contains("at its comma") && error("", entry).contains("at its comma"), "{entry}");
+    }
+    for entry in ["env=A, B", "read=", "read=a,,b", "read=~/.ssh", "write=b,a/*"] {
+        assert!(error("", entry).starts_with("cannot deny"), "{entry}");
+    }
+    for entry in ["read=a,b", "read=/a,/b", "write=a/x,y", "env=a/x,y,z", "read=é,ü"] {
+        assert_eq!(permissions(entry, entry).validate(folder.path()), Ok(()));
+    }
+}

@@ -1,0 +1,77 @@
+//! Rejects permission entries that Deno would misread.
+
+use std::path::{Path, is_separator};
+
+use denobridge_core::{Diagnostic, cty};
+
+use crate::Permissions;
+
+/// The longest file name that common file systems allow, in characters.
+const LONGEST_NAME: usize = 255;
+
+/// An entry that would not have the effect that its author intended.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum InvalidPermission {
+    #[error(
+        "cannot apply the permission {entry:?}: Deno would split the path {path:?} at its comma\n\
+         hint: use a relative path or a parent directory without a comma, or write one entry per path"
+    )]
+    CommaInPath { entry: String, path: String },
+    #[error(
+        "cannot deny {0:?}: a value is empty, or starts or ends with a space\n\
+         hint: separate values with a single comma, or omit `=` to deny the whole permission"
+    )]
+    BlankInDenial(String),
+    #[error(
+        "cannot deny {0:?}: Deno does not expand `~` or `*` in a path\nhint: write the full path of a file or directory"
+    )]
+    PatternInDenial(String),
+}
+
+impl From<InvalidPermission> for Diagnostic {
+    fn from(error: InvalidPermission) -> Self {
+        Self::error("Invalid permission", error.to_string()).at(cty::Path::root().attribute("permissions"))
+    }
+}
+
+impl Permissions {
+    /// Validates user input for a script that runs in `directory`.
+    ///
+    /// Permissions in stored state are not validated, because the resource must remain possible to refresh and destroy.
+    pub fn validate(&self, directory: &Path) -> Result<(), InvalidPermission> {
+        for entry in self.allow.iter().filter(|_| !self.all).chain(&self.deny) {
+            if let Some(("read" | "write" | "ffi" | "run", targets)) = entry.split_once('=')
+                && let Some(path) =
+                    paths_with_comma(targets).find(|path| directory.join(path).symlink_metadata().is_ok())
+            {
+                return Err(InvalidPermission::CommaInPath { entry: entry.clone(), path: path.to_owned() });
+            }
+        }
+        for entry in &self.deny {
+            if let Some((_, targets)) = entry.split_once('=')
+                && targets.split(',').any(|target| target.is_empty() || target.trim() != target)
+            {
+                return Err(InvalidPermission::BlankInDenial(entry.clone()));
+            }
+            let is_pattern =
+                |path: &str| (path.starts_with('~') || path.contains('*')) && !directory.join(path).exists();
+            if let Some(("read" | "write" | "ffi" | "run", targets)) = entry.split_once('=')
+                && targets.split(',').any(is_pattern)
+            {
+                return Err(InvalidPermission::PatternInDenial(entry.clone()));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Every way to read consecutive values as one path, up to the end of the first component that contains a comma.
+fn paths_with_comma(targets: &str) -> impl Iterator<Item = &str> {
+    let commas = targets.match_indices(',').map(|(index, _)| index);
+    let starts = std::iter::once(0).chain(commas.clone().map(|comma| comma + 1));
+    starts.zip(commas).flat_map(move |(start, comma)| {
+        let name = targets[comma..].split(is_separator).next().unwrap_or_default();
+        let ends = name.char_indices().take(LONGEST_NAME).skip(1).filter(|(_, character)| *character == ',');
+        ends.map(|(index, _)| index).chain([name.len()]).map(move |end| &targets[start..comma + end])
+    })
+}

@@ -1,0 +1,42 @@
+//! Enforces `env=…` denials on old Deno versions, whose `Deno.env.toObject()` returns denied variables.
+
+use std::ffi::OsString;
+use std::path::Path;
+use std::process::Command;
+
+use semver::Version;
+
+use super::rule::Rule;
+use crate::Permissions;
+use crate::environment::is_needed;
+use crate::version::version_of;
+
+/// The oldest Deno that is known to hide denied variables itself.
+const HIDES_VARIABLES: Version = Version::new(2, 4, 0);
+
+impl Permissions {
+    /// Removes denied variables from the environment of an old Deno, except those that Deno itself needs.
+    pub async fn hide_denied_variables(&self, deno: &mut Command) {
+        let mut denials = Rule::parse(&self.deny);
+        denials.retain(|denial| denial.kind == "env" && denial.target.is_some());
+        if denials.is_empty() {
+            return;
+        }
+        let is_denied = |name: &OsString| {
+            let variable = Rule::new("env", Some(&name.to_string_lossy()));
+            !is_needed(name) && denials.iter().any(|denial| denial.covers(&variable, Path::new("")))
+        };
+        let denied: Vec<_> = std::env::vars_os()
+            .map(|(name, _)| name)
+            .chain(deno.get_envs().map(|(name, _)| name.to_owned()))
+            .filter(is_denied)
+            .collect();
+        let program = Path::new(deno.get_program());
+        if denied.is_empty() || version_of(program).await.is_ok_and(|version| version >= HIDES_VARIABLES) {
+            return;
+        }
+        for name in denied {
+            deno.env_remove(name);
+        }
+    }
+}

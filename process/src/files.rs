@@ -1,0 +1,69 @@
+//! What all that keep files for others have in common.
+
+use std::io::{self, Write as _};
+use std::path::{Component, Path, PathBuf};
+
+/// Writes a file that others may be reading: aside, in its folder, which must be there, and renamed.
+pub fn write_atomically(path: &Path, content: &[u8]) -> io::Result<()> {
+    let mut aside = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(Path::new(".")))?;
+    aside.write_all(content)?;
+    aside.persist(path).map(drop).map_err(|error| error.error)
+}
+
+/// Writes a file atomically unless it already has this content, and creates its folder. Returns whether it wrote.
+pub fn write_if_changed(path: &Path, content: &[u8]) -> io::Result<bool> {
+    if std::fs::read(path).is_ok_and(|present| present == content) {
+        return Ok(false);
+    }
+    let folder = path.parent().unwrap_or(Path::new("."));
+    std::fs::create_dir_all(folder)?;
+    // Unlike a default temporary file, this one gets the permissions of any new file.
+    let mut temporary = tempfile::Builder::new().make_in(folder, |path| std::fs::File::create_new(path))?;
+    temporary.write_all(content)?;
+    temporary.persist(path).map(|_| true).map_err(|error| error.error)
+}
+
+/// Copies a file to where others may be reading: aside, in the folder, which must be there, and renamed. Who may read the
+/// copy is who may read the file.
+pub fn copy_atomically(from: &Path, to: &Path) -> io::Result<()> {
+    let aside = tempfile::NamedTempFile::new_in(to.parent().unwrap_or(Path::new(".")))?.into_temp_path();
+    std::fs::copy(from, &aside)?;
+    aside.persist(to).map_err(|error| error.error)
+}
+
+/// The path without `.` and `..`, as text: links are not looked at. What leads out of the root stays there.
+pub fn without_dots(path: &Path) -> PathBuf {
+    let mut plain = PathBuf::new();
+    for component in path.components() {
+        match component {
+            Component::CurDir => {}
+            Component::ParentDir => drop(plain.pop()),
+            other => plain.push(other),
+        }
+    }
+    plain
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn paths_without_dots() {
+        for (path, plain) in [("/a/./b/../c", "/a/c"), ("/../a", "/a"), ("/a/..", "/"), ("a/../b", "b")] {
+            assert_eq!(without_dots(Path::new(path)), Path::new(plain), "{path}");
+        }
+    }
+
+    #[test]
+    fn a_copy_takes_the_place_of_what_was_there() {
+        let place = tempfile::tempdir().unwrap();
+        let path = |name: &str| place.path().join(name);
+        std::fs::write(path("new"), "new").unwrap();
+        std::fs::write(path("old"), "what was there").unwrap();
+        copy_atomically(&path("new"), &path("old")).unwrap();
+        assert_eq!(std::fs::read(path("old")).unwrap(), b"new");
+        assert!(copy_atomically(&path("none"), &path("old")).is_err());
+        assert_eq!(std::fs::read_dir(place.path()).unwrap().count(), 2);
+    }
+}

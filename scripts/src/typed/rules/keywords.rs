@@ -1,0 +1,93 @@
+//! The keywords that denobridge adds to JSON Schema, and warnings about misspelt ones.
+
+use denobridge_core::suggest::similar;
+use serde_json::Value as Json;
+
+use super::equality::Equality;
+use crate::typed::ScriptPackage;
+use crate::typed::schema::Place;
+use crate::typed::sdk::EXACT_TYPES;
+
+pub(super) const COMPUTED: &str = "x-computed";
+pub(super) const DEFAULT_FUNCTION: &str = "x-default-function";
+pub(super) const EQUALITY: &str = "x-equality";
+pub(super) const REPLACES: &str = "x-replaces";
+pub(super) const STABLE: &str = "x-stable";
+const SENSITIVE: &str = "x-sensitive";
+const AUTONAMED: &str = "x-autonamed";
+
+const FLAGS: [&str; 6] = [AUTONAMED, COMPUTED, EXACT_TYPES, REPLACES, SENSITIVE, STABLE];
+
+/// Each keyword, and the words that people try for it, in lower case and without separators.
+const SPELLINGS: [(&str, &[&str]); 9] = [
+    (AUTONAMED, &["autonamed"]),
+    (COMPUTED, &["computed", "serverdefault"]),
+    (DEFAULT_FUNCTION, &["defaultfunction"]),
+    ("x-deprecated", &["deprecated"]),
+    (EQUALITY, &["equality", "equals", "compare", "unordered", "caseinsensitive"]),
+    (EXACT_TYPES, &["exacttypes"]),
+    (REPLACES, &["replaces", "replacement", "forcenew", "immutable", "requiresreplace", "replaceonchanges"]),
+    (SENSITIVE, &["sensitive", "secret", "password"]),
+    (STABLE, &["stable", "usestateforunknown"]),
+];
+
+/// Warnings about keywords that look like denobridge's but have no effect. Other tools' extensions are ignored.
+pub fn schema_warnings(package: &ScriptPackage) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let mut check = |file: &str, member: &str, schema: Option<&Json>| {
+        visit(schema.unwrap_or(&Json::Null), &Place::new(file, member), &mut warnings);
+    };
+    check("denobridge.json", "config", package.config.as_ref());
+    for script in &package.scripts {
+        let (file, description) = (&script.file, &script.description);
+        check(file, "props", description.props.as_ref());
+        check(file, "writeOnlyProps", description.write_only_props.as_ref());
+        check(file, "state", description.state.as_ref());
+        check(file, "sensitiveState", description.sensitive_state.as_ref());
+        check(file, "list", description.list.as_ref());
+    }
+    warnings
+}
+
+fn visit(schema: &Json, place: &Place<'_>, warnings: &mut Vec<String>) {
+    for branch in schema.as_array().into_iter().flatten() {
+        visit(branch, place, warnings);
+    }
+    for (keyword, value) in schema.as_object().into_iter().flatten() {
+        match keyword.as_str() {
+            "properties" | "$defs" | "definitions" => {
+                let fields = value.as_object().into_iter().flatten();
+                fields.for_each(|(name, schema)| visit(schema, &place.inside(name), warnings));
+            }
+            "items" | "prefixItems" | "additionalProperties" => visit(value, &place.elements(), warnings),
+            "allOf" | "anyOf" | "oneOf" => visit(value, place, warnings),
+            _ => {
+                warnings.extend(hint(keyword, value).map(|hint| {
+                    format!("{}: `{keyword}` on `{}` has no effect.\nhint: {hint}", place.file, place.path)
+                }))
+            }
+        }
+    }
+}
+
+/// How to fix a keyword, if it needs fixing.
+fn hint(keyword: &str, value: &Json) -> Option<String> {
+    if FLAGS.contains(&keyword) {
+        return (!value.is_boolean()).then(|| "its value must be `true` or `false`".to_owned());
+    }
+    if keyword == EQUALITY {
+        let is_rule = |rule: &&Json| rule.as_str().and_then(Equality::named).is_some() || rule["function"].is_string();
+        let invalid =
+            value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice).iter().find(|rule| !is_rule(rule))?;
+        let names = Equality::ALL.map(|(name, _)| format!("{name:?}")).join(", ");
+        return Some(format!("{invalid} is not an equality rule; use {names} or a function"));
+    }
+    if keyword == "deprecated" || SPELLINGS.iter().any(|(known, _)| *known == keyword) {
+        return None;
+    }
+    let word = keyword.to_lowercase().replace(['-', '_'], "");
+    let words = SPELLINGS.iter().flat_map(|(_, words)| words.iter().copied());
+    let nearest = similar(word.strip_prefix('x').unwrap_or(&word), words)?;
+    let (meant, _) = SPELLINGS.iter().find(|(_, words)| words.contains(&nearest))?;
+    Some(format!("did you mean `{meant}`?"))
+}

@@ -1,0 +1,30 @@
+//! Applies the lifecycle keywords of a script's schema, such as `x-replaces` and `x-equality`, to values.
+//!
+//! Terraform's types end at unions, tuples and recursion, but the keywords work at any depth. These functions therefore
+//! follow the JSON Schema itself, through a [`Node`]. They take a component's props and outputs as one object with the
+//! script's names; an output is simply a server-chosen field that no configuration sets.
+//!
+//! Nothing here does IO. Calls of functions in the schema are collected in [`Functions`].
+
+mod compare;
+mod cursor;
+mod defaults;
+mod equality;
+mod functions;
+mod keywords;
+mod node;
+mod pairing;
+mod plan;
+mod refresh;
+mod tree;
+
+pub(super) use compare::Comparer;
+pub(super) use defaults::{
+    with_generated, with_nested_defaults, with_static_defaults, with_surviving, with_valid_nulls,
+};
+pub use equality::equal_under;
+pub(super) use functions::Functions;
+pub use keywords::schema_warnings;
+pub(super) use node::{Node, Rules};
+pub(super) use plan::{Planner, with_outputs, without_pending};
+pub(super) use refresh::{refreshed, visible, with_fallback};

@@ -1,0 +1,45 @@
+//! The Pulumi package of the generic provider, which runs any script by its path.
+
+use denobridge_core::schema::ProviderSchema;
+use denobridge_framework::ErasedResource as _;
+use denobridge_pulumi::{ComponentKind, FormerType, PackageOptions};
+use denobridge_scripts::scripted::{
+    ACTION, DATA_SOURCE, EPHEMERAL_RESOURCE, FUNCTION, PROVIDER_NAME, RESOURCE, ScriptResource,
+};
+use denobridge_sdk_gen::generate;
+
+use crate::identity::{TERRAFORM_ADDRESS, VERSION};
+
+/// What programs in Pulumi call the components of the embedded provider.
+const COMPONENT_NAMES: [(ComponentKind, &str, &str); 6] = [
+    (ComponentKind::Resource, RESOURCE, "Script"),
+    (ComponentKind::DataSource, DATA_SOURCE, "getScript"),
+    (ComponentKind::EphemeralResource, EPHEMERAL_RESOURCE, "openScript"),
+    (ComponentKind::Action, ACTION, "ScriptAction"),
+    (ComponentKind::Function, FUNCTION, "callScript"),
+    (ComponentKind::ListResource, RESOURCE, "listScript"),
+];
+
+pub(crate) fn describe(package: &mut PackageOptions, download_url: Option<&str>) {
+    package.display_name = Some("Deno scripts".to_owned());
+    package.description = Some("Manage anything with TypeScript: a script run by Deno is a resource.".to_owned());
+    package.keywords = vec!["category/utility".to_owned(), "kind/native".to_owned()];
+    package.plugin_download_url = download_url.map(str::to_owned);
+    package.license = Some(env!("CARGO_PKG_LICENSE").to_owned());
+    package.component_names = COMPONENT_NAMES
+        .map(|(kind, terraform, pulumi)| ((kind, terraform.to_owned()), pulumi.to_owned()))
+        .into_iter()
+        .collect();
+}
+
+/// The generic resource: its objects can become those of a package of scripts.
+pub(crate) fn generic_resource() -> Option<FormerType> {
+    let mut options =
+        PackageOptions { name: PROVIDER_NAME.to_owned(), version: VERSION.to_owned(), ..PackageOptions::default() };
+    describe(&mut options, None);
+    let resources = [(RESOURCE.into(), ScriptResource.schema())].into();
+    // It makes a package, as it does with all the others beside it.
+    let package = generate(&ProviderSchema { resources, ..ProviderSchema::default() }, &options).ok()?;
+    let names = package.names.components().next().cloned()?;
+    Some(FormerType { provider_address: TERRAFORM_ADDRESS.to_owned(), names })
+}

@@ -1,0 +1,30 @@
+//! The names and versions under which denobridge runs as a plugin.
+
+use denobridge_pulumi::PackageError;
+
+/// The version of the plugin and of its generic package, without a `v` prefix.
+pub const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// The source address of the Go provider. Serving the same address keeps its configurations and states working.
+pub const TERRAFORM_ADDRESS: &str = "registry.terraform.io/brad-jones/denobridge";
+
+/// The name and version of the running Pulumi plugin.
+#[derive(Clone, Debug)]
+pub struct PluginIdentity {
+    /// The `NAME` in `pulumi-resource-NAME`.
+    pub name: String,
+    /// The version, without a `v` prefix.
+    pub version: String,
+}
+
+impl PluginIdentity {
+    /// Rejects a package with the plugin's own name, because Pulumi could not tell the two apart.
+    pub(crate) fn refuse_own_name(&self, package: &str) -> Result<(), PackageError> {
+        if package != self.name {
+            return Ok(());
+        }
+        Err(PackageError::InvalidParameter(format!(
+            "the package cannot be called {package}, since this plugin is; choose another name with --provider-name"
+        )))
+    }
+}

@@ -21,7 +21,7 @@ variables:
       arguments:
         path: zone.ts
         permissions: ${permissions}
-        # Of the record, so that it is looked up after that.
+        # Depends on the record, so the lookup runs after it is created.
         props: { zone: "${www.props.zone}" }
   session:
     fn::invoke:

@@ -1,16 +1,16 @@
-// What all scripts of this folder share: the host's API, with the address and
-// the token that the provider's configuration gives.
+// The API client that all scripts in this directory share. It reads the URL and
+// the token from the provider configuration.
 //
 //   config            { api }      such as "https://api.example.net"
 //   sensitive config  { token }
 
-/** A record as the API has it. */
+/** A DNS record in the API's format. */
 export interface DnsRecord {
   zone: string;
   name: string;
   type: "A" | "CNAME" | "TXT";
   value: string;
-  /** How long others may remember it, in seconds. */
+  /** The time to live, in seconds. */
   ttl: number;
 }
 
@@ -24,12 +24,12 @@ export class Api {
   readonly #token: string;
   readonly #signal: AbortSignal;
 
-  /** Of a call's context. */
+  /** Reads the provider configuration from a call's context. */
   constructor({ config, signal }: { config: unknown; signal: AbortSignal }) {
     const { api, sensitive } = (config ?? {}) as Config;
     if (!api || !sensitive?.token) {
       throw new Error(
-        "The provider's configuration needs the `api` in `config` and the " +
+        "The provider configuration must set `api` in `config` and " +
           "`token` in `sensitive_config`.",
       );
     }
@@ -38,35 +38,35 @@ export class Api {
     this.#signal = signal;
   }
 
-  /** Asks for what must be there. */
+  /** Sends a request. Throws on any error status. */
   async call<T>(method: string, path: string, body?: unknown): Promise<T> {
-    const answer = await this.#send(method, path, body);
-    return await answer.json();
+    const response = await this.#send(method, path, body);
+    return await response.json();
   }
 
-  /** Asks for what may have gone. */
+  /** Fetches an object. Returns `undefined` if it does not exist. */
   async find<T>(path: string): Promise<T | undefined> {
-    const answer = await this.#send("GET", path, undefined, 404);
-    return answer.status === 404 ? undefined : await answer.json();
+    const response = await this.#send("GET", path, undefined, 404);
+    return response.status === 404 ? undefined : await response.json();
   }
 
-  /** Removes what may have gone already. */
+  /** Deletes an object. Succeeds if it does not exist. */
   async remove(path: string): Promise<void> {
     await this.#send("DELETE", path, undefined, 404);
   }
 
   async #send(method: string, path: string, body: unknown, expected?: number) {
-    const answer = await fetch(this.#address + path, {
+    const response = await fetch(this.#address + path, {
       method,
       headers: { authorization: `Bearer ${this.#token}` },
       body: body === undefined ? undefined : JSON.stringify(body),
-      // So that an interrupted run does not wait.
+      // Aborts the request if the run is interrupted.
       signal: this.#signal,
     });
-    if (!answer.ok && answer.status !== expected) {
-      const said = await answer.text();
-      throw new Error(`${method} ${path}: ${answer.status} ${said}`);
+    if (!response.ok && response.status !== expected) {
+      const reason = await response.text();
+      throw new Error(`${method} ${path}: ${response.status} ${reason}`);
     }
-    return answer;
+    return response;
   }
 }

@@ -21,7 +21,7 @@ const www = {
   value: "192.0.2.1",
 } as const;
 
-/** A host, and all scripts told of it. */
+/** Starts a mock server and configures all scripts to use it. */
 async function started() {
   const host = serve();
   const config = { api: host.address, sensitive: { token: "open sesame" } };
@@ -31,7 +31,7 @@ async function started() {
   return host;
 }
 
-Deno.test("a record is made, changed, replaced and removed", async () => {
+Deno.test("a record is created, updated, replaced and deleted", async () => {
   await using host = await started();
   {
     await using object = resource(record);
@@ -50,7 +50,7 @@ Deno.test("a record is made, changed, replaced and removed", async () => {
   equal(host.records.size, 0);
 });
 
-Deno.test("a record is found by its id, and when it has gone", async () => {
+Deno.test("a record is read by ID, and its deletion is detected", async () => {
   await using host = await started();
   await using object = resource(record);
   await object.apply(www);
@@ -61,11 +61,11 @@ Deno.test("a record is found by its id, and when it has gone", async () => {
   equal(await object.refresh(), false);
 });
 
-Deno.test("what is no address is refused while planning", async () => {
+Deno.test("an invalid address is rejected during planning", async () => {
   const object = resource(record);
   await rejects(
     object.plan({ ...www, value: "here" }),
-    /Not an address \(props.value\)/,
+    /Invalid IPv4 address \(props.value\)/,
   );
   equal(
     (await object.plan({ ...www, value: "" }, [["value"]])).action,
@@ -79,7 +79,10 @@ Deno.test("a zone has its records", async () => {
   await object.apply(www);
   const found = await read(zone, { zone: "example.org" });
   deepEqual(found, { serial: 2, records: [{ ...www, ttl: 300 }] });
-  await rejects(read(zone, { zone: "example.com" }), /no zone example.com/);
+  await rejects(
+    read(zone, { zone: "example.com" }),
+    /Zone example.com not found/,
+  );
 });
 
 Deno.test("a session is open as long as it is used", async () => {
@@ -105,5 +108,8 @@ Deno.test("names", async () => {
   const reverse = await callFunction(names, "reverse", "192.0.2.7");
   equal(reverse, "7.2.0.192.in-addr.arpa");
   equal(await callFunction(names, "label", "My Shop!"), "my-shop");
-  await rejects(callFunction(names, "reverse", "::1"), /no IPv4 address/);
+  await rejects(
+    callFunction(names, "reverse", "::1"),
+    /not a valid IPv4 address/,
+  );
 });

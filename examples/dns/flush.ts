@@ -1,4 +1,4 @@
-// An action: makes the host's servers forget what they remember of a zone.
+// An action that flushes a zone from the DNS servers' caches.
 //
 //   props  { zone, servers }
 import { ActionProvider } from "@denobridge/script-sdk";

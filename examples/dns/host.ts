@@ -1,10 +1,10 @@
-// A DNS host for trying the scripts: its API, with all that it has in memory.
-// It knows the zone example.org and the token "open sesame".
+// An in-memory mock DNS API for trying the scripts.
+// It accepts the zone example.org and the token "open sesame".
 //
 //   deno run --allow-net=127.0.0.1 host.ts [PORT]
 import type { DnsRecord } from "./api.ts";
 
-/** What the host has. */
+/** A running mock server and its data. */
 export interface Host extends AsyncDisposable {
   address: string;
   records: Map<string, DnsRecord>;
@@ -19,7 +19,7 @@ const ZONE = "example.org";
 const json = (body: unknown, status = 200) => Response.json(body, { status });
 const error = (status: number, text: string) => new Response(text, { status });
 
-/** Begins to serve; with port 0 on any that is free. */
+/** Starts the server. Port 0 selects a free port. */
 export function serve(port = 0, tell: (line: string) => void = () => {}): Host {
   const records: Host["records"] = new Map();
   const sessions: Host["sessions"] = new Set();
@@ -28,7 +28,7 @@ export function serve(port = 0, tell: (line: string) => void = () => {}): Host {
 
   const record = async (request: Request, key: string, path: string) => {
     const known = records.get(key);
-    if (!known) return error(404, `there is no ${path}`);
+    if (!known) return error(404, `${path} not found`);
     if (request.method === "GET") return json(known);
     serial++;
     if (request.method === "DELETE") return json(records.delete(key));
@@ -42,7 +42,7 @@ export function serve(port = 0, tell: (line: string) => void = () => {}): Host {
     if (request.method === "GET") return json([...records.values()]);
     const made: DnsRecord = await request.json();
     const key = `${made.name}/${made.type}`;
-    if (records.has(key)) return error(409, `${key} is there already`);
+    if (records.has(key)) return error(409, `${key} already exists`);
     serial++;
     records.set(key, made);
     return json(made, 201);
@@ -56,26 +56,26 @@ export function serve(port = 0, tell: (line: string) => void = () => {}): Host {
 
   const handle = async (request: Request) => {
     if (request.headers.get("authorization") !== `Bearer ${TOKEN}`) {
-      return error(401, "who are you?");
+      return error(401, "invalid token");
     }
     const { pathname } = new URL(request.url);
     const [first, second, third, ...rest] = pathname.slice(1).split("/");
     switch (first) {
       case "zones":
-        if (second !== ZONE) return error(404, `there is no zone ${second}`);
+        if (second !== ZONE) return error(404, `zone ${second} not found`);
         if (rest.length > 0) {
           return await record(request, rest.join("/"), pathname);
         }
         return await inZone(request, third);
       case "sessions":
-        if (!sessions.has(second)) return error(404, "there is no session");
+        if (!sessions.has(second)) return error(404, "session not found");
         if (request.method === "DELETE") return json(sessions.delete(second));
         return json(session(second));
       case "servers":
         flushed.push(second);
         return json({});
       default:
-        return error(404, `there is no ${pathname}`);
+        return error(404, `${pathname} not found`);
     }
   };
 

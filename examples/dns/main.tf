@@ -5,7 +5,7 @@ terraform {
 }
 
 variable "api" {
-  description = "The DNS host's address, such as that of `deno run --allow-net=127.0.0.1 host.ts`."
+  description = "The URL of the DNS API. To start a mock server, run `deno run --allow-net=127.0.0.1 host.ts`."
   default     = "http://127.0.0.1:8053"
 }
 
@@ -17,14 +17,14 @@ variable "address" {
   default = "192.0.2.1"
 }
 
-# What all scripts are told once. Another token changes no record.
+# Configuration shared by all scripts. Rotating the token does not change any record.
 provider "denobridge" {
   config           = { api = var.api }
   sensitive_config = { token = var.token }
 }
 
 locals {
-  # The scripts may talk to the host, and do nothing else.
+  # Allow network access to the DNS API only.
   permissions = { allow = ["net=${trimprefix(var.api, "http://")}"] }
 }
 
@@ -46,7 +46,7 @@ data "denobridge_datasource" "zone" {
   depends_on  = [denobridge_resource.www]
 }
 
-# For another provider's configuration or a write-only attribute.
+# Use the session token in another provider's configuration or a write-only attribute.
 ephemeral "denobridge_ephemeral_resource" "session" {
   path        = "${path.module}/session.ts"
   permissions = local.permissions
@@ -65,7 +65,7 @@ output "records" {
   value = [for record in data.denobridge_datasource.zone.result.records : "${record.name} ${record.value}"]
 }
 
-# From Terraform 1.14 on, in the resource's `lifecycle`: action_trigger { events = [after_update], actions = [action.denobridge_action.flush] }
+# With Terraform 1.14 or later, add this to the resource's `lifecycle`: action_trigger { events = [after_update], actions = [action.denobridge_action.flush] }
 #
 # action "denobridge_action" "flush" {
 #   config {

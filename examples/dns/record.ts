@@ -1,8 +1,8 @@
-// A resource: a DNS record.
+// A resource that manages a DNS record.
 //
 //   props  { zone, name, type, value, ttl? }
 //   state  { fqdn }
-//   id     ZONE/NAME/TYPE, also for imports
+//   id     ZONE/NAME/TYPE, also the import ID
 import { type Diagnostic, ResourceProvider } from "@denobridge/script-sdk";
 import { Api, type DnsRecord } from "./api.ts";
 
@@ -14,7 +14,7 @@ export interface State {
   fqdn: string;
 }
 
-/** What the host takes where nothing is said. */
+/** The TTL to use if `ttl` is omitted. */
 const DEFAULT_TTL = 300;
 
 const path = (id: string) => {
@@ -35,7 +35,7 @@ export default new ResourceProvider<Props, State>({
     const found = await new Api(context).find<DnsRecord>(path(id));
     if (!found) return { exists: false };
     const { ttl, ...props } = found;
-    // A default that nobody has asked for is no difference to what they wrote.
+    // Omit an unconfigured default, so that it does not appear as drift.
     const isDefault = known?.ttl == null && ttl === DEFAULT_TTL;
     return { props: isDefault ? props : found, state: state(found) };
   },
@@ -51,7 +51,7 @@ export default new ResourceProvider<Props, State>({
 
   modifyPlan(_id, planType, next, current, _state, { unknownPaths }) {
     if (!next) return;
-    // What is not known yet is null here, and is looked at when it is known.
+    // Unknown values are null here. Validate them once they are known.
     const diagnostics = unknownPaths.length === 0 ? problems(next) : [];
     const moves = planType === "update" &&
       (["zone", "name", "type"] as const).some((key) =>
@@ -74,13 +74,13 @@ export default new ResourceProvider<Props, State>({
   },
 });
 
-/** What is wrong can be said while planning, at the property that it is about. */
+/** Validates during planning and points to the invalid property. */
 function problems({ type, value }: Props): Diagnostic[] {
   if (type !== "A" || /^\d{1,3}(\.\d{1,3}){3}$/.test(value)) return [];
   return [{
     severity: "error",
-    summary: "Not an address",
-    detail: `A record of type A has an IPv4 address, not "${value}".`,
+    summary: "Invalid IPv4 address",
+    detail: `An A record requires an IPv4 address, not "${value}".`,
     propPath: ["props", "value"],
   }];
 }

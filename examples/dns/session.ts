@@ -1,25 +1,25 @@
-// An ephemeral resource: a token for one zone that is good as long as the run
-// lasts, and is revoked at its end.
+// An ephemeral resource that issues a token for one zone, and revokes it at the
+// end of the run.
 //
 //   props   { zone }
-//   result  { zone }, and { token } as its secret part
+//   result  { zone }, and { token } under `sensitive`
 import { EphemeralResourceProvider } from "@denobridge/script-sdk";
 import { Api } from "./api.ts";
 
 export interface Result {
   zone: string;
-  /** Shown nowhere, and in no state. */
+  /** Never displayed or stored in state. */
   sensitive: { token: string };
 }
 
 interface Session {
   id: string;
   token: string;
-  /** In seconds since 1970. */
+  /** A Unix timestamp in seconds. */
   expires: number;
 }
 
-/** A minute before it ends. */
+/** Renews one minute before expiry. */
 const renewAt = ({ expires }: Session) => expires - 60;
 
 export default new EphemeralResourceProvider<

@@ -1,4 +1,4 @@
-// A data source: all records of a zone.
+// A data source that lists the records in a zone.
 //
 //   props   { zone }
 //   result  { serial, records }
@@ -6,7 +6,7 @@ import { DatasourceProvider } from "@denobridge/script-sdk";
 import { Api, type DnsRecord } from "./api.ts";
 
 export interface Result {
-  /** Goes up with every change. */
+  /** Increases with every change. */
   serial: number;
   records: DnsRecord[];
 }
@@ -15,7 +15,7 @@ export default new DatasourceProvider<{ zone: string }, Result>({
   async read({ zone }, context) {
     const api = new Api(context);
     const found = await api.find<{ serial: number }>(`/zones/${zone}`);
-    if (!found) throw new Error(`There is no zone ${zone}.`);
+    if (!found) throw new Error(`Zone ${zone} not found.`);
     return {
       serial: found.serial,
       records: await api.call("GET", `/zones/${zone}/records`),

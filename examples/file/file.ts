@@ -1,11 +1,11 @@
-// Manages a file on disk: its content and, if you like, its permission bits.
+// Manages a file on disk: its content and, optionally, its permission bits.
 //
-//   props  { path, content, mode? }   mode is octal text such as "0644"
+//   props  { path, content, mode? }   mode is an octal string such as "0644"
 //   state  { digest, size }           SHA-256 in hex, and bytes
 //   id     the path
 //
-// It needs the permissions `read` and `write`. No dependency: it speaks the
-// contract by hand, one JSON-RPC message per line on standard input and output.
+// Requires the `read` and `write` permissions. It implements the protocol
+// without the SDK: one JSON-RPC message per line on stdin and stdout.
 
 interface Props {
   path: string;
@@ -18,14 +18,14 @@ interface State {
   size: number;
 }
 
-/** What is to be done for each method of the contract. */
+/** The handler for each protocol method. */
 const methods = {
   health: () => ({ ok: true }),
 
   async create({ props }: { props: Props }) {
     const mode = parseMode(props.mode);
-    // createNew fails where a file is already: taking over what somebody else
-    // made is what import is for.
+    // createNew fails if the file exists. To manage an existing file,
+    // import it instead.
     await Deno.writeTextFile(props.path, props.content, { createNew: true });
     if (mode !== undefined) await Deno.chmod(props.path, mode);
     return { id: props.path, state: await describe(props.content) };
@@ -35,8 +35,8 @@ const methods = {
     try {
       const content = await Deno.readTextFile(id);
       const found: Props = { path: id, content };
-      // A mode that nobody asked for is none of our business; after an import
-      // there are no props yet, and everything that is there counts.
+      // Report the mode only if it is configured. An import has no props yet,
+      // so it reports everything.
       if (props === null || props.mode != null) found.mode = await getMode(id);
       return { props: found, state: await describe(content) };
     } catch (error) {
@@ -71,7 +71,7 @@ const methods = {
     try {
       parseMode(nextProps?.mode);
     } catch (error) {
-      // Said while planning, before anything has been done, and at its place.
+      // Report the error at the attribute during planning, before any change.
       const detail = (error as Error).message;
       const propPath = ["props", "mode"];
       const summary = "Invalid mode";
@@ -79,7 +79,7 @@ const methods = {
         diagnostics: [{ severity: "error", summary, detail, propPath }],
       };
     }
-    // Another path is another file.
+    // Changing the path replaces the file.
     return {
       requiresReplacement: planType === "update" &&
         nextProps?.path !== currentProps?.path,
@@ -95,11 +95,13 @@ async function describe(content: string): Promise<State> {
   return { digest: new Uint8Array(hash).toHex(), size: bytes.length };
 }
 
-/** The permission bits as a number; nothing when none are asked for. */
+/** Parses the permission bits. Returns `undefined` if `mode` is unset. */
 function parseMode(mode: string | null | undefined): number | undefined {
   if (mode == null) return undefined;
   if (!/^[0-7]{3,4}$/.test(mode)) {
-    throw new Error(`A mode is octal text such as "0644", not "${mode}".`);
+    throw new Error(
+      `The mode must be an octal string such as "0644", not "${mode}".`,
+    );
   }
   return parseInt(mode, 8);
 }
@@ -111,14 +113,14 @@ async function getMode(path: string): Promise<string | undefined> {
   return (mode & 0o7777).toString(8).padStart(4, "0");
 }
 
-/** One call, answered. */
+/** A JSON-RPC request. */
 interface Request {
   id: number;
   method: string;
   params: unknown;
 }
 
-async function answer({ id, method, params }: Request) {
+async function respond({ id, method, params }: Request) {
   try {
     if (!Object.hasOwn(methods, method)) {
       const error = { code: -32601, message: `Method not found: ${method}` };
@@ -141,7 +143,7 @@ for await (const text of input) {
   for (const line of lines) {
     if (line.trim() === "") continue;
     const request: Request = JSON.parse(line);
-    console.log(JSON.stringify(await answer(request)));
+    console.log(JSON.stringify(await respond(request)));
     if (request.method === "shutdown") Deno.exit(0);
   }
 }

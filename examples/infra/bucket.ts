@@ -1,36 +1,36 @@
-// A resource: a bucket. Types, checks and documentation come from its schemas.
+// A bucket resource. Its Zod schemas provide types, validation and docs.
 import { ZodResourceProvider } from "@denobridge/script-sdk";
 import { z } from "zod";
 import { Disk } from "./disk.ts";
 
 const Rule = z.strictObject({
   prefix: z.string().default("").meta({
-    description: "Which objects it is about.",
+    description: "The key prefix that the rule applies to.",
   }),
-  days: z.int().min(1).meta({ description: "When they expire." }),
+  days: z.int().min(1).meta({ description: "Days until objects expire." }),
 });
 
 const Props = z.strictObject({
   name: z.string().regex(/^[a-z0-9-]{3,63}$/).meta({
-    description: "What it is called. Another name is another bucket.",
+    description: "The bucket name. Changing it replaces the bucket.",
     "x-replaces": true,
   }),
   access: z.enum(["private", "public"]).default("private").meta({
-    description: "Who may read it.",
+    description: "The read access level.",
   }),
-  maxSize: z.int().min(1).optional().meta({ description: "In bytes." }),
-  rules: z.array(Rule).optional().meta({ description: "What expires." }),
+  maxSize: z.int().min(1).optional().meta({ description: "Limit in bytes." }),
+  rules: z.array(Rule).optional().meta({ description: "Expiration rules." }),
   website: z.union([
     z.string(),
     z.strictObject({ index: z.string(), notFound: z.string().optional() }),
   ]).optional().meta({
-    description: "An address that all requests go to, or pages to show.",
+    description: "A redirect URL, or the index and error pages to serve.",
   }),
   tags: z.record(z.string(), z.string()).optional(),
 });
 
 const State = z.object({
-  url: z.string().meta({ description: "Where its objects are." }),
+  url: z.string().meta({ description: "The base URL of the bucket." }),
 });
 
 type Props = z.infer<typeof Props>;
@@ -42,7 +42,7 @@ export default new ZodResourceProvider(Props, State, {
   async create(props, context) {
     const disk = new Disk(context);
     if (await disk.read(file(props.name))) {
-      throw new Error(`There is a bucket ${props.name} already.`);
+      throw new Error(`Bucket ${props.name} already exists.`);
     }
     await disk.write(file(props.name), props);
     return { id: props.name, state: state(props) };
@@ -61,4 +61,4 @@ export default new ZodResourceProvider(Props, State, {
   async delete(id, _props, _state, context) {
     await new Disk(context).remove(file(id));
   },
-}, { description: "A place for objects." });
+}, { description: "Manages an object storage bucket." });

@@ -1,5 +1,5 @@
-// A resource with secrets: a password that no state keeps, and a key that the
-// state keeps as a secret.
+// A resource with secrets: a write-only password that is never stored in state,
+// and a key that is stored as a sensitive value.
 import { ZodResourceProvider } from "@denobridge/script-sdk";
 import { z } from "zod";
 import { Disk } from "./disk.ts";
@@ -8,20 +8,20 @@ const Props = z.strictObject({
   name: z.string().min(1).meta({ "x-replaces": true }),
   owner: z.string().default("admin"),
   writeOnly: z.strictObject({
-    password: z.string().min(8).meta({ description: "Of the owner." }),
+    password: z.string().min(8).meta({ description: "The owner's password." }),
   }).optional(),
 });
 
 const State = z.object({
   address: z.string(),
   sensitive: z.object({
-    key: z.string().meta({ description: "For who reads only." }),
+    key: z.string().meta({ description: "The read-only access key." }),
   }),
 });
 
 interface Stored {
   owner: string;
-  /** Never the password itself. */
+  /** A digest of the password. */
   password?: string;
   key: string;
 }

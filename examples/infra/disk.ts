@@ -1,13 +1,13 @@
-// What all scripts of this folder share: the disk that everything is on.
+// The file storage that all scripts in this directory share.
 
-/** An object as a file, below the folder that the provider's configuration names. */
+/** Stores objects as files under the provider's `root` directory. */
 export class Disk {
   readonly #root: string;
 
-  /** Of a call's context. */
+  /** Reads the provider configuration from a call's context. */
   constructor({ config }: { config: unknown }) {
     const { root } = (config ?? {}) as { root?: string };
-    if (!root) throw new Error("The provider's configuration has no `root`.");
+    if (!root) throw new Error("The provider configuration must set `root`.");
     this.#root = root;
   }
 
@@ -21,7 +21,7 @@ export class Disk {
     await Deno.writeTextFile(path, JSON.stringify(content) + "\n");
   }
 
-  /** `undefined` if there is none. */
+  /** Returns `undefined` if the object does not exist. */
   async read<T>(name: string): Promise<T | undefined> {
     try {
       return JSON.parse(await Deno.readTextFile(this.path(name)));
@@ -31,13 +31,13 @@ export class Disk {
     }
   }
 
-  /** Adds a line to a text. */
+  /** Appends a line to a file. */
   async append(name: string, line: string): Promise<void> {
     await Deno.mkdir(this.#root, { recursive: true });
     await Deno.writeTextFile(this.path(name), line + "\n", { append: true });
   }
 
-  /** Removes what may have gone already. */
+  /** Deletes an object. Succeeds if it does not exist. */
   async remove(name: string): Promise<void> {
     try {
       await Deno.remove(this.path(name));

@@ -1,4 +1,4 @@
-// A data source: the names below a domain, and what they stand for.
+// A data source that reads the records of a DNS zone.
 import { ZodDatasourceProvider } from "@denobridge/script-sdk";
 import { z } from "zod";
 import { Disk } from "./disk.ts";
@@ -8,7 +8,7 @@ const Props = z.strictObject({
 });
 
 const Result = z.object({
-  serial: z.int().meta({ description: "Goes up with every change." }),
+  serial: z.int().meta({ description: "Increases with every change." }),
   records: z.array(z.object({
     name: z.string(),
     type: z.enum(["A", "CNAME", "TXT"]),
@@ -21,7 +21,7 @@ export default new ZodDatasourceProvider(Props, Result, {
     const zone = await new Disk(context).read<z.infer<typeof Result>>(
       `zones/${name}.json`,
     );
-    if (!zone) throw new Error(`There is no zone ${name}.`);
+    if (!zone) throw new Error(`Zone ${name} not found.`);
     return zone;
   },
-}, { name: "Zone", description: "A domain." });
+}, { name: "Zone", description: "Reads a DNS zone." });

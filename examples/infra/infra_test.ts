@@ -16,7 +16,7 @@ import notify from "./notify.ts";
 
 const assets = { name: "our-assets", access: "private" as const };
 
-/** An empty disk, and all scripts told of it. */
+/** Creates an empty directory and configures all scripts to use it. */
 async function disk() {
   const root = await Deno.makeTempDir();
   for (const script of [bucket, database, getZone, lock, notify]) {
@@ -36,7 +36,7 @@ async function disk() {
   };
 }
 
-Deno.test("a bucket is made, changed and removed", async () => {
+Deno.test("a bucket is created, updated and deleted", async () => {
   await using here = await disk();
   {
     await using object = resource(bucket);
@@ -50,17 +50,17 @@ Deno.test("a bucket is made, changed and removed", async () => {
   await rejects(here.text("buckets/our-assets.json"), Deno.errors.NotFound);
 });
 
-Deno.test("there is one bucket of a name", async () => {
+Deno.test("bucket names are unique", async () => {
   await using _here = await disk();
   await using object = resource(bucket);
   await object.apply(assets);
-  await rejects(resource(bucket).apply(assets), /a bucket our-assets already/);
+  await rejects(resource(bucket).apply(assets), /Bucket our-assets already/);
   const other = resource(bucket);
   await other.import("our-assets");
   deepEqual(other.props, assets);
 });
 
-Deno.test("a database keeps its key, and no password", async () => {
+Deno.test("a database stores its key but not its password", async () => {
   await using here = await disk();
   await using object = resource(database);
   const writeOnly = { password: "correct horse" };
@@ -75,13 +75,16 @@ Deno.test("a database keeps its key, and no password", async () => {
   equal((await here.text("databases/people.json")).includes("horse"), false);
 });
 
-Deno.test("a zone is read, or is not there", async () => {
+Deno.test("a zone is read, or reported as missing", async () => {
   await using here = await disk();
   const www = { name: "www", type: "A" as const, value: "192.0.2.1" };
   await here.write("zones/example.org.json", { serial: 1, records: [www] });
   const zone = await read(getZone, { name: "example.org" });
   deepEqual(zone, { serial: 1, records: [www] });
-  await rejects(read(getZone, { name: "example.com" }), /no zone example.com/);
+  await rejects(
+    read(getZone, { name: "example.com" }),
+    /Zone example.com not found/,
+  );
 });
 
 Deno.test("a lock is held as long as it is used", async () => {
@@ -95,7 +98,7 @@ Deno.test("a lock is held as long as it is used", async () => {
   equal(journal, "locked deployment\nunlocked deployment\n");
 });
 
-Deno.test("a message is left", async () => {
+Deno.test("a message is recorded", async () => {
   await using here = await disk();
   await invoke(notify, { message: "done", urgency: "low" });
   equal(await here.text("journal"), "low: done\n");
@@ -108,5 +111,5 @@ Deno.test("names", async () => {
     "example",
     "org",
   ]);
-  await rejects(callFunction(names, "labels", ""), /Not a name/);
+  await rejects(callFunction(names, "labels", ""), /Invalid name/);
 });

@@ -1,4 +1,4 @@
-// An ephemeral resource: a lock that is held as long as a run lasts.
+// An ephemeral resource that holds a lock for the duration of a run.
 import { ZodEphemeralResourceProvider } from "@denobridge/script-sdk";
 import { z } from "zod";
 import { Disk } from "./disk.ts";
@@ -7,7 +7,7 @@ const Props = z.strictObject({ name: z.string() });
 
 const Result = z.object({
   sensitive: z.object({
-    token: z.string().meta({ description: "Shows that the lock is held." }),
+    token: z.string().meta({ description: "The lock's ownership token." }),
   }),
 });
 

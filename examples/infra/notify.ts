@@ -1,4 +1,4 @@
-// An action: tells the people in charge.
+// An action that records a notification.
 import { ZodActionProvider } from "@denobridge/script-sdk";
 import { z } from "zod";
 import { Disk } from "./disk.ts";
@@ -12,4 +12,4 @@ export default new ZodActionProvider(Props, {
   async invoke({ message, urgency }, _progress, context) {
     await new Disk(context).append("journal", `${urgency}: ${message}`);
   },
-}, { description: "Leaves a message." });
+}, { description: "Appends a message to the journal." });

@@ -1,7 +1,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { fits, steps, touches, valueAt } from "./paths.ts";
 
-Deno.test("paths are taken apart", () => {
+Deno.test("paths are split into steps", () => {
   deepEqual(steps('disks[0].labels["a.b\\"c"].x'), [
     "disks",
     "0",
@@ -21,7 +21,7 @@ Deno.test("values are found by path", () => {
   }
 });
 
-Deno.test("paths touch what they are in and what is in them", () => {
+Deno.test("paths overlap their parents and children", () => {
   equal(touches(["tags"], "tags.team"), true);
   equal(touches(["disks[0].size"], "disks"), true);
   equal(touches(['tags["team"]'], "tags.team"), true);
@@ -31,7 +31,7 @@ Deno.test("paths touch what they are in and what is in them", () => {
   equal(touches([], "anything"), false);
 });
 
-Deno.test("a star stands for anything", () => {
+Deno.test("an asterisk is a wildcard", () => {
   equal(fits("aws_s3_bucket", "aws_*"), true);
   equal(fits("aws_s3_bucket", "*_bucket"), true);
   equal(fits("aws.x", "aws_x"), false);

@@ -8,7 +8,7 @@
     def pre_plan(event, context):
         state = event["proposed_state"]
         if state and not str(state.get("name", "")).islower():
-            return fail(f"{event['resource']['type']} needs a name in small letters")
+            return fail(f"{event['resource']['type']} must have a lowercase name")
 
     if __name__ == "__main__":
         integration.serve()
@@ -161,7 +161,7 @@ class Integration:
         """Makes a function of an event and a context the hooks of these names."""
         for name in names:
             if name not in HOOKS:
-                raise ValueError(f"there is no hook {name!r}; there are {', '.join(HOOKS)}")
+                raise ValueError(f"unknown hook {name!r}, expected one of: {', '.join(HOOKS)}")
 
         def register(function: HookFunction) -> HookFunction:
             for name in names:
@@ -227,7 +227,7 @@ class _Connection:
                 if not line:
                     break
                 if not line.endswith(b"\n") and len(line) > MAXIMUM_LINE:
-                    raise ValueError(f"a line has more than {MAXIMUM_LINE} bytes")
+                    raise ValueError(f"a request exceeds the limit of {MAXIMUM_LINE} bytes")
                 self._take(line, pool)
         finally:
             for cancelled in list(self._running.values()):
@@ -265,7 +265,7 @@ class _Connection:
     def _hook(self, id: Any, method: str, params: Dict[str, Any], cancelled: threading.Event) -> None:
         def result() -> Result:
             if self._initialize is None:
-                raise RuntimeError(f'"{method}" came before "initialize"')
+                raise RuntimeError(f'received "{method}" before "initialize"')
             return self._integration._ask(method, params, Context(self._initialize, cancelled, self._log))
 
         try:
@@ -276,7 +276,7 @@ class _Connection:
     def _initialized(self, params: Dict[str, Any]) -> Dict[str, Any]:
         version = params.get("protocol_version")
         if version != PROTOCOL_VERSION:
-            raise RuntimeError(f"this integration speaks version {PROTOCOL_VERSION} of the protocol, not {version}")
+            raise RuntimeError(f"unsupported protocol version {version}: expected {PROTOCOL_VERSION}")
         integration = self._integration
         if integration._begin is not None:
             integration._begin(Context(params, threading.Event(), self._log))
@@ -305,7 +305,7 @@ class _Connection:
             self._fail(id, _INTERNAL_ERROR, f"{type(error).__name__}: {error}")
         else:
             if len(line) > MAXIMUM_LINE:
-                self._fail(id, _INTERNAL_ERROR, f"the answer has {len(line)} bytes, more than {MAXIMUM_LINE}")
+                self._fail(id, _INTERNAL_ERROR, f"the response is {len(line)} bytes; the limit is {MAXIMUM_LINE}")
             else:
                 self._write(line)
 

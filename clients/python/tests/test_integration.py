@@ -13,7 +13,7 @@ sys.path.insert(0, str(HERE.parent))
 
 from denobridge_integration import HOOKS, MAXIMUM_LINE, Integration, fail  # noqa: E402
 
-SCHEMA = HERE.parents[2] / "docs" / "integrations" / "protocol.schema.json"
+SCHEMA = HERE.parents[2] / "docs" / "reference" / "integration-protocol.schema.json"
 
 INITIALIZE = {
     "core_version": "1.0.0",
@@ -160,7 +160,7 @@ class Protocol(unittest.TestCase):
             child.plan("size", text="x" * (MAXIMUM_LINE - 512))
             self.assertEqual(child.next()["result"]["messages"], [f"{MAXIMUM_LINE - 512} characters"])
             child.plan("flood")
-            self.assertRegex(child.next()["error"]["message"], r"the answer has 9\d+ bytes, more than 8388608")
+            self.assertRegex(child.next()["error"]["message"], r"the response is 9\d+ bytes; the limit is 8388608")
 
     def test_damaged_and_odd_lines_are_answered(self):
         with Child.started() as child:
@@ -175,9 +175,9 @@ class Protocol(unittest.TestCase):
     def test_another_version_is_refused_and_a_hook_comes_after_the_beginning(self):
         with Child() as child:
             child.plan("pass")
-            self.assertIn('came before "initialize"', child.next()["error"]["message"])
+            self.assertIn('" before "initialize"', child.next()["error"]["message"])
             other = child.call("initialize", {**INITIALIZE, "protocol_version": 2})
-            self.assertIn("speaks version 1 of the protocol, not 2", other["error"]["message"])
+            self.assertIn("unsupported protocol version 2: expected 1", other["error"]["message"])
             refused = child.call("initialize", {**INITIALIZE, "settings": {"refuse": True}})
             self.assertEqual(refused["error"]["message"], "RuntimeError: not with these settings")
 
@@ -197,7 +197,7 @@ class WithoutAHost(unittest.TestCase):
         self.assertEqual(integration.ask("plan_stage_start", {}, {"why": "so"})["messages"], ["so"])
 
     def test_a_hook_that_there_is_not_is_told(self):
-        with self.assertRaisesRegex(ValueError, "there is no hook 'pre_destroy'; there are init_stage_start, "):
+        with self.assertRaisesRegex(ValueError, "unknown hook 'pre_destroy', expected one of: init_stage_start, "):
             Integration("x").hook("pre_destroy")
 
 

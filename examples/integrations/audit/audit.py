@@ -88,7 +88,7 @@ def append(context, facts):
     try:
         add(path, facts)
     except OSError as error:
-        return warn(f"nothing is audited: {path}: {error.strerror}")
+        return warn(f"failed to write the audit log {path}: {error.strerror}")
     return passed()
 
 
@@ -190,7 +190,7 @@ def main(arguments):
     wrong = verify(arguments[1])
     if wrong:
         sys.exit("\n".join(wrong))
-    print("the chain is whole")
+    print("the hash chain is intact")
 
 
 if __name__ == "__main__":

@@ -109,7 +109,7 @@ class Audit(unittest.TestCase):
     def test_a_log_that_cannot_be_written_is_a_warning(self):
         result = audit.integration.ask("post_apply_resource", applied(), {"file": str(self.file / "no" / "where")})
         self.assertEqual(result["status"], "warn")
-        self.assertIn("nothing is audited", result["messages"][0])
+        self.assertIn("failed to write the audit log", result["messages"][0])
 
 
 if __name__ == "__main__":

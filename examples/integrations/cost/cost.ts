@@ -1,4 +1,4 @@
-// A cost estimate: what a plan adds to the monthly bill, by a table of prices.
+// Estimates a plan's effect on the monthly bill from a price table.
 //
 //   settings  { budget?: number, prices?: Prices }
 import {
@@ -16,7 +16,7 @@ interface Price {
   by?: string;
   /** Prices by the value of that attribute. */
   prices?: Record<string, number>;
-  /** The price, if it depends on nothing. */
+  /** A fixed price per resource. */
   each?: number;
 }
 
@@ -27,10 +27,10 @@ interface Prices {
 
 let prices: Prices = file;
 let budget: number | undefined;
-/** Changes by instance: one may be planned more than once. */
+/** Cost changes by run and resource, since a resource may be planned twice. */
 const changes = new Map<string, Map<string, number>>();
 
-/** What an object costs in a month; undefined where nobody knows. */
+/** Returns the monthly cost, or `undefined` if there is no price. */
 function monthly(type: string, state: State): number | undefined {
   if (state === null) return 0;
   const price = prices.types[type];

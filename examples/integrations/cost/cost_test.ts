@@ -39,7 +39,7 @@ Deno.test("an instance that is planned again counts once", async () => {
   equal(message, "-5.00 USD a month");
 });
 
-Deno.test("runs are told apart", async () => {
+Deno.test("runs have separate totals", async () => {
   await using under = await startIntegration(cost);
   const made = { action: "create" as const, planned_state: large };
   await under.ask("postPlan", { ...made, run: { id: "one" } });
@@ -49,7 +49,7 @@ Deno.test("runs are told apart", async () => {
   equal(metadata?.monthly_delta, 0);
 });
 
-Deno.test("what has no price, no change or no plan is left out", async () => {
+Deno.test("unpriced, unchanged and unplanned resources are skipped", async () => {
   await using under = await startIntegration(cost);
   const plans = [
     { resource: { type: "other" }, action: "create" as const },

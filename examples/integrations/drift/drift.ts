@@ -1,5 +1,5 @@
-// A drift report: what is no longer as the last run has left it, as a warning
-// for each object, and as Markdown and JSON for the whole run.
+// Reports drift: a warning for each changed resource, and Markdown and JSON
+// reports for the whole run.
 //
 //   settings  { folder?: string }   where drift.json and drift.md are written
 import {
@@ -10,7 +10,7 @@ import {
 import { type Drifted, summary, write } from "./report.ts";
 
 let folder = "drift";
-/** By run, and by what the objects are called: refreshed twice is once. */
+/** Drift by run and resource name, so that a repeated refresh counts once. */
 const found = new Map<string, Map<string, Drifted>>();
 
 function drifted(event: PostRefresh): Drifted | undefined {
@@ -44,8 +44,8 @@ export default integration({
       if (!isNew) return;
       return warn(
         one.gone
-          ? "it has gone, although no run has removed it"
-          : `it was changed outside of the last run: ${one.paths.join(", ")}`,
+          ? "deleted externally since the last run"
+          : `changed externally since the last run: ${one.paths.join(", ")}`,
         { metadata: { drift: one.paths, gone: one.gone } },
       );
     },

@@ -24,12 +24,12 @@ async function written(folder: string): Promise<[Report, string]> {
   return [JSON.parse(json), await Deno.readTextFile(`${folder}/drift.md`)];
 }
 
-Deno.test("what has changed is told once, and listed", () =>
+Deno.test("drift is reported once and listed", () =>
   inFolder(async (folder) => {
     await using under = await startIntegration(drift, { folder });
     deepEqual(await under.ask("postRefresh", changed), {
       status: "warn",
-      message: "it was changed outside of the last run: size, tags.team",
+      message: "changed externally since the last run: size, tags.team",
       metadata: { drift: ["size", "tags.team"], gone: false },
     });
     deepEqual(await under.ask("postRefresh", changed), { status: "pass" });
@@ -41,8 +41,7 @@ Deno.test("what has changed is told once, and listed", () =>
     await under.ask("postRefresh", gone);
     deepEqual(await under.ask("planStageComplete"), {
       status: "warn",
-      message:
-        `2 objects have drifted, 1 of them has gone: see ${folder}/drift.md`,
+      message: `2 objects have drifted (1 deleted): see ${folder}/drift.md`,
       metadata: { drifted: 2 },
     });
     const [report, text] = await written(folder);
@@ -74,10 +73,10 @@ Deno.test("without drift there is an empty report", () =>
     deepEqual(await under.ask("planStageComplete"), { status: "pass" });
     const [report, text] = await written(folder);
     deepEqual(report.drifted, []);
-    equal(text, "# Drift: test, default\n\nNothing.\n");
+    equal(text, "# Drift: test, default\n\nNo drift detected.\n");
   }));
 
-Deno.test("processes of one run share a report, another run begins anew", () =>
+Deno.test("processes of one run share a report, another run replaces it", () =>
   inFolder(async (folder) => {
     for (const [run, name] of [["1", "a"], ["2", "b"], ["2", "c"]]) {
       await using under = await startIntegration(drift, { folder });

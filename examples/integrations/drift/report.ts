@@ -1,18 +1,18 @@
-// What drifted in a run, as JSON for programs and as Markdown for people.
+// Writes a run's drift report as JSON and Markdown.
 
-/** An object that is no longer as it was left. */
+/** A resource that differs from its stored state. */
 export interface Drifted {
-  /** What people know it by. */
+  /** The display name. */
   name: string;
   type: string;
   id: string | null;
-  /** It is no longer there. */
+  /** Whether the resource was deleted. */
   gone: boolean;
   /** Paths that differ from the stored state. */
   paths: string[];
 }
 
-/** All of a run. */
+/** The drift found in one run. */
 export interface Report {
   run: string;
   project: string | null;
@@ -20,14 +20,12 @@ export interface Report {
   drifted: Drifted[];
 }
 
-/** `2 objects have drifted, 1 of them has gone`; undefined for none. */
+/** `2 objects have drifted (1 deleted)`; undefined for none. */
 export function summary(drifted: readonly Drifted[]): string | undefined {
   if (drifted.length === 0) return undefined;
   const gone = drifted.filter((one) => one.gone).length;
   const objects = drifted.length === 1 ? "object has" : "objects have";
-  const tail = gone > 0
-    ? `, ${gone} of them ${gone === 1 ? "has" : "have"} gone`
-    : "";
+  const tail = gone > 0 ? ` (${gone} deleted)` : "";
   return `${drifted.length} ${objects} drifted${tail}`;
 }
 
@@ -40,7 +38,7 @@ export function markdown({ project, workspace, drifted }: Report): string {
   );
   const table = rows.length > 0
     ? ["| object | id | differs in |", "|---|---|---|", ...rows]
-    : ["Nothing."];
+    : ["No drift detected."];
   return [`# Drift${place && `: ${place}`}`, "", ...table, ""].join("\n");
 }
 
@@ -49,8 +47,8 @@ function cell(text: string): string {
 }
 
 /**
- * Writes `drift.json` and `drift.md` into a folder. What other provider
- * processes of the same run have written there stays.
+ * Writes `drift.json` and `drift.md` into a folder. Preserves the entries of
+ * other provider processes in the same run.
  */
 export async function write(folder: string, own: Report): Promise<Report> {
   await Deno.mkdir(folder, { recursive: true });
@@ -78,7 +76,7 @@ async function read(file: Deno.FsFile): Promise<Report | undefined> {
   try {
     return JSON.parse(new TextDecoder().decode(bytes));
   } catch {
-    // New, or written by somebody else.
+    // The file is new or is not a report.
     return undefined;
   }
 }

@@ -29,7 +29,7 @@ integration = Integration("notifier", "1.0.0")
 
 @integration.hook("apply_stage_start")
 def begin(event, context):
-    return post(context, f"{place(event)}: apply begins")
+    return post(context, f"{place(event)}: apply started")
 
 
 @integration.hook("apply_stage_complete")
@@ -59,14 +59,14 @@ def place(event):
 def post(context, text):
     address = os.environ.get("NOTIFY_WEBHOOK")
     if not address:
-        return warn("nobody is notified: NOTIFY_WEBHOOK is not set")
+        return warn("notifications are disabled: NOTIFY_WEBHOOK is not set")
     block = {"type": "section", "text": {"type": "mrkdwn", "text": escaped(text)}}
     body = json.dumps({"text": escaped(text), "blocks": [block]}).encode()
     reason = deliver(address, body, time.monotonic() + float(context.settings.get("seconds", 1.5)))
     if reason is None:
         return passed({"notified": True})
     # Not the whole address: who has it can write to the channel.
-    return warn(f"nobody was notified: {urlsplit(address).hostname}: {reason}")
+    return warn(f"failed to notify {urlsplit(address).hostname}: {reason}")
 
 
 def escaped(text):
@@ -83,7 +83,7 @@ def deliver(address, body, until):
             with urllib.request.urlopen(request, timeout=left):
                 return None
         except urllib.error.HTTPError as error:
-            reason = f"it answered {error.code}"
+            reason = f"HTTP {error.code}"
             # Trying again does not help against being wrong.
             if error.code < 500 and error.code != 429:
                 return reason

@@ -54,7 +54,7 @@ class Notifier(unittest.TestCase):
         self.assertEqual(
             [body["text"] for body in webhook.bodies],
             [
-                "shop/prod (pulumi): apply begins",
+                "shop/prod (pulumi): apply started",
                 "shop/prod (pulumi): apply is complete (1 to create)",
                 "shop/prod (pulumi): apply ended with 1 failed (2 to create)",
             ],
@@ -79,7 +79,7 @@ class Notifier(unittest.TestCase):
     def test_a_refusal_is_a_warning_without_the_address(self):
         with Webhook(404) as webhook:
             result = self.ask("apply_stage_start", {}, webhook.address)
-        self.assertEqual(result, {"status": "warn", "messages": ["nobody was notified: 127.0.0.1: it answered 404"]})
+        self.assertEqual(result, {"status": "warn", "messages": ["failed to notify 127.0.0.1: HTTP 404"]})
         self.assertEqual(len(webhook.bodies), 1)
 
     def test_a_server_that_is_down_is_a_warning(self):
@@ -87,12 +87,12 @@ class Notifier(unittest.TestCase):
             pass
         result = self.ask("apply_stage_start", {}, webhook.address, seconds=0.3)
         self.assertEqual(result["status"], "warn")
-        self.assertRegex(result["messages"][0], r"^nobody was notified: 127\.0\.0\.1: .* \(after \d+ tr(y|ies)\)$")
+        self.assertRegex(result["messages"][0], r"^failed to notify 127\.0\.0\.1: .* \(after \d+ tr(y|ies)\)$")
         self.assertNotIn("canary", result["messages"][0])
 
     def test_without_an_address_nobody_is_notified(self):
         result = self.ask("apply_stage_start", {}, "")
-        self.assertEqual(result["messages"], ["nobody is notified: NOTIFY_WEBHOOK is not set"])
+        self.assertEqual(result["messages"], ["notifications are disabled: NOTIFY_WEBHOOK is not set"])
 
 
 if __name__ == "__main__":

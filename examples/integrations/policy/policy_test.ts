@@ -6,21 +6,21 @@ import { checked } from "./rules.ts";
 
 const server = { name: "web", size: "small", tags: { team: "a" } };
 
-Deno.test("what keeps the rules passes", async () => {
+Deno.test("a compliant resource passes", async () => {
   await using under = await startIntegration(policy);
   const event = { proposed_state: server };
   deepEqual(await under.ask("prePlan", event), { status: "pass" });
 });
 
-Deno.test("what breaks rules is refused with all of them", async () => {
+Deno.test("a denial lists every violated rule", async () => {
   await using under = await startIntegration(policy);
   const event = { proposed_state: { name: "Web 1", size: "large" } };
   deepEqual(await under.ask("prePlan", event), {
     status: "fail",
     messages: [
-      "team-tag: has no tags.team; tag it with the team that answers for it",
-      'names: has the name "Web 1"; a name has small letters, digits and dashes',
-      'sizes: has the size "large"; large servers cost a lot; ask first',
+      "team-tag: missing tags.team; add a tag for the owning team",
+      'names: invalid name "Web 1"; use lowercase letters, digits and hyphens',
+      'sizes: invalid size "large"; large servers require approval',
     ],
     metadata: { broken_rules: ["team-tag", "names", "sizes"] },
   });
@@ -32,7 +32,7 @@ Deno.test("a rule of severity warn only warns", async () => {
   equal((await under.ask("prePlan", event)).status, "warn");
 });
 
-Deno.test("types can be forbidden, and kept from being removed", async () => {
+Deno.test("types can be forbidden, or protected from deletion", async () => {
   await using under = await startIntegration(policy);
   const key = { type: "aws_iam_access_key" };
   const made = { resource: key, proposed_state: {} };
@@ -47,7 +47,7 @@ Deno.test("types can be forbidden, and kept from being removed", async () => {
   equal((await under.ask("prePlan", server_gone)).status, "pass");
 });
 
-Deno.test("what is not known or not to be seen yet is judged when it is applied", async () => {
+Deno.test("unknown and redacted values are checked at apply time", async () => {
   await using under = await startIntegration(policy);
   const { tags: _, ...untagged } = server;
   const unknown = {

@@ -1,11 +1,11 @@
-//! The hooks: moments of an operation at which integrations are asked.
+//! Hooks: the points in an operation at which integrations are called.
 
 use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What a hook is about.
+/// The subject of a hook.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Subject {
     /// One instance of a resource, data source, ephemeral resource or action.
@@ -14,47 +14,47 @@ pub enum Subject {
     Stage,
 }
 
-/// When a hook is asked, relative to what it is about.
+/// Whether a hook runs before or after its operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Moment {
-    /// Before; what it is about can still be denied.
+    /// Before the operation, which can still be denied.
     Before,
-    /// After; what happened has happened.
+    /// After the operation, which cannot be undone.
     After,
 }
 
 macro_rules! hooks {
     ($($(#[$doc:meta])* $variant:ident $method:literal $configured:literal $subject:ident $moment:ident;)*) => {
-        /// A moment of an operation at which integrations are asked. Its name is a method of the protocol in snake case
-        /// (`post_plan_resource`); in configuration files it is written in kebab case, without `resource` (`post-plan`).
+        /// A point at which integrations are called. Protocol methods use snake case (`post_plan_resource`). Configuration
+        /// files use kebab case and omit `resource` (`post-plan`).
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
         pub enum Hook {
             $($(#[$doc])* #[serde(rename = $method)] $variant,)*
         }
 
         impl Hook {
-            /// Every hook, in the order in which an operation gets to them.
+            /// Every hook, in lifecycle order.
             pub const ALL: &[Self] = &[$(Self::$variant),*];
 
-            /// Its name as a method of the protocol.
+            /// The JSON-RPC method name.
             #[must_use]
             pub fn method(self) -> &'static str {
                 match self { $(Self::$variant => $method),* }
             }
 
-            /// Its name in configuration files.
+            /// The name in configuration files.
             #[must_use]
             pub fn configured(self) -> &'static str {
                 match self { $(Self::$variant => $configured),* }
             }
 
-            /// What it is about.
+            /// Whether the hook applies to an instance or a stage.
             #[must_use]
             pub fn subject(self) -> Subject {
                 match self { $(Self::$variant => Subject::$subject),* }
             }
 
-            /// Whether it comes before or after what it is about.
+            /// Whether the hook runs before or after its operation.
             #[must_use]
             pub fn moment(self) -> Moment {
                 match self { $(Self::$variant => Moment::$moment),* }
@@ -64,46 +64,46 @@ macro_rules! hooks {
 }
 
 hooks! {
-    /// The provider is about to be configured for an operation.
+    /// Called before the provider is configured.
     InitStageStart "init_stage_start" "init-stage-start" Stage Before;
-    /// The provider is configured.
+    /// Called after the provider is configured.
     InitStageComplete "init_stage_complete" "init-stage-complete" Stage After;
-    /// The first thing of a plan is about to happen.
+    /// Called when the plan stage starts.
     PlanStageStart "plan_stage_start" "plan-stage-start" Stage Before;
-    /// The stored state of an instance is about to be compared with the real object.
+    /// Called before a resource is refreshed.
     PreRefresh "pre_refresh_resource" "pre-refresh" Instance Before;
-    /// It has been compared.
+    /// Called after a resource is refreshed.
     PostRefresh "post_refresh_resource" "post-refresh" Instance After;
-    /// A change of an instance is about to be planned.
+    /// Called before a resource change is planned.
     PrePlan "pre_plan_resource" "pre-plan" Instance Before;
-    /// It is planned.
+    /// Called after a resource change is planned.
     PostPlan "post_plan_resource" "post-plan" Instance After;
-    /// A data source is about to be read.
+    /// Called before a data source is read.
     PreReadDataSource "pre_read_data_source" "pre-read-data-source" Instance Before;
-    /// It has been read.
+    /// Called after a data source is read.
     PostReadDataSource "post_read_data_source" "post-read-data-source" Instance After;
-    /// An ephemeral resource is about to be opened.
+    /// Called before an ephemeral resource is opened.
     PreOpenEphemeral "pre_open_ephemeral" "pre-open-ephemeral" Instance Before;
-    /// It is open.
+    /// Called after an ephemeral resource is opened.
     PostOpenEphemeral "post_open_ephemeral" "post-open-ephemeral" Instance After;
-    /// All of a plan has happened.
+    /// Called when the plan stage completes.
     PlanStageComplete "plan_stage_complete" "plan-stage-complete" Stage After;
-    /// The first thing of an apply is about to happen.
+    /// Called when the apply stage starts.
     ApplyStageStart "apply_stage_start" "apply-stage-start" Stage Before;
-    /// A planned change is about to be made.
+    /// Called before a resource change is applied.
     PreApply "pre_apply_resource" "pre-apply" Instance Before;
-    /// It has been made, or has failed.
+    /// Called after a resource change succeeds or fails.
     PostApply "post_apply_resource" "post-apply" Instance After;
-    /// An action is about to run.
+    /// Called before an action is invoked.
     PreInvokeAction "pre_invoke_action" "pre-invoke-action" Instance Before;
-    /// It has run.
+    /// Called after an action is invoked.
     PostInvokeAction "post_invoke_action" "post-invoke-action" Instance After;
-    /// All of an apply has happened.
+    /// Called when the apply stage completes.
     ApplyStageComplete "apply_stage_complete" "apply-stage-complete" Stage After;
 }
 
 impl Hook {
-    /// The hook that goes by `name`, in either spelling.
+    /// Parses a method name or a configuration name.
     #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|hook| hook.method() == name || hook.configured() == name)

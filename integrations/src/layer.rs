@@ -1,4 +1,4 @@
-//! The hooks as a layer at the seam: for a provider in this process, and for a foreign one under Pulumi.
+//! Mounts the hooks as a `Provider` layer, for both in-process and bridged providers.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use tokio::sync::OnceCell;
 
 use crate::hooks::{Hooks, plan_of_deletion};
 
-/// A provider about which integrations are asked.
+/// A provider layer that calls integrations around each request.
 pub struct Integrated {
     inner: Arc<dyn Provider>,
     hooks: Arc<Hooks>,
@@ -19,20 +19,20 @@ pub struct Integrated {
 }
 
 impl Integrated {
-    /// Asks `hooks` about what `inner` is to do.
+    /// Wraps `inner` with `hooks`.
     #[must_use]
     pub fn new(inner: Arc<dyn Provider>, hooks: Arc<Hooks>) -> Self {
         Self { inner, hooks, plans_deletions: OnceCell::new() }
     }
 
-    /// Makes sure that the provider's schema is known: a host that has it already does not ask for it.
+    /// Fetches the schema if needed. A host that has cached it does not request it.
     async fn learn(&self, call: &Call) -> bool {
         let learned = self.plans_deletions.get_or_try_init(|| async {
             let answer = self.inner.get_provider_schema(call, GetProviderSchemaRequest {}).await?;
             self.hooks.learn_schema(&answer);
             Ok::<_, CallError>(answer.server_capabilities.plan_destroy)
         });
-        // Without a schema the hooks refuse for whoever is hard.
+        // Without a schema, hard integrations fail closed.
         learned.await.is_ok_and(|plans| *plans)
     }
 }
@@ -70,11 +70,13 @@ impl Layer for Integrated {
         self.learn(call).await;
         let said = match self.hooks.before_configure(call, &request).await {
             Ok(said) => said,
-            Err(diagnostics) => return Ok(ConfigureProviderResponse { diagnostics }),
+            Err(diagnostics) => {
+                return Ok(ConfigureProviderResponse { diagnostics: self.hooks.explain_configure_error(diagnostics) });
+            }
         };
         let mut answer = self.inner.configure_provider(call, request.clone()).await;
         let said = self.hooks.after_configure(call, &request, said, answer.as_ref()).await;
-        add(&mut answer, said, |answer| &mut answer.diagnostics);
+        add(&mut answer, self.hooks.explain_configure_error(said), |answer| &mut answer.diagnostics);
         answer
     }
 
@@ -144,7 +146,7 @@ impl Layer for Integrated {
         self.learn(call).await;
         let applying = match self.hooks.before_apply(call, &request).await {
             Ok(applying) => applying,
-            // Without a state, hosts keep what they have: Terraform the state and the private data, Pulumi its outputs.
+            // Without a new state, Terraform retains the prior state and private data, and Pulumi its outputs.
             Err(diagnostics) => return Ok(ApplyResourceChangeResponse { diagnostics, ..Default::default() }),
         };
         let mut answer = self.inner.apply_resource_change(call, request).await;
@@ -203,7 +205,7 @@ impl Layer for Integrated {
         };
         let answer = self.inner.invoke_action(call, request).await?;
         let (hooks, call) = (Arc::clone(&self.hooks), call.clone());
-        // Nothing is said of an action whose stream ends without saying how it went: nobody could be told.
+        // Skip the post hook if the stream has no completion event to carry its diagnostics.
         let events = answer.events.scan(Some(invoking), move |invoking, event| {
             let _until_its_stream_ends = &under_way;
             let (hooks, call) = (Arc::clone(&hooks), call.clone());
@@ -225,7 +227,7 @@ impl Layer for Integrated {
     }
 }
 
-/// Adds what integrations have said to an answer, if there is one.
+/// Appends the integrations' diagnostics to a successful response.
 fn add<T>(answer: &mut Result<T, CallError>, said: Diagnostics, diagnostics: impl Fn(&mut T) -> &mut Diagnostics) {
     if let Ok(answer) = answer {
         diagnostics(answer).extend(said);

@@ -1,14 +1,13 @@
-//! Integrations: processes that see, warn about and deny what a provider is about to do, whoever asks for it.
+//! Policy hooks for providers. An integration is a child process that can observe, warn about or deny a provider's
+//! operations under Terraform and Pulumi. It uses JSON-RPC over stdio ([`protocol`]) and is declared in a file
+//! ([`configuration`]).
 //!
-//! An integration is a child process that speaks JSON-RPC over its standard input and output ([`protocol`]). A file says
-//! which there are and what they get ([`configuration`]). Values leave this process only as [`redaction`] lets them.
-//! [`process`] is one such child with its life, its time limits and its faults. The [`Engine`] asks all of them and makes one
-//! outcome of what they say. [`run`] is what the provider processes of one command share, and [`report`] what is left of it
-//! for people.
+//! A request enters through [`Integrated`], a layer over the `Provider` trait. [`Hooks`] turns it into pre and post events,
+//! [`redaction`] removes secrets, and the [`Engine`] calls the integrations and merges their responses. [`process`] manages
+//! each child. Callers supply a [`process::Launcher`], so this crate depends on neither Deno nor gRPC.
 //!
-//! [`Hooks`] are the questions before and after each procedure of a provider. They know neither a wire nor Deno: what starts a
-//! child comes from outside ([`process::Launcher`]), and they are mounted either as a layer at the seam ([`Integrated`]) or by
-//! whoever looks at a copy of what passes between a host and a provider.
+//! [`run`] holds the state that a command's provider processes share, [`wrapper`] implements `denobridge run`, and
+//! [`report`] writes the JSONL and HTML reports.
 
 pub mod configuration;
 mod engine;

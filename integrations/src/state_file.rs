@@ -1,4 +1,4 @@
-//! Guessing the address of a resource: Terraform does not tell it to providers, but it is in a local state file.
+//! Infers resource addresses from the local state file, because Terraform does not send them to providers.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 /// A state file larger than this is not read: the guess is not worth the time.
 const LARGEST: u64 = 64 << 20;
 
-/// Which address each object has, by its type and id. Objects of the same type and id have none.
+/// Addresses by type and ID. Ambiguous entries are `None`.
 #[derive(Debug, Default)]
 pub(crate) struct Addresses(HashMap<(String, String), Option<Address>>);
 
@@ -51,7 +51,7 @@ struct Attributes {
 }
 
 impl Addresses {
-    /// What a state file says; nothing if there is none or it cannot be read.
+    /// Indexes a state file. A missing or unreadable file gives an empty index.
     pub(crate) fn read(path: Option<&Path>) -> Self {
         let small = |path: &&Path| path.metadata().is_ok_and(|metadata| metadata.len() <= LARGEST);
         let text = path.filter(small).and_then(|path| std::fs::read(path).ok());

@@ -1,5 +1,4 @@
-//! The libraries that integrations are written with, and the examples that are written with them: their own tests, in their own
-//! languages.
+//! Runs the TypeScript and Python tests of the client libraries and example integrations.
 // clippy does not see that helpers are part of tests.
 #![allow(clippy::panic)]
 

@@ -1,4 +1,4 @@
-//! Integrations around the providers that this process serves: which there are, who starts them, and when they end.
+//! Loads integrations, attaches them to this process's providers, and shuts them down.
 
 mod launcher;
 mod named;
@@ -27,21 +27,21 @@ pub use launcher::ProcessLauncher;
 pub(crate) use named::{Named, NamedFiles};
 use refusal::Refusal;
 
-/// How long integrations have to end after the host was killed.
+/// The shutdown timeout after the host was killed.
 const ORPHAN_LIMIT: Duration = Duration::from_secs(1);
 
-/// How long the program around a run may say nothing, if nothing else is said.
+/// The default heartbeat timeout for `denobridge run`.
 const DEFAULT_PATIENCE: Duration = Duration::from_secs(10);
 
-/// How long the program around a run may say nothing, as the environment has it.
+/// Parses the heartbeat timeout from its environment variable.
 fn patience(variable: Option<&str>) -> Result<Duration, String> {
     let Some(text) = variable.filter(|text| !text.is_empty()) else { return Ok(DEFAULT_PATIENCE) };
     let seconds = text.parse::<u64>().ok().filter(|seconds| *seconds > 0);
-    let seconds = seconds.ok_or_else(|| format!("{PATIENCE} is {text:?}, and must be a whole number above 0"))?;
+    let seconds = seconds.ok_or_else(|| format!("invalid {PATIENCE}: expected a positive integer, found {text:?}"))?;
     Ok(Duration::from_secs(seconds))
 }
 
-/// What an engine needs that has integrations of its own.
+/// The options for an engine that starts its own integrations.
 pub(crate) fn engine_options(configuration: Configuration, run: RunFolder) -> EngineOptions {
     EngineOptions {
         configuration,
@@ -57,15 +57,14 @@ pub struct Integrations {
     kind: HostKind,
     host: HostProcess,
     directory: PathBuf,
-    /// Or why there are none although there should be.
+    /// The engine, or the error that prevented loading it.
     engine: Result<Arc<Engine>, Arc<str>>,
     hooks: Mutex<Vec<Arc<Hooks>>>,
     has_ended: AtomicBool,
 }
 
 impl Integrations {
-    /// Those that the user's environment names, or that a file in or above the working directory declares; none if there is
-    /// none of either.
+    /// Loads the file that the environment selects or that discovery finds. Returns `None` if there is no such file.
     #[must_use]
     pub fn of_process(kind: HostKind) -> Option<Arc<Self>> {
         let directory = std::env::current_dir().unwrap_or_default();
@@ -78,16 +77,16 @@ impl Integrations {
         Some(Self::of(kind, file))
     }
 
-    /// Those that the file declares, if it is known which.
+    /// Loads the integrations in `file`, or stores the error.
     fn of(kind: HostKind, file: Result<PathBuf, String>) -> Arc<Self> {
         let directory = std::env::current_dir().unwrap_or_default();
         let host = HostProcess::of_process();
         let engine = file.and_then(|file| ConfigurationFile::read(&file).map_err(|errors| errors.to_string()));
         let engine = engine.and_then(|ConfigurationFile { configuration, report, .. }| {
             let run = RunFolder::of_process(&host);
-            let run = run.map_err(|error| format!("the folder that the processes of a run share: {error}"))?;
+            let run = run.map_err(|error| format!("failed to set up the run directory: {error}"))?;
             let around = Endpoint::of(&run);
-            let around = around.map_err(|error| format!("where the program around this run listens: {error}"))?;
+            let around = around.map_err(|error| format!("failed to read the address of `denobridge run`: {error}"))?;
             Ok(match around {
                 Some(endpoint) => {
                     let (host, patience) = (host.clone(), patience(std::env::var(PATIENCE).ok().as_deref())?);
@@ -104,8 +103,7 @@ impl Integrations {
         Arc::new(Self { kind, host, directory, engine, hooks: Mutex::default(), has_ended: AtomicBool::new(false) })
     }
 
-    /// The provider of that source address, about which integrations are asked. One that they cannot be asked about since what
-    /// declares them is wrong cannot be configured.
+    /// Wraps a provider with hooks. If the integrations failed to load, the wrapped provider fails to configure.
     pub(crate) fn around(
         &self,
         provider: Arc<dyn Provider>,
@@ -126,7 +124,7 @@ impl Integrations {
         }
     }
 
-    /// Whether any of them wants plans of deletions, which providers make only if they say that they want to.
+    /// Whether any integration needs destroy plans, which providers must opt in to.
     pub(crate) fn wants_plans_of_deletions(&self) -> bool {
         let hooks = self.hooks.lock().unwrap_or_else(PoisonError::into_inner);
         hooks.iter().any(|hooks| hooks.wants_plans_of_deletions())
@@ -142,15 +140,15 @@ impl Integrations {
         }
     }
 
-    /// The user has asked the host to stop.
+    /// Handles a user interrupt.
     pub(crate) fn interrupt(&self) {
         if let Ok(engine) = &self.engine {
             engine.interrupt();
         }
     }
 
-    /// Ends the stages that are open, and the integrations. Only the first call counts. When the host is gone there is nobody
-    /// left to wait for them, whatever the reason given: they have little time then.
+    /// Completes open stages and shuts down the integrations. Later calls do nothing. If the host has exited, a short
+    /// timeout applies regardless of `reason`.
     pub(crate) async fn end(&self, reason: ShutdownReason) {
         if self.has_ended.swap(true, Ordering::SeqCst) {
             return;
@@ -168,7 +166,7 @@ impl Integrations {
             engine.shutdown(reason).await;
         };
         if is_orphaned {
-            // What is left is killed when this process ends.
+            // Remaining children are killed when this process exits.
             let _ = timeout(ORPHAN_LIMIT, end).await;
         } else {
             end.await;

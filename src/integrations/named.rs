@@ -1,4 +1,4 @@
-//! Integrations that the configuration of the embedded provider names.
+//! Integrations selected in the embedded provider's configuration.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -14,10 +14,10 @@ use denobridge_scripts::scripted::INTEGRATIONS_SETTING as SETTING;
 
 use super::Integrations;
 
-/// The integrations of each file that a provider of this process has named.
+/// The loaded integrations, by configuration file.
 pub(crate) struct NamedFiles {
     kind: HostKind,
-    /// Whether the user's environment names a file, or none: then no other counts.
+    /// Whether the environment selects or disables integrations, which overrides the provider's setting.
     is_decided: bool,
     opened: Mutex<BTreeMap<PathBuf, Arc<Integrations>>>,
 }
@@ -33,21 +33,21 @@ impl NamedFiles {
         Arc::clone(opened.entry(file.clone()).or_insert_with(|| Integrations::of(self.kind, Ok(file))))
     }
 
-    /// All that there are by now.
+    /// The integrations loaded so far.
     pub(crate) fn all(&self) -> Vec<Arc<Integrations>> {
         self.opened.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
     }
 }
 
-/// A provider about which the integrations are asked that its configuration names, and if it names none, those of the process.
+/// A provider layer that uses the integrations from its configuration, falling back to those of the process.
 pub(crate) struct Named {
     files: Arc<NamedFiles>,
     address: String,
     /// Without any integrations.
     provider: Arc<dyn Provider>,
-    /// With those of the process, if it has any.
+    /// With the process's integrations, if any.
     otherwise: Arc<dyn Provider>,
-    /// With those of the file that was named first.
+    /// With the integrations from the first configured file.
     chosen: OnceLock<(String, Arc<dyn Provider>)>,
 }
 
@@ -61,15 +61,15 @@ impl Named {
         Self { files, address: address.to_owned(), provider, otherwise, chosen: OnceLock::new() }
     }
 
-    /// Lets the file that the configuration names be in force.
+    /// Activates the file that `config` selects.
     fn choose(&self, config: &Value) -> Result<(), Diagnostic> {
         let Some(value) = config.attribute(SETTING).filter(|value| !value.is_null()) else { return Ok(()) };
         let refused =
             |summary: &str, detail: String| Diagnostic::error(summary, detail).at(ValuePath::root().attribute(SETTING));
         let Some(file) = value.as_str() else {
-            let detail = "Which integrations are asked must be known before anything is planned. Name a file that exists \
-                          already.";
-            return Err(refused("The file of integrations is not known yet", detail.to_owned()));
+            let detail = "The path to the integration configuration file must be known before planning.\n\
+             hint: use the path of an existing file";
+            return Err(refused("Unknown integration configuration path", detail.to_owned()));
         };
         if self.files.is_decided {
             return Ok(());
@@ -81,9 +81,10 @@ impl Named {
         match chosen == file {
             true => Ok(()),
             false => Err(refused(
-                "The file of integrations has changed",
+                "Integration configuration path changed",
                 format!(
-                    "This provider was configured with {chosen} before, and asks those integrations until it ends."
+                    "The provider is already configured with {chosen}. The path cannot change while the \
+                     provider is running."
                 ),
             )),
         }
@@ -102,7 +103,7 @@ impl Layer for Named {
         request: ConfigureProviderRequest,
     ) -> Result<ConfigureProviderResponse, CallError> {
         let schema = self.provider.get_provider_schema(call, GetProviderSchemaRequest {}).await?.schema;
-        // What does not fit the schema is refused by the provider itself.
+        // The provider itself rejects a configuration that does not match its schema.
         if let Ok(config) = request.config.decode(&schema.provider.implied_type())
             && let Err(diagnostic) = self.choose(&config)
         {

@@ -1,4 +1,4 @@
-//! In the place of integrations whose configuration is wrong: nothing is changed that they should have been asked about.
+//! Fails closed when the integrations cannot be loaded.
 
 use std::sync::Arc;
 
@@ -29,10 +29,11 @@ impl Layer for Refusal {
         _: &Call,
         _: ConfigureProviderRequest,
     ) -> Result<ConfigureProviderResponse, CallError> {
-        let summary = "The configuration of integrations is wrong";
+        let summary = "Failed to load integrations";
         let detail = format!(
-            "{}\n\nNothing is planned or changed without the integrations that should be asked. Mend the file, or set \
-             DENOBRIDGE_INTEGRATIONS to nothing to do without them.",
+            "{}\n\nThe provider cannot be configured until its integrations load, so nothing is planned or changed.\n\
+             hint: fix the errors above, or set DENOBRIDGE_INTEGRATIONS to an empty string to disable \
+             integrations",
             self.reason
         );
         Ok(ConfigureProviderResponse { diagnostics: Diagnostic::error(summary, detail).into() })

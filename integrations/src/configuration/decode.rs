@@ -1,5 +1,4 @@
-//! From a document to integrations. Whatever is wrong is noted, and the rest is read all the same, so that all of it is told
-//! at once.
+//! Decodes a document into integrations. Decoding continues after an error, so that all errors are reported together.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,15 +11,15 @@ use serde_json::{Map, Value as Json};
 use super::document::{Kind, Member, Table, Value};
 use super::error::{Fault, Faults};
 use super::{
-    ConfigurationFile, DEFAULT_GIVE_UP_AFTER, DEFAULT_TIMEOUT, Dynamic, Environment, FailMode, Integration,
-    MAXIMUM_TIMEOUT, Program, Values, duration, permissions, scope,
+    ConfigurationFile, DEFAULT_GIVE_UP_AFTER, DEFAULT_TIMEOUT, Dynamic, FailMode, Integration, MAXIMUM_TIMEOUT,
+    Program, Values, duration, permissions, scope,
 };
 use crate::Hook;
 
-/// What a file can have.
+/// The top-level keys.
 const OF_FILE: &[&str] = &["integration", "report"];
 
-/// What an integration can have.
+/// The keys of an integration.
 const OF_INTEGRATION: &[&str] = &[
     "name",
     "command",
@@ -43,10 +42,10 @@ const OF_INTEGRATION: &[&str] = &[
 /// The keys of the `report` table.
 const OF_REPORT: &[&str] = &["directory", "values"];
 
-/// What a scope can have.
+/// The keys of the `scope` table.
 const OF_SCOPE: &[&str] = &["providers"];
 
-/// Reads a document; `directory` is that of its file.
+/// Decodes a document. `directory` contains its file.
 pub(super) fn decode(table: &Table, directory: &Path, faults: &mut Faults) -> ConfigurationFile {
     let mut file = ConfigurationFile::default();
     let mut names: BTreeMap<String, usize> = BTreeMap::new();
@@ -91,8 +90,7 @@ fn decode_report(member: &Member, base: &Path, file: &mut ConfigurationFile, fau
     }
 }
 
-/// One without a usable name or program is read for its other faults only. `names` has those that there were before, with
-/// their lines.
+/// Without a valid name or program, only collects errors. `names` maps earlier names to their lines.
 fn decode_integration(
     value: &Value,
     directory: &Path,
@@ -116,22 +114,7 @@ fn decode_integration(
     }
     let called = name.map_or_else(|| "this integration".to_owned(), |name| format!("{name:?}"));
     let mut decoder = Decoder { called, faults };
-    let mut integration = Integration {
-        name: name.unwrap_or_default().into(),
-        program: Program::Command(Vec::new()),
-        directory: directory.to_owned(),
-        hooks: None,
-        timeout: DEFAULT_TIMEOUT,
-        give_up_after: DEFAULT_GIVE_UP_AFTER,
-        environment: Environment::default(),
-        providers: Vec::new(),
-        fail_mode: FailMode::default(),
-        values: Values::default(),
-        attributes: None,
-        dynamic: Dynamic::default(),
-        replan_events: false,
-        settings: Map::new(),
-    };
+    let mut integration = Integration::new(name.unwrap_or_default(), Program::Command(Vec::new()), directory);
     for member in &table.members {
         decoder.decode_member(member, &mut integration);
     }
@@ -145,7 +128,7 @@ fn decode_name<'t>(table: &'t Table, line: usize, faults: &mut Faults) -> (Optio
         return (None, line);
     };
     let Kind::Text(name) = &member.value.kind else {
-        faults.add_type(member.line, "the name", "text", &member.value);
+        faults.add_type(member.line, "`name`", "a string", &member.value);
         return (None, member.line);
     };
     let is_usable = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
@@ -157,13 +140,13 @@ fn decode_name<'t>(table: &'t Table, line: usize, faults: &mut Faults) -> (Optio
 }
 
 struct Decoder<'f> {
-    /// What the integration is called in messages.
+    /// The integration's name in error messages.
     called: String,
     faults: &'f mut Faults,
 }
 
 impl Faults {
-    /// A value of another type than is needed; nothing where something was told of it already.
+    /// Records a type mismatch, unless the value already has an error.
     fn add_type(&mut self, line: usize, what: impl Into<String>, expected: &'static str, found: &Value) {
         if found.kind != Kind::Refused {
             self.add(line, Fault::Type { what: what.into(), expected, found: found.described() });
@@ -173,9 +156,9 @@ impl Faults {
 
 impl Decoder<'_> {
     fn decode_member(&mut self, member: &Member, integration: &mut Integration) {
-        let what = format!("{} of {}", member.key, self.called);
+        let what = format!("`{}` of {}", member.key, self.called);
         match member.key.as_str() {
-            // Read by themselves.
+            // Decoded separately.
             "name" | "command" | "script" | "permissions" => {}
             "hooks" => integration.hooks = self.decode_hooks(member, &what),
             "timeout" => integration.timeout = self.decode_timeout(member, &what),
@@ -218,12 +201,12 @@ impl Decoder<'_> {
                 if let Some(permissions) = permissions {
                     self.faults.add(permissions.line, Fault::PermissionsOfCommand(self.called.clone()));
                 }
-                let words = texts(command, &format!("command of {}", self.called), self.faults)?;
+                let words = texts(command, &format!("`command` of {}", self.called), self.faults)?;
                 let is_empty = words.first().is_none_or(String::is_empty);
                 self.unless_empty(command, "command", is_empty).then_some(Program::Command(words))
             }
             (None, Some(member)) => {
-                let script = text(member, &format!("script of {}", self.called), self.faults)?;
+                let script = text(member, &format!("`script` of {}", self.called), self.faults)?;
                 let permissions = self.decode_permissions(permissions);
                 let is_script = self.unless_empty(member, "script", script.is_empty());
                 is_script.then_some(Program::Script { script, permissions })
@@ -238,7 +221,7 @@ impl Decoder<'_> {
         !is_empty
     }
 
-    /// Without a word a script may do nothing.
+    /// Scripts have no permissions by default.
     fn decode_permissions(&mut self, member: Option<&Member>) -> Json {
         let Some(member) = member else { return Json::String(permissions::NONE.to_owned()) };
         let written = member.value.to_json();
@@ -253,7 +236,7 @@ impl Decoder<'_> {
         let values = list(member, what, self.faults);
         for value in values {
             let Kind::Text(name) = &value.kind else {
-                self.faults.add_type(value.line, format!("each of the {what}"), "text", value);
+                self.faults.add_type(value.line, format!("each element in {what}"), "a string", value);
                 continue;
             };
             match Hook::parse(name) {
@@ -267,7 +250,10 @@ impl Decoder<'_> {
             }
         }
         if values.is_empty() && matches!(member.value.kind, Kind::List(_)) {
-            let text = format!("{} has no hooks, so it would never be asked; leave hooks out for all", self.called);
+            let text = format!(
+                "`hooks` of {} is empty, so the integration would never run\nhint: remove `hooks` to allow all hooks",
+                self.called
+            );
             self.faults.add(member.line, Fault::EmptyList(text));
         }
         Some(hooks)
@@ -304,7 +290,7 @@ impl Decoder<'_> {
                 continue;
             }
             for provider in
-                texts(inner, &format!("scope.providers of {}", self.called), self.faults).unwrap_or_default()
+                texts(inner, &format!("`scope.providers` of {}", self.called), self.faults).unwrap_or_default()
             {
                 if scope::is_provider(&provider) {
                     providers.push(provider);
@@ -323,7 +309,7 @@ impl Decoder<'_> {
         for inner in &table.members {
             if inner.key.is_empty() || inner.key.contains(['=', '\0']) {
                 self.faults.add(inner.line, Fault::BadVariable(inner.key.clone()));
-            } else if let Some(value) = text(inner, &format!("{} in {what}", inner.key), self.faults) {
+            } else if let Some(value) = text(inner, &format!("`{}` in {what}", inner.key), self.faults) {
                 variables.insert(inner.key.clone(), value);
             }
         }
@@ -334,7 +320,7 @@ impl Decoder<'_> {
         if let Kind::Flag(flag) = member.value.kind {
             return flag;
         }
-        self.faults.add_type(member.line, what, "true or false", &member.value);
+        self.faults.add_type(member.line, what, "a boolean", &member.value);
         false
     }
 
@@ -359,11 +345,11 @@ fn text(member: &Member, what: &str, faults: &mut Faults) -> Option<String> {
     if let Kind::Text(text) = &member.value.kind {
         return Some(text.clone());
     }
-    faults.add_type(member.line, what, "text", &member.value);
+    faults.add_type(member.line, what, "a string", &member.value);
     None
 }
 
-/// The elements of a list; none of what is no list, which is told.
+/// Returns a list's elements. Records an error for any other type.
 fn list<'t>(member: &'t Member, what: &str, faults: &mut Faults) -> &'t [Value] {
     if let Kind::List(values) = &member.value.kind {
         return values;
@@ -372,10 +358,10 @@ fn list<'t>(member: &'t Member, what: &str, faults: &mut Faults) -> &'t [Value] 
     &[]
 }
 
-/// None when it is no list, or something in it is no text.
+/// Returns `None` unless the value is a list of strings.
 fn texts(member: &Member, what: &str, faults: &mut Faults) -> Option<Vec<String>> {
     let Kind::List(values) = &member.value.kind else {
-        faults.add_type(member.line, what, "a list of texts", &member.value);
+        faults.add_type(member.line, what, "a list of strings", &member.value);
         return None;
     };
     let mut texts = Some(Vec::new());
@@ -383,7 +369,7 @@ fn texts(member: &Member, what: &str, faults: &mut Faults) -> Option<Vec<String>
         if let Kind::Text(text) = &value.kind {
             texts.iter_mut().for_each(|texts| texts.push(text.clone()));
         } else {
-            faults.add_type(value.line, format!("each of the {what}"), "text", value);
+            faults.add_type(value.line, format!("each element in {what}"), "a string", value);
             texts = None;
         }
     }

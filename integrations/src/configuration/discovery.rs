@@ -1,4 +1,4 @@
-//! Which configuration file is in force.
+//! Locates the configuration file.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -7,30 +7,31 @@ use thiserror::Error;
 
 use super::document::Syntax;
 
-/// Names a configuration file; empty: there is none, whatever could be found.
+/// The environment variable that selects a configuration file. An empty value disables integrations.
 pub const VARIABLE: &str = "DENOBRIDGE_INTEGRATIONS";
 
-/// Must be `1` for a file that nobody named: a folder that one has got from somewhere must not start programs.
+/// Must be `1` to use a discovered file, so that an untrusted checkout cannot start programs.
 pub const GATE: &str = "TF_EXPERIMENT_integration_sdk";
 
-/// A file's name without its end.
+/// The file name without its extension.
 const STEM: &str = "integrations";
 
-/// Which configuration file is in force.
+/// The result of a [`Search`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Discovery {
-    /// None.
+    /// No file applies.
     Nothing,
-    /// There would be this one, but it was found and not named, and [`GATE`] is not set.
+    /// A file was discovered, but is ignored because [`GATE`] is not set.
     Gated(PathBuf),
-    /// This one.
+    /// The file to use.
     File(PathBuf),
 }
 
-/// A folder has files of several syntaxes.
+/// A directory contains configuration files in more than one format.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error(
-    "{} has several configurations of integrations ({}), and nothing says which is meant: remove the others, or name one in {VARIABLE}",
+    "found multiple integration configuration files in {}: {}\n\
+     hint: remove all but one, or select one with {VARIABLE}",
     .folder.display(), .files.join(", ")
 )]
 pub struct SeveralFiles {
@@ -40,23 +41,22 @@ pub struct SeveralFiles {
     pub files: Vec<String>,
 }
 
-/// Where to look.
+/// The inputs for locating a configuration file.
 pub struct Search<'s> {
     /// The user's environment.
     pub variable: &'s dyn Fn(&str) -> Option<OsString>,
-    /// What the provider's configuration names, if it does.
+    /// The path from the provider's configuration, if any.
     pub named: Option<&'s Path>,
-    /// Where the command was started.
+    /// The command's working directory.
     pub working_directory: &'s Path,
 }
 
 impl Search<'_> {
-    /// The first file there is, of: what [`VARIABLE`] names, what the provider's configuration names, `integrations.toml`,
-    /// `.json` or `.hcl` in the working directory and upwards, and in the user's configuration directory. Files that were
-    /// named are not looked for: reading them tells if they are not there.
+    /// Checks, in order: [`VARIABLE`], the provider's configuration, `integrations.{toml,json,hcl}` in the working directory
+    /// and its parents, and the user configuration directory. Explicit paths are not checked for existence.
     ///
     /// # Errors
-    /// One folder has several.
+    /// A directory contains more than one configuration file.
     pub fn find(&self) -> Result<Discovery, SeveralFiles> {
         let named = match (self.variable)(VARIABLE) {
             Some(path) if path.is_empty() => return Ok(Discovery::Nothing),
@@ -73,7 +73,7 @@ impl Search<'_> {
                 Ok(None) => {}
                 Ok(Some(path)) if is_open => return Ok(Discovery::File(path)),
                 Ok(Some(path)) => return Ok(Discovery::Gated(path)),
-                // Whoever has not asked for integrations is not troubled with them.
+                // Only an error for users who have opted in to discovery.
                 Err(several) if is_open => return Err(several),
                 Err(several) => return Ok(Discovery::Gated(several.folder)),
             }

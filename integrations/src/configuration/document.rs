@@ -1,4 +1,4 @@
-//! A configuration file as it was written, whatever its syntax: values, each with the line that it begins on.
+//! A format-independent syntax tree with line numbers.
 
 use std::path::Path;
 
@@ -7,22 +7,22 @@ use serde_json::{Map, Number, Value as Json};
 use super::error::{Fault, Faults};
 use super::{hcl, json, toml};
 
-/// Values nested deeper than this are refused, before the stack is. Readers of the syntaxes have limits of their own.
+/// The maximum nesting depth, which prevents stack overflows. The parsers also have their own limits.
 const DEPTH: usize = 64;
 
-/// A value, and where it stands.
+/// A value and its line number.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Value {
-    /// From 1.
+    /// One-based.
     pub(super) line: usize,
     pub(super) kind: Kind,
 }
 
-/// What a value is.
+/// The type and content of a value.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Kind {
     Null,
-    /// It cannot be read, which was told already.
+    /// An invalid value whose error is already recorded.
     Refused,
     Flag(bool),
     Number(Number),
@@ -31,22 +31,22 @@ pub(super) enum Kind {
     Table(Table),
 }
 
-/// Members in the order in which they were written, as far as the syntax has one.
+/// Entries in source order, if the format preserves it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Table {
     pub(super) members: Vec<Member>,
 }
 
-/// A value with its name.
+/// A table entry.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Member {
     pub(super) key: String,
-    /// Where the name stands.
+    /// The line of the key.
     pub(super) line: usize,
     pub(super) value: Value,
 }
 
-/// The syntaxes, by the end of a file's name.
+/// The supported file formats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Syntax {
     Toml,
@@ -55,16 +55,16 @@ pub(super) enum Syntax {
 }
 
 impl Syntax {
-    /// The syntaxes, by the ends of names, in the order in which a folder is searched.
+    /// The formats by extension, in search order.
     pub(super) const ALL: [(&'static str, Self); 3] = [("toml", Self::Toml), ("json", Self::Json), ("hcl", Self::Hcl)];
 
-    /// The one that a file's name ends in.
+    /// Selects a format by file extension.
     pub(super) fn of(path: &Path) -> Option<Self> {
         let extension = path.extension()?.to_str()?;
         Self::ALL.iter().find(|(name, _)| extension.eq_ignore_ascii_case(name)).map(|(_, syntax)| *syntax)
     }
 
-    /// Reads a file's text. Nothing comes of a text that does not follow the syntax.
+    /// Parses a file. Returns `None` on a syntax error.
     pub(super) fn read(self, text: &str, faults: &mut Faults) -> Option<Table> {
         match self {
             Self::Toml => toml::read(text, faults),
@@ -75,7 +75,7 @@ impl Syntax {
 }
 
 impl Value {
-    /// As JSON, without what is null in tables: that is as if it were not there.
+    /// Converts to JSON. Null table entries are omitted.
     pub(super) fn to_json(&self) -> Json {
         match &self.kind {
             Kind::Null | Kind::Refused => Json::Null,
@@ -87,13 +87,13 @@ impl Value {
         }
     }
 
-    /// What it is, for people.
+    /// The type name for error messages.
     pub(super) fn described(&self) -> &'static str {
         match self.kind {
             Kind::Null | Kind::Refused => "null",
-            Kind::Flag(_) => "true or false",
+            Kind::Flag(_) => "a boolean",
             Kind::Number(_) => "a number",
-            Kind::Text(_) => "text",
+            Kind::Text(_) => "a string",
             Kind::List(_) => "a list",
             Kind::Table(_) => "a table",
         }
@@ -101,26 +101,26 @@ impl Value {
 }
 
 impl Table {
-    /// The members as JSON.
+    /// Converts the entries to JSON.
     pub(super) fn to_json(&self) -> Map<String, Json> {
         self.members.iter().map(|member| (member.key.clone(), member.value.to_json())).collect()
     }
 
-    /// Adds a member; one whose name there is already is a fault.
+    /// Adds an entry, or records a duplicate key error.
     pub(super) fn add(&mut self, member: Member, faults: &mut Faults) {
         if let Some(first) = self.members.iter().find(|other| other.key == member.key) {
             let key = member.key.clone();
             faults.add(member.line, Fault::Repeated { key, first: first.line });
             return;
         }
-        // Null is how JSON and HCL say that something is not said.
+        // In JSON and HCL, null means unset.
         if member.value.kind != Kind::Null {
             self.members.push(member);
         }
     }
 }
 
-/// Which lines the bytes of a text are on.
+/// Maps byte offsets to line numbers.
 pub(super) struct Lines<'t> {
     text: &'t str,
 }
@@ -130,21 +130,21 @@ impl<'t> Lines<'t> {
         Self { text }
     }
 
-    /// The line, from 1, of the byte at an offset.
+    /// The one-based line that contains `offset`.
     pub(super) fn at(&self, offset: usize) -> usize {
         let before = self.text.as_bytes().get(..offset).unwrap_or(self.text.as_bytes());
         before.iter().filter(|byte| **byte == b'\n').count() + 1
     }
 }
 
-/// How deep the reader of a syntax is in a document.
+/// The current nesting depth.
 #[derive(Clone, Copy)]
 pub(super) struct Depth(usize);
 
 impl Depth {
     pub(super) const TOP: Self = Self(0);
 
-    /// One level further in; none is left where it would be too deep, which is told.
+    /// Descends one level, or records an error at the depth limit.
     pub(super) fn further(self, line: usize, faults: &mut Faults) -> Option<Self> {
         if self.0 == DEPTH {
             faults.add(line, Fault::TooDeep { limit: DEPTH });

@@ -1,53 +1,45 @@
-//! Times as Go writes them: `2s`, `500ms`, `1m30s`.
+//! Go-style durations: `2s`, `500ms`, `1m30s`.
 
 use std::time::Duration;
 
+use humantime::{DurationError, parse_duration};
 use thiserror::Error;
 
-/// Why a text is no time.
+/// The reason a duration is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum BadDuration {
-    /// It is something else.
-    #[error("is no time; write it like \"2s\", \"500ms\" or \"1m30s\"")]
+    /// The syntax is invalid.
+    #[error("expected a duration such as \"2s\", \"500ms\" or \"1m30s\"")]
     Form,
-    /// A number without a unit, or with one that we do not know.
-    #[error("needs a unit after each number: ms, s, m or h")]
+    /// A unit is missing or unsupported.
+    #[error("expected a unit (ms, s, m or h) after each number")]
     Unit,
-    /// No time at all.
-    #[error("must be more than nothing")]
+    /// The duration is zero.
+    #[error("the duration must be greater than zero")]
     Zero,
-    /// More than can be counted.
-    #[error("is too long")]
+    /// The duration is out of range.
+    #[error("the duration is out of range")]
     TooLong,
 }
 
-/// Reads a time: numbers, which may have a fraction, each with its unit.
+/// Parses a positive duration with the units `ms`, `s`, `m` and `h`.
 pub(super) fn parse(text: &str) -> Result<Duration, BadDuration> {
-    let mut total = Duration::ZERO;
-    let mut rest = text.trim();
-    if rest.is_empty() {
-        return Err(BadDuration::Form);
+    let text = text.trim();
+    let is_numeric = |c: char| c.is_ascii_digit() || c == '.';
+    // humantime also accepts spaces and other units.
+    if text.starts_with(is_numeric) && !text.split(is_numeric).all(|unit| ["", "ms", "s", "m", "h"].contains(&unit)) {
+        return Err(BadDuration::Unit);
     }
-    while !rest.is_empty() {
-        let digits = rest.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(rest.len());
-        let (number, after) = rest.split_at(digits);
-        if !number.starts_with(|c: char| c.is_ascii_digit()) || number.ends_with('.') {
-            return Err(BadDuration::Form);
-        }
-        let number: f64 = number.parse().map_err(|_| BadDuration::Form)?;
-        let letters = after.find(|c: char| !c.is_ascii_alphabetic()).unwrap_or(after.len());
-        let (unit, after) = after.split_at(letters);
-        let seconds = match unit {
-            "ms" => number / 1_000.0,
-            "s" => number,
-            "m" => number * 60.0,
-            "h" => number * 3_600.0,
-            _ => return Err(BadDuration::Unit),
-        };
-        let part = Duration::try_from_secs_f64(seconds).map_err(|_| BadDuration::TooLong)?;
-        total = total.checked_add(part).ok_or(BadDuration::TooLong)?;
-        rest = after;
-    }
+    let total = match text.strip_suffix('h').filter(|hours| hours.chars().all(is_numeric)) {
+        // humantime rejects fractional hours that are not whole seconds, such as `0.333h`.
+        Some(hours) => parse_duration(&format!("{hours}s")).map(|seconds| seconds.saturating_mul(3_600)),
+        None => parse_duration(text),
+    };
+    let total = total.map_err(|error| match error {
+        DurationError::UnknownUnit { .. } => BadDuration::Unit,
+        DurationError::NumberOverflow => BadDuration::TooLong,
+        _ => BadDuration::Form,
+    })?;
     if total.is_zero() { Err(BadDuration::Zero) } else { Ok(total) }
 }
 
@@ -63,6 +55,7 @@ mod tests {
         assert_eq!(milliseconds("1m30s"), Ok(90_000));
         assert_eq!(milliseconds("1.5s"), Ok(1_500));
         assert_eq!(milliseconds("1h"), Ok(3_600_000));
+        assert_eq!(milliseconds("0.333h"), Ok(1_198_800));
     }
 
     #[test]

@@ -1,40 +1,38 @@
-//! What an integration's process gets of the environment.
+//! Filters the environment of an integration's process.
 //!
-//! Terraform and Pulumi are run with credentials, variables and passphrases in their environment, and hand it on to their
-//! plugins. An integration is neither: it gets none of that unless its file says so.
+//! Terraform and Pulumi pass credentials, input variables and passphrases to their plugins through the environment. An
+//! integration inherits these only if its configuration allows it.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 
 use super::Environment;
 
-/// What is not inherited, by how the name begins.
+/// Variables with these prefixes are not inherited.
 const PREFIXES: &[&str] = &[
-    // Values of Terraform's input variables, which are as sensitive as they like.
+    // Terraform's input variables, which may be sensitive.
     "TF_VAR_",
     // Arguments that are added to every command, `-var` among them.
     "TF_CLI_ARGS",
     // Tokens for hosts: `TF_TOKEN_app_terraform_io`.
     "TF_TOKEN_",
-    // Addresses of providers that are running, each as good as the provider's credentials.
+    // Addresses of running providers, which grant the same access as their credentials.
     "TF_REATTACH_PROVIDERS",
     // The key of OpenTofu's encrypted state.
     "TF_ENCRYPTION",
-    // What go-plugin tells a plugin (certificates, sockets, protocol versions). A child that starts plugins of its own would
-    // hand on what was meant for us.
+    // go-plugin's certificates, sockets and protocol versions, which a child would pass to its own plugins.
     "PLUGIN_",
-    // The cookie that makes a program think that it is a plugin.
+    // The cookie that puts a program in plugin mode.
     "TF_PLUGIN_MAGIC_COOKIE",
-    // The configuration of the running program with its secrets in clear, and the passphrase and keys that stacks are
-    // encrypted with.
+    // The stack configuration with plaintext secrets, and the stack's encryption passphrase and keys.
     "PULUMI_CONFIG",
-    // The engine's own socket for what runs within it.
+    // Addresses of the Pulumi engine.
     "PULUMI_MONITOR",
     "PULUMI_ENGINE",
 ];
 
-/// What is not inherited, by what is in the name: credentials of clouds and services are called so everywhere
-/// (`AWS_SECRET_ACCESS_KEY`, `ARM_CLIENT_SECRET`, `GOOGLE_APPLICATION_CREDENTIALS`, `PGPASSWORD`).
+/// Variables that contain these substrings are not inherited, for example `AWS_SECRET_ACCESS_KEY`, `ARM_CLIENT_SECRET`,
+/// `GOOGLE_APPLICATION_CREDENTIALS` and `PGPASSWORD`.
 const PARTS: &[&str] = &[
     "SECRET",
     "PASSWORD",
@@ -48,32 +46,32 @@ const PARTS: &[&str] = &[
     "APIKEY",
     "ENCRYPTION_KEY",
     "SIGNING_KEY",
-    // Google's older names for a file of credentials or what is in it.
+    // Google's legacy variables for a credentials file or its contents.
     "KEYFILE",
-    // They have the password in them.
+    // These embed a password.
     "CONNECTION_STRING",
     "DATABASE_URL",
 ];
 
-/// What is not inherited, by a whole word of the name: `GITHUB_TOKEN`, `PULUMI_ACCESS_TOKEN`, `AWS_SESSION_TOKEN`,
-/// `AZURE_DEVOPS_EXT_PAT`, `CLIENT_JWT`.
+/// Variables that contain these whole words are not inherited, for example `GITHUB_TOKEN`, `AZURE_DEVOPS_EXT_PAT` and
+/// `CLIENT_JWT`.
 const WORDS: &[&str] = &["TOKEN", "TOKENS", "PAT", "JWT", "SAS", "AUTH"];
 
 impl Environment {
-    /// What a process gets, out of the variables that could be inherited.
+    /// Builds the child's environment from the parent's variables.
     #[must_use]
     pub fn of(&self, inherited: impl IntoIterator<Item = (OsString, OsString)>) -> BTreeMap<OsString, OsString> {
         let mut variables: BTreeMap<OsString, OsString> =
             inherited.into_iter().filter(|(name, _)| self.is_inherited(name)).collect();
         for (name, value) in &self.set {
-            // Windows does not tell names apart that differ in their case only.
+            // Variable names are case-insensitive on Windows.
             variables.retain(|inherited, _| !is_same(inherited, name));
             variables.insert(name.into(), value.into());
         }
         variables
     }
 
-    /// A list of what is inherited is taken at its word.
+    /// An explicit allowlist overrides the default filter.
     fn is_inherited(&self, name: &OsStr) -> bool {
         match &self.only {
             Some(only) => only.iter().any(|wanted| is_same(name, wanted)),
@@ -86,7 +84,7 @@ fn is_same(one: &OsStr, other: &str) -> bool {
     one == other || (cfg!(windows) && one.eq_ignore_ascii_case(other))
 }
 
-/// Whether a variable holds what is not meant for integrations, as far as its name says so.
+/// Whether a variable's name suggests credentials or other private data.
 fn belongs_to_others(name: &OsStr) -> bool {
     let name = name.to_string_lossy().to_ascii_uppercase();
     PREFIXES.iter().any(|prefix| name.starts_with(prefix))

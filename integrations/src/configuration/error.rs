@@ -1,4 +1,4 @@
-//! What can be wrong with a configuration file, all of it told at once.
+//! Configuration errors.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -9,21 +9,21 @@ use super::MAXIMUM_TIMEOUT;
 use super::duration::BadDuration;
 use crate::Hook;
 
-/// Everything that is wrong with a configuration file, in the order of its lines.
+/// All errors in a configuration file, sorted by line.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub struct ConfigurationErrors {
     /// The file.
     pub path: PathBuf,
-    /// What is wrong; at least one.
+    /// The errors. Never empty.
     pub errors: Vec<ConfigurationError>,
 }
 
-/// One thing that is wrong with a configuration file.
+/// One error in a configuration file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigurationError {
-    /// The line, from 1; none where it is about the file as a whole.
+    /// The one-based line, or `None` for an error about the whole file.
     pub line: Option<usize>,
-    /// What is wrong.
+    /// The cause.
     pub fault: Fault,
 }
 
@@ -41,153 +41,156 @@ impl fmt::Display for ConfigurationErrors {
     }
 }
 
-/// What is wrong in one place of a configuration file.
+/// The cause of a [`ConfigurationError`].
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum Fault {
     /// The file cannot be read.
-    #[error("cannot read it: {0}")]
+    #[error("failed to read the file: {0}")]
     Unreadable(String),
-    /// Nothing tells which syntax it has.
-    #[error("its name must end in .toml, .json or .hcl, which says how it is to be read")]
+    /// The file extension is not supported.
+    #[error("unsupported file extension: expected .toml, .json or .hcl")]
     UnknownSyntax,
-    /// It does not follow its syntax.
+    /// A syntax error.
     #[error("{0}")]
     Syntax(String),
-    /// Values in values in values.
-    #[error("values may be nested {limit} deep")]
+    /// Values are nested too deeply.
+    #[error("values are nested more than {limit} levels deep")]
     TooDeep {
-        /// How deep.
+        /// The maximum depth.
         limit: usize,
     },
-    /// An expression of HCL that would have to be evaluated.
-    #[error("{0}: only values that stand here as they are can be read, since nothing is evaluated")]
+    /// An HCL expression that requires evaluation.
+    #[error("expected a literal value, found {0}; expressions are not evaluated in this file")]
     NotLiteral(&'static str),
-    /// A name stands twice in one table.
-    #[error("{key:?} was said on line {first} already")]
+    /// A duplicate key in a table.
+    #[error("duplicate key {key:?}, first defined on line {first}")]
     Repeated {
         /// The name.
         key: String,
-        /// Where it stood first.
+        /// The line of the first definition.
         first: usize,
     },
-    /// A name that means nothing.
-    #[error("{within} has no {key:?}; what it can have is {}", known.join(", "))]
+    /// An unknown key.
+    #[error("unknown key {key:?} in {within}, expected one of: {}", known.join(", "))]
     UnknownKey {
         /// The name.
         key: String,
-        /// What it stands in.
+        /// The enclosing table.
         within: String,
-        /// The names that mean something there.
+        /// The valid keys.
         known: &'static [&'static str],
     },
-    /// A block that takes a label and has none, or the other way round.
+    /// A block has the wrong number of labels.
     #[error("{0}")]
     Labels(&'static str),
-    /// A value of another type.
+    /// A type mismatch.
     #[error("{what} must be {expected}, not {found}")]
     Type {
-        /// What the value is of.
+        /// The setting.
         what: String,
-        /// What it must be.
+        /// The expected type.
         expected: &'static str,
-        /// What it is.
+        /// The actual type.
         found: &'static str,
     },
     /// An integration without a name.
-    #[error("an integration needs a name, which stands before everything that it says")]
+    #[error("the integration is missing the required key `name`")]
     NoName,
-    /// A name that cannot stand before a message.
-    #[error("the name {0:?} must be of 1 to 64 letters, digits, \"_\", \"-\" and \".\"")]
+    /// An invalid integration name.
+    #[error("invalid integration name {0:?}: expected 1 to 64 letters, digits, \"_\", \"-\" or \".\"")]
     BadName(String),
-    /// Two integrations of one name.
-    #[error("there is another integration {name:?} on line {first}; what they say could not be told apart")]
+    /// Two integrations have the same name.
+    #[error("duplicate integration name {name:?}, first defined on line {first}")]
     DuplicateName {
         /// The name.
         name: String,
-        /// Where the first is.
+        /// The line of the first definition.
         first: usize,
     },
-    /// Nothing to start.
-    #[error("{0} needs a command (a list: the program and its arguments) or a script (a path or URL for Deno)")]
+    /// Neither `command` nor `script` is set.
+    #[error(
+        "{0} must set either `command` (a list with a program and its arguments) or `script` (the path or URL of a \
+     Deno script)"
+    )]
     NoProgram(String),
-    /// Two things to start.
-    #[error("{0} has a command and a script; it can have one of them")]
+    /// Both `command` and `script` are set.
+    #[error("{0} cannot set both `command` and `script`")]
     TwoPrograms(String),
-    /// A command or script without a word.
-    #[error("the {what} of {integration} is empty: there is nothing to start")]
+    /// An empty `command` or `script`.
+    #[error("`{what}` of {integration} must not be empty")]
     EmptyProgram {
         /// The integration.
         integration: String,
         /// `command` or `script`.
         what: &'static str,
     },
-    /// Permissions for what is no script.
-    #[error("{0} has permissions, which are for scripts: a command may do whatever you may")]
+    /// `permissions` is combined with `command`.
+    #[error("{0} cannot combine `permissions` with `command`: only scripts run in a sandbox")]
     PermissionsOfCommand(String),
-    /// Permissions in no form that there is.
+    /// Malformed `permissions`.
     #[error(
-        "the permissions of {0} must be \"all\", \"none\", a list such as [\"net=example.com\"], or a table with all, \
-         allow and deny"
+        "invalid `permissions` for {0}: expected \"all\", \"none\", a list such as [\"net=example.com\"], or a \
+         table with the keys `all`, `allow` and `deny`"
     )]
     BadPermissions(String),
-    /// A time that cannot be understood or used.
-    #[error("the timeout of {integration}, {text:?}, {reason}")]
+    /// An invalid timeout.
+    #[error("invalid timeout {text:?} for {integration}: {reason}")]
     BadDuration {
         /// The integration.
         integration: String,
-        /// What stands there.
+        /// The configured value.
         text: String,
-        /// What is wrong with it.
+        /// The cause.
         reason: BadDuration,
     },
-    /// A time that is longer than anybody waits.
-    #[error("the timeout of {integration} may be {MAXIMUM_TIMEOUT:?} at most: the host waits for it")]
+    /// The timeout exceeds the maximum, which bounds how long the host waits.
+    #[error("the timeout for {integration} exceeds the maximum of {MAXIMUM_TIMEOUT:?}")]
     LongTimeout {
         /// The integration.
         integration: String,
     },
-    /// A number that counts nothing.
-    #[error("{what} must be a whole number from 0 on, not {found}")]
+    /// A number is not a valid count.
+    #[error("{what} must be a non-negative integer, not {found}")]
     BadCount {
-        /// What it is.
+        /// The setting.
         what: String,
-        /// What stands there.
+        /// The configured value.
         found: String,
     },
-    /// A word where only some are possible.
-    #[error("{what} can be {}, not {found:?}", quoted(allowed))]
+    /// A string is not one of the allowed values.
+    #[error("{what} must be {}, not {found:?}", quoted(allowed))]
     BadChoice {
-        /// What it is of.
+        /// The setting.
         what: String,
-        /// The words that are possible.
+        /// The allowed values.
         allowed: &'static [&'static str],
-        /// The word.
+        /// The configured value.
         found: String,
     },
-    /// A hook that there is not.
-    #[error("{integration} wants the hook {hook:?}, which there is not; there are {}", hooks())]
+    /// An unknown hook.
+    #[error("unknown hook {hook:?} in {integration}, expected one of: {}", hooks())]
     UnknownHook {
         /// The integration.
         integration: String,
-        /// What it is called.
+        /// The configured hook name.
         hook: String,
     },
-    /// A list that would switch something off altogether.
+    /// An empty list that would disable the integration.
     #[error("{0}")]
     EmptyList(String),
-    /// What cannot be a provider.
+    /// An invalid provider name or source address.
     #[error(
-        "scope.providers of {integration} has {provider:?}; a provider is a name (\"random\") or a source address \
-         (\"hashicorp/random\")"
+        "invalid provider {provider:?} in `scope.providers` of {integration}: expected a name (\"random\") or a \
+         source address (\"hashicorp/random\")"
     )]
     BadProvider {
         /// The integration.
         integration: String,
-        /// What stands there.
+        /// The configured value.
         provider: String,
     },
-    /// What no environment can have.
-    #[error("{0:?} cannot be the name of an environment variable")]
+    /// An invalid environment variable name.
+    #[error("invalid environment variable name {0:?}")]
     BadVariable(String),
 }
 
@@ -201,7 +204,7 @@ fn hooks() -> String {
     names.join(", ")
 }
 
-/// What was found so far.
+/// The errors collected so far.
 #[derive(Debug, Default)]
 pub(super) struct Faults(Vec<ConfigurationError>);
 
@@ -214,7 +217,7 @@ impl Faults {
         self.0.push(ConfigurationError { line: None, fault });
     }
 
-    /// What was read, if nothing is wrong with it.
+    /// Returns `read` if there are no errors.
     pub(super) fn unless_any<T>(mut self, path: &Path, read: T) -> Result<T, ConfigurationErrors> {
         if self.0.is_empty() {
             return Ok(read);

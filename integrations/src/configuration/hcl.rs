@@ -1,5 +1,5 @@
-//! Configuration in HCL, in the grammar of the proposal for Terraform: `terraform { integrations { integration "name" { … } } }`.
-//! The two outer blocks may be left out, since the file has nothing else.
+//! Parses HCL in the grammar of Terraform's integrations proposal: `terraform { integrations { integration "name" { … } }
+//! }`. The two outer blocks are optional.
 
 use hcl_edit::expr::{Expression, Object, ObjectKey};
 use hcl_edit::structure::{Block, Body, Structure};
@@ -9,10 +9,10 @@ use hcl_edit::{Number, Span};
 use super::document::{Depth, Kind, Lines, Member, Table, Value};
 use super::error::{Fault, Faults};
 
-/// The blocks that may stand around integrations, from the outside.
+/// The optional enclosing blocks, outermost first.
 const AROUND: [&str; 2] = ["terraform", "integrations"];
 
-/// Reads a text into the form of the other syntaxes: a list `integration` of tables that have a `name`.
+/// Produces the same tree as the other formats: an `integration` list of tables with a `name`.
 pub(super) fn read(text: &str, faults: &mut Faults) -> Option<Table> {
     let body = match hcl_edit::parser::parse_body(text) {
         Ok(body) => body,
@@ -42,7 +42,7 @@ impl Reader<'_, '_> {
         self.lines.at(of.span().map_or(0, |span| span.start))
     }
 
-    /// What stands around integrations. `around` are the blocks that may still be opened.
+    /// Reads the levels above the integrations. `around` lists the enclosing blocks that are still allowed.
     fn read_outer(&mut self, body: &Body, around: &[&str], table: &mut Table, integrations: &mut Vec<Value>) {
         for structure in body {
             let block = match structure {
@@ -54,7 +54,7 @@ impl Reader<'_, '_> {
             };
             match around.iter().position(|name| *name == block.ident.as_str()) {
                 Some(_) if !block.labels.is_empty() => {
-                    let fault = Fault::Labels("the blocks terraform and integrations have no labels");
+                    let fault = Fault::Labels("`terraform` and `integrations` blocks do not accept labels");
                     self.faults.add(self.line(&block.ident), fault);
                 }
                 Some(index) => {
@@ -70,7 +70,10 @@ impl Reader<'_, '_> {
     fn read_integration(&mut self, block: &Block) -> Option<Value> {
         let line = self.line(&block.ident);
         let [label] = block.labels.as_slice() else {
-            self.faults.add(line, Fault::Labels("an integration has one label, its name: integration \"name\" { … }"));
+            self.faults.add(
+                line,
+                Fault::Labels("an `integration` block requires exactly one label: integration \"name\" { … }"),
+            );
             return None;
         };
         let mut table = Table::default();
@@ -96,7 +99,7 @@ impl Reader<'_, '_> {
             Structure::Block(block) => {
                 let line = self.line(&block.ident);
                 if !block.labels.is_empty() {
-                    self.faults.add(line, Fault::Labels("only integrations have labels"));
+                    self.faults.add(line, Fault::Labels("only `integration` blocks accept labels"));
                     return;
                 }
                 let Some(depth) = depth.further(line, self.faults) else { return };
@@ -123,18 +126,18 @@ impl Reader<'_, '_> {
             Expression::Object(object) => Kind::Table(self.read_object(object, depth)),
             Expression::HeredocTemplate(template) => match text_of(template) {
                 Some(text) => Kind::Text(text),
-                None => self.refuse("a text with ${…} in it", line),
+                None => self.refuse("a string interpolation", line),
             },
-            Expression::StringTemplate(_) => self.refuse("a text with ${…} in it", line),
+            Expression::StringTemplate(_) => self.refuse("a string interpolation", line),
             Expression::UnaryOp(operation) => match (operation.operator.value().as_str(), &operation.expr) {
                 ("-", Expression::Number(number)) => self.read_negative(number.value(), line),
-                _ => self.refuse("an operation", line),
+                _ => self.refuse("an operator", line),
             },
             Expression::Parenthesis(inner) => return self.read_value(inner.inner(), depth),
             Expression::Variable(_) | Expression::Traversal(_) => self.refuse("a reference", line),
-            Expression::FuncCall(_) => self.refuse("a call of a function", line),
-            Expression::Conditional(_) | Expression::BinaryOp(_) => self.refuse("an operation", line),
-            Expression::ForExpr(_) => self.refuse("a for expression", line),
+            Expression::FuncCall(_) => self.refuse("a function call", line),
+            Expression::Conditional(_) | Expression::BinaryOp(_) => self.refuse("an operator", line),
+            Expression::ForExpr(_) => self.refuse("a `for` expression", line),
         };
         Value { line, kind }
     }
@@ -146,7 +149,7 @@ impl Reader<'_, '_> {
                 ObjectKey::Ident(name) => (name.as_str().to_owned(), self.line(name)),
                 ObjectKey::Expression(Expression::String(name)) => (name.value().clone(), self.line(name)),
                 ObjectKey::Expression(other) => {
-                    self.refuse("a name that is not in quotes", self.line(other));
+                    self.refuse("a computed key", self.line(other));
                     continue;
                 }
             };
@@ -166,7 +169,7 @@ impl Reader<'_, '_> {
         match whole.or_else(|| number.as_f64().and_then(serde_json::Number::from_f64)) {
             Some(number) => Kind::Number(number),
             None => {
-                self.faults.add(line, Fault::Syntax(format!("the number {number} is none that can be sent on")));
+                self.faults.add(line, Fault::Syntax(format!("the number {number} cannot be represented in JSON")));
                 Kind::Refused
             }
         }
@@ -177,7 +180,7 @@ impl Reader<'_, '_> {
     }
 }
 
-/// The text of a template without anything to fill in.
+/// Returns a template's text if it has no interpolations.
 fn text_of(template: &HeredocTemplate) -> Option<String> {
     let mut template = template.clone();
     template.dedent();

@@ -7,7 +7,7 @@ use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 use super::document::{Depth, Kind, Lines, Member, Table, Value};
 use super::error::{Fault, Faults};
 
-/// JSON as its standard has it: what the parser could do beyond that, other readers of the file could not.
+/// Standard JSON only, so that other tools can read the file too.
 const STRICT: ParseOptions = ParseOptions {
     allow_comments: false,
     allow_loose_object_property_names: false,
@@ -21,7 +21,7 @@ const STRICT: ParseOptions = ParseOptions {
     allow_extended_string_escapes: false,
 };
 
-/// Reads a text.
+/// Parses a JSON document.
 pub(super) fn read(text: &str, faults: &mut Faults) -> Option<Table> {
     let lines = Lines::of(text);
     let parsed = match parse_to_ast(text, &CollectOptions::default(), &STRICT) {
@@ -32,7 +32,7 @@ pub(super) fn read(text: &str, faults: &mut Faults) -> Option<Table> {
         }
     };
     let Some(value) = parsed.value else {
-        faults.add(1, Fault::Syntax("it is empty".to_owned()));
+        faults.add(1, Fault::Syntax("the file is empty".to_owned()));
         return None;
     };
     match value {
@@ -76,7 +76,7 @@ fn read_number(text: &str, line: usize, faults: &mut Faults) -> Kind {
     match text.parse() {
         Ok(number) => Kind::Number(number),
         Err(_) => {
-            faults.add(line, Fault::Syntax(format!("{text} is no number of JSON")));
+            faults.add(line, Fault::Syntax(format!("invalid JSON number {text}")));
             Kind::Refused
         }
     }

@@ -1,6 +1,6 @@
-//! Which integrations there are, what they get and what they may do: a file in TOML, JSON or HCL.
+//! The integration configuration file, in TOML, JSON or HCL.
 //!
-//! [`Search`] says which file is in force, [`Configuration::read`] what it says, or everything that is wrong with it.
+//! [`Search`] locates the file. [`Configuration::read`] parses it and reports all errors together.
 
 mod decode;
 mod discovery;
@@ -31,29 +31,29 @@ pub use self::discovery::{Discovery, GATE, Search, SeveralFiles, VARIABLE};
 pub use self::duration::BadDuration;
 pub use self::error::{ConfigurationError, ConfigurationErrors, Fault};
 
-/// How long an integration may take to answer, if nothing else is said.
+/// The default timeout for each hook call.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How long an integration may be given to answer.
+/// The maximum configurable timeout.
 pub const MAXIMUM_TIMEOUT: Duration = Duration::from_secs(3_600);
 
-/// After how many calls in a row without an answer in time a soft integration is not asked any more, if nothing else is said.
+/// The default number of consecutive timeouts after which a soft integration is disabled.
 pub const DEFAULT_GIVE_UP_AFTER: u32 = 3;
 
-/// What a configuration file says.
+/// A parsed configuration file.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Configuration {
     /// The integrations, in the order in which they were declared.
     pub integrations: Vec<Arc<Integration>>,
-    /// The folder that the report of each run is written into, if any; the file may say it relative to its own folder.
+    /// The report directory, if any. A relative path is resolved against the configuration file's directory.
     pub report: Option<PathBuf>,
 }
 
 impl Configuration {
-    /// Reads a file, whose name says which syntax it has.
+    /// Reads a file in the format that its extension indicates.
     ///
     /// # Errors
-    /// It cannot be read, or says what cannot be meant: everything that is wrong with it.
+    /// The file is unreadable or invalid. The error lists every problem.
     pub fn read(path: &Path) -> Result<Self, ConfigurationErrors> {
         ConfigurationFile::read(path).map(|file| file.configuration)
     }
@@ -107,11 +107,11 @@ impl ConfigurationFile {
     pub fn parse(path: &Path, text: &str) -> Result<Self, ConfigurationErrors> {
         let mut faults = Faults::default();
         let mut configuration = Self::default();
-        // Programs are found from the file's folder, wherever the process is then.
+        // Programs must resolve against the file's directory even if the working directory changes.
         let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         let directory = absolute.parent().unwrap_or(Path::new(""));
         match Syntax::of(path) {
-            // Windows' editors begin a file with a byte order mark.
+            // Some Windows editors write a byte order mark.
             Some(syntax) => {
                 let text = text.strip_prefix('\u{feff}').unwrap_or(text);
                 if let Some(table) = syntax.read(text, &mut faults) {
@@ -127,40 +127,38 @@ impl ConfigurationFile {
 /// One integration.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Integration {
-    /// What it is called in the file; stands before everything that it says.
+    /// The configured name, which prefixes the integration's messages.
     pub name: Arc<str>,
-    /// What is started.
+    /// The program to run.
     pub program: Program,
-    /// The folder of the file that declares it: relative programs are found from there.
+    /// The configuration file's directory, against which relative program paths resolve.
     pub directory: PathBuf,
-    /// The hooks that it is asked at, if the file restricts them.
+    /// The allowed hooks, or `None` for all.
     pub hooks: Option<BTreeSet<Hook>>,
-    /// How long it may take to answer each call. It is also how long it may take to start, if that is longer than what every
-    /// integration has for that (see [`Limits`](crate::process::Limits)).
+    /// The timeout for each call. Also the startup timeout, if it exceeds the one in [`Limits`](crate::process::Limits).
     pub timeout: Duration,
-    /// After how many calls in a row without an answer in time it is not asked any more, if it is soft; 0: never.
+    /// The number of consecutive timeouts after which a soft integration is disabled, or 0 for no limit.
     pub give_up_after: u32,
-    /// What its process gets of the environment.
+    /// The environment of the process.
     pub environment: Environment,
-    /// Local type names (`random`) or source addresses (`hashicorp/random`) of the providers that it is asked about;
-    /// empty: all.
+    /// The providers in scope, as names (`random`) or source addresses (`hashicorp/random`). Empty means all.
     pub providers: Vec<String>,
-    /// What its refusals and faults amount to.
+    /// How denials and failures are handled.
     pub fail_mode: FailMode,
-    /// How much of values it sees.
+    /// Which values the integration receives.
     pub values: Values,
-    /// The only attributes whose values it sees, as dotted paths without indices, if the file restricts them.
+    /// An allowlist of attributes, as dotted paths without indices.
     pub attributes: Option<Vec<String>>,
-    /// What it sees of values whose type their schema leaves open.
+    /// How dynamically typed values are handled.
     pub dynamic: Dynamic,
-    /// Whether it is asked about the plan that Terraform makes once more right before it applies it.
+    /// Whether to send events for the plans that Terraform repeats during an apply.
     pub replan_events: bool,
-    /// What the file has for the integration itself; sent with `initialize`.
+    /// Custom settings, sent with `initialize`.
     pub settings: Map<String, Json>,
 }
 
 impl Integration {
-    /// An integration of which the file in `directory` says nothing else: everything is as it is by default.
+    /// Creates an integration with default settings, as if declared by a file in `directory`.
     #[must_use]
     pub fn new(name: impl Into<Arc<str>>, program: Program, directory: impl Into<PathBuf>) -> Self {
         Self {
@@ -182,58 +180,57 @@ impl Integration {
     }
 }
 
-/// What is started as an integration.
+/// The program that implements an integration.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Program {
     /// A program with its arguments. A program with a separator in its name is relative to the file's folder.
     Command(Vec<String>),
-    /// A Deno script, with the permissions that it is given (as a script's permissions are written everywhere).
+    /// A Deno script and its permissions, in the same format as for resource scripts.
     Script {
         /// A path relative to the file's folder, or a URL.
         script: String,
-        /// `"all"`, `"none"` or a list of what is allowed and denied.
+        /// `"all"`, `"none"`, or lists of allowed and denied permissions.
         permissions: Json,
     },
 }
 
-/// What an integration's refusals and faults amount to.
+/// How an integration's denials and failures are handled.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum FailMode {
-    /// Warnings.
+    /// Report a warning and continue.
     #[default]
     Soft,
-    /// Errors: what was asked about does not happen.
+    /// Report an error and block the operation.
     Hard,
 }
 
-/// How much of values an integration sees.
+/// Which values an integration receives.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Values {
-    /// Nothing of them: states are sent without attributes.
+    /// States are sent without attributes.
     None,
-    /// All but what is sensitive.
+    /// Sensitive values are removed.
     #[default]
     Redacted,
-    /// Everything that is not write-only; said in a warning in every run.
+    /// Everything except write-only values. Produces a warning in every run.
     Full,
 }
 
-/// What an integration sees of values whose type their schema leaves open.
+/// How dynamically typed values are sent to an integration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Dynamic {
-    /// What is in them, without known secrets and what is named like one.
+    /// Send them without known secrets or fields that are named like secrets.
     #[default]
     Walk,
-    /// Nothing.
+    /// Omit them.
     Omit,
 }
 
-/// What an integration's process gets of the environment.
+/// The environment of an integration's process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Environment {
-    /// Variables that it gets whatever is inherited.
+    /// Variables to set, overriding inherited ones.
     pub set: BTreeMap<String, String>,
-    /// The only variables that are inherited, if the file names them. Otherwise all are, but for those that hold what
-    /// belongs to others.
+    /// An allowlist of variables to inherit. By default, all are inherited except credentials and host internals.
     pub only: Option<Vec<String>>,
 }

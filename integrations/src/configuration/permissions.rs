@@ -1,11 +1,11 @@
-//! What a script's permissions look like. What they allow is known to whoever starts scripts.
+//! Validates the shape of a script's permissions. The launcher interprets them.
 
 use serde_json::Value as Json;
 
-/// How no permissions are written.
+/// The value that grants no permissions.
 pub(super) const NONE: &str = "none";
 
-/// Whether these are permissions: `"all"`, `"none"`, a list of what is allowed, or a table with `all`, `allow` and `deny`.
+/// Accepts `"all"`, `"none"`, an allowlist, or a table with `all`, `allow` and `deny`.
 pub(super) fn are_well_formed(permissions: &Json) -> bool {
     match permissions {
         Json::String(word) => word == "all" || word == NONE,

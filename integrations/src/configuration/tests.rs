@@ -288,7 +288,10 @@ fn m02_a_text_that_does_not_follow_its_syntax_is_told() {
     ];
     assert_snapshot!(texts.map(|(name, text)| errors(name, text)).join("\n"));
     assert!(
-        Configuration::read(Path::new("/nowhere/integrations.toml")).unwrap_err().to_string().contains("cannot read")
+        Configuration::read(Path::new("/nowhere/integrations.toml"))
+            .unwrap_err()
+            .to_string()
+            .contains("failed to read")
     );
 }
 
@@ -358,7 +361,7 @@ fn invalid_report_settings_are_rejected() {
         ("report = true", "report must be a directory or a table"),
         ("report.values = 'none'", "report.directory must be set"),
         ("report = { directory = 'out', values = 'full' }", "report.values"),
-        ("report = { directory = 'out', value = 'none' }", "report has no \"value\""),
+        ("report = { directory = 'out', value = 'none' }", "unknown key \"value\" in report"),
     ] {
         let error = ConfigurationFile::parse(Path::new("i.toml"), text).unwrap_err().to_string();
         assert!(error.contains(expected), "{error}");

@@ -6,7 +6,7 @@ use toml::de::{DeInteger, DeTable, DeValue};
 use super::document::{Depth, Kind, Lines, Member, Table, Value};
 use super::error::{Fault, Faults};
 
-/// Reads a text.
+/// Parses a TOML document.
 pub(super) fn read(text: &str, faults: &mut Faults) -> Option<Table> {
     let lines = Lines::of(text);
     match DeTable::parse(text) {
@@ -42,7 +42,7 @@ fn read_value(value: &Spanned<DeValue<'_>>, lines: &Lines<'_>, depth: Depth, fau
             read_number(number, float.as_str(), line, faults)
         }
         DeValue::Boolean(flag) => Kind::Flag(*flag),
-        // JSON, in which settings are sent, has none.
+        // Settings are sent as JSON, which has no date type.
         DeValue::Datetime(time) => Kind::Text(time.to_string()),
         DeValue::Array(values) => {
             Kind::List(values.iter().map(|value| read_value(value, lines, depth, faults)).collect())
@@ -60,7 +60,7 @@ fn read_number(number: Option<serde_json::Number>, text: &str, line: usize, faul
     match number {
         Some(number) => Kind::Number(number),
         None => {
-            faults.add(line, Fault::Syntax(format!("the number {text} is none that can be sent on")));
+            faults.add(line, Fault::Syntax(format!("the number {text} cannot be represented in JSON")));
             Kind::Refused
         }
     }

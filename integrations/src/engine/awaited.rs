@@ -1,4 +1,4 @@
-//! What is to become of an apply until the hard integrations have answered about its plan.
+//! Blocks the apply until all hard integrations have responded to the plan.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -8,20 +8,20 @@ use crate::run::{Unanswered, Verdict};
 
 /// A verdict on the apply that hard integrations have not given yet.
 pub(super) struct Awaited {
-    /// What it is without an answer.
+    /// The verdict that applies if an integration never responds.
     pub verdict: Verdict,
     file: Mutex<Option<Unanswered>>,
-    /// How many have not answered.
+    /// The number of outstanding responses.
     open: AtomicUsize,
 }
 
 impl Awaited {
-    /// `file` says in the run's folder that `open` integrations have still to answer.
+    /// `file` is the marker in the run directory. `open` is the number of expected responses.
     pub fn new(verdict: Verdict, file: Option<Unanswered>, open: usize) -> Self {
         Self { verdict, file: Mutex::new(file), open: AtomicUsize::new(open) }
     }
 
-    /// One of them has answered, and has nothing against it or has written it down.
+    /// Counts a response that is either an approval or an already saved denial.
     fn settle(&self) {
         if self.open.fetch_sub(1, Ordering::AcqRel) == 1 {
             self.answered();
@@ -32,7 +32,7 @@ impl Awaited {
         self.open.load(Ordering::Acquire) > 0
     }
 
-    /// The verdict is written down, or there is none.
+    /// Removes the marker. Any denial must already be saved.
     pub fn answered(&self) {
         if let Some(file) = self.file.lock().unwrap_or_else(PoisonError::into_inner).take() {
             file.answered();
@@ -40,7 +40,7 @@ impl Awaited {
     }
 }
 
-/// `integration` has nothing against the apply, or has had its say. Only hard integrations are waited for.
+/// Counts the response of `integration` if it is hard. Soft integrations are not awaited.
 pub(super) fn settle(awaited: Option<&Awaited>, integration: &Integration) {
     if let Some(awaited) = awaited.filter(|_| integration.fail_mode == FailMode::Hard) {
         awaited.settle();

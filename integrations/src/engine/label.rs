@@ -1,4 +1,4 @@
-//! The lines that people read: what a thing is called, and what an integration said of it.
+//! Formats resource labels and integration messages.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -12,13 +12,13 @@ use crate::protocol::HookResult;
 use crate::redaction::Known;
 use crate::{Hook, Moment};
 
-/// Attributes by which people tell objects apart before these have an id.
+/// Attributes that identify an object before it has an ID.
 const NAMES: [&str; 8] = ["name", "bucket", "path", "filename", "file", "key", "title", "label"];
 
 /// The longest name taken from a value, in characters.
 const LONGEST: usize = 80;
 
-/// What a thing is called in messages.
+/// The display name of a resource or stage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Label(Arc<str>);
 
@@ -28,7 +28,7 @@ impl Label {
         Self(hook.configured().into())
     }
 
-    /// An instance by its address, which says all.
+    /// An instance with a known address.
     pub(crate) fn address(address: &str) -> Self {
         Self(address.into())
     }
@@ -53,7 +53,7 @@ impl fmt::Display for Label {
     }
 }
 
-/// The name of an object among the `props` of a script, which are what the user has written of it, or among its own attributes.
+/// Looks for a name in a script's user-supplied `props`, then in the top-level attributes.
 fn name_in(value: &Value, known: &Known) -> Option<String> {
     let own = |value: &Value| {
         NAMES.iter().find_map(|name| match value.attribute(name)?.kind() {
@@ -64,15 +64,30 @@ fn name_in(value: &Value, known: &Known) -> Option<String> {
     value.attribute("props").and_then(own).or_else(|| own(value))
 }
 
-/// What integrations said, as lines.
+/// Explains the effect of a failed hook call.
+pub(super) fn consequence(fail_mode: FailMode, moment: Moment) -> &'static str {
+    match (fail_mode, moment) {
+        (FailMode::Soft, _) => "The operation continues because the integration's fail_mode is \"soft\".",
+        (_, Moment::Before) => "The operation is blocked because the integration's fail_mode is \"hard\".",
+        (_, Moment::After) => "Further operations are blocked because the integration's fail_mode is \"hard\".",
+    }
+}
+
+/// Separates a message from its trailing `hint:` line, so that text can be inserted between them.
+pub(crate) fn split_hint(message: &str) -> (&str, Option<&str>) {
+    let (text, last) = message.rsplit_once('\n').unwrap_or(("", message));
+    if last.starts_with("hint: ") { (text, Some(last)) } else { (message, None) }
+}
+
+/// Formats integration responses.
 #[derive(Default)]
 pub(super) struct Lines {
-    /// How often each summary of a warning was used: hosts fold warnings whose summaries are equal into one.
+    /// The use count of each warning summary. Hosts collapse warnings that have the same summary.
     used: Mutex<HashMap<String, u32>>,
 }
 
 impl Lines {
-    /// What an integration has to say, or what is wrong with it.
+    /// Returns the messages in a response, or a description of the failure.
     pub(super) fn of(
         &self,
         integration: &Integration,
@@ -83,21 +98,15 @@ impl Lines {
         match answer {
             Ok(result) => process::redacted_lines(result, known),
             Err(failure) => {
-                let went_on = match (integration.fail_mode, hook.moment()) {
-                    (FailMode::Soft, _) => "It is a soft integration: what it was asked about goes on without it.",
-                    (FailMode::Hard, Moment::Before) => {
-                        "It is a hard integration: nothing happens that it has not agreed to."
-                    }
-                    (FailMode::Hard, Moment::After) => {
-                        "It is a hard integration: nothing further happens that it has not agreed to."
-                    }
-                };
-                vec![format!("no answer to {hook}: {}", known.scrub(&failure.to_string())), went_on.to_owned()]
+                let failure = format!("{hook} hook failed: {}", known.scrub(&failure.to_string()));
+                let (failure, hint) = split_hint(&failure);
+                let lines = [failure, consequence(integration.fail_mode, hook.moment())];
+                lines.into_iter().chain(hint).map(str::to_owned).collect()
             }
         }
     }
 
-    /// A summary that no other has.
+    /// Appends a counter to a summary that has been used before.
     pub(super) fn unique(&self, summary: String) -> String {
         let mut used = self.used.lock().unwrap_or_else(PoisonError::into_inner);
         let count = used.entry(summary.clone()).or_insert(0);

@@ -1,4 +1,4 @@
-//! Where goes what concerns the whole process: the log of the first call that there was, without secrets that are known.
+//! The process-wide log, which redacts secrets and writes to the log of the first call.
 
 use std::sync::{Arc, OnceLock};
 
@@ -6,10 +6,10 @@ use denobridge_core::call::{LogLevel, LogSink};
 
 use crate::redaction::Known;
 
-/// A log that is known only when the host first asks something. What comes before is lost: nothing happens before.
+/// A log whose sink is set by the host's first request. Earlier messages are dropped, but no hook runs that early.
 pub(super) struct LateLog {
     log: OnceLock<Arc<dyn LogSink>>,
-    /// An integration may see what nobody should read in a log.
+    /// An integration may receive values that must not be logged.
     known: Known,
 }
 
@@ -18,7 +18,7 @@ impl LateLog {
         Self { log: OnceLock::new(), known }
     }
 
-    /// From now on, everything goes there.
+    /// Sets the sink, unless one is already set.
     pub(super) fn begin(&self, log: &Arc<dyn LogSink>) {
         let _ = self.log.set(Arc::clone(log));
     }

@@ -1,5 +1,5 @@
-//! Asks every integration that is to be asked, all at once, and makes one outcome of what they say, in the order in which
-//! the file declares them. Where a program around the host has integrations for the whole run, that one is asked to ask them.
+//! Calls integrations concurrently and merges their responses in declaration order. Under `denobridge run`, forwards each
+//! request to that process instead.
 
 mod awaited;
 mod label;
@@ -29,36 +29,36 @@ use crate::run::{HostProcess, RunFolder, Verdict};
 use crate::wrapper::{Endpoint, Remote};
 use crate::{Hook, Moment, Subject};
 
-pub(crate) use label::Label;
+pub(crate) use label::{Label, split_hint};
 use outcome::Place;
 use own::Own;
 use work::{UnderWay, Work};
 
-/// Everything that an engine needs from outside.
+/// Options for an engine that starts its own integrations.
 pub struct EngineOptions {
-    /// Which integrations there are.
+    /// The integrations to run.
     pub configuration: Configuration,
     /// Starts their processes.
     pub launcher: Arc<dyn Launcher>,
-    /// Bounds of each process.
+    /// The limits for each process.
     pub limits: Limits,
-    /// The version of this program, told to integrations.
+    /// The denobridge version, sent with `initialize`.
     pub version: String,
-    /// What the processes of one run share.
+    /// The run's shared directory.
     pub run: RunFolder,
 }
 
-/// Everything that an engine needs whose questions somebody else asks.
+/// Options for an engine that forwards requests to `denobridge run`.
 pub struct WithinOptions {
-    /// Which integrations there are; the same that the other has read.
+    /// The configuration, which must match the one that `denobridge run` loaded.
     pub configuration: Configuration,
-    /// What the processes of the run share.
+    /// The run's shared directory.
     pub run: RunFolder,
     /// The host's process.
     pub host: HostProcess,
-    /// What kind of host it is.
+    /// The kind of host.
     pub kind: HostKind,
-    /// How long the other may say nothing before it counts as gone.
+    /// The connection and heartbeat timeout.
     pub patience: Duration,
 }
 
@@ -68,50 +68,50 @@ pub struct Engine {
     report_limits: ValueLimits,
     run: RunFolder,
     known: Known,
-    /// Whoever is being asked has little time left.
+    /// Cancelled to limit pending calls to the shutdown grace period.
     interruption: CancellationToken,
     work: Work,
     asking: Asking,
 }
 
-/// Who asks integrations.
+/// The process that calls the integrations.
 enum Asking {
     /// This process.
     Own(Box<Own>),
-    /// The program around the host.
+    /// `denobridge run`.
     Wrapper(Remote),
 }
 
-/// One question to all integrations.
+/// One hook call, before it is dispatched to the integrations.
 pub(crate) struct Question<'a> {
     pub(crate) hook: Hook,
     pub(crate) run: &'a Run,
     pub(crate) host: &'a Host,
-    /// Which integrations it is for.
+    /// The recipients.
     pub(crate) who: Who<'a>,
-    /// Tells what it is about from everything else that this process asks about.
+    /// The request number, shared by a pre hook and its post hook.
     pub(crate) number: u64,
-    /// The type of the component, where it is about one.
+    /// The component type, for instance hooks.
     pub(crate) type_name: Option<&'a str>,
     /// Its id, if it has one.
     pub(crate) id: Option<&'a str>,
     pub(crate) action: Option<Action>,
-    /// What the user would call it.
+    /// The display name.
     pub(crate) label: &'a Label,
     /// The request's scoped secrets, which are redacted from the integrations' responses.
     pub(crate) secrets: Option<&'a Known>,
-    /// Whether it repeats what was asked in the plan: only for integrations that want that.
+    /// Whether this repeats a plan event. Only integrations with `replan_events` receive it.
     pub(crate) repeated: bool,
-    /// Where goes what integrations let pass; none once nobody asks the provider any more.
+    /// The log for messages from passing checks. `None` after the host's last request.
     pub(crate) log: Option<&'a Arc<dyn LogSink>>,
 }
 
-/// Which integrations a question is for.
+/// The recipients of a hook call.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Who<'a> {
-    /// Those that are asked about the provider of this source address.
+    /// Integrations whose scope includes this provider address.
     Of(&'a str),
-    /// Those of these names.
+    /// Integrations with these names.
     Named(&'a BTreeSet<Arc<str>>),
 }
 
@@ -123,7 +123,7 @@ impl Question<'_> {
         }
     }
 
-    /// Whether it is for an integration, as far as the file says it.
+    /// Whether the configuration allows `integration` to receive this call.
     pub(crate) fn may_concern(&self, integration: &Integration) -> bool {
         self.is_in_scope(integration)
             && (!self.repeated || integration.replan_events)
@@ -131,17 +131,17 @@ impl Question<'_> {
     }
 }
 
-/// What all integrations together say.
+/// The combined result of all integrations.
 #[derive(Debug, Default, PartialEq)]
 pub struct Outcome {
-    /// What the user is told.
+    /// The diagnostics for the user.
     pub diagnostics: Diagnostics,
-    /// Whether what was asked about must not happen.
+    /// Whether the operation is blocked.
     pub denied: bool,
 }
 
 impl Engine {
-    /// One with integrations of its own. Nothing is started yet.
+    /// Creates an engine that starts its integrations on first use.
     #[must_use]
     pub fn new(options: EngineOptions) -> Arc<Self> {
         Self::with_report(options, ReportOptions::default())
@@ -158,7 +158,7 @@ impl Engine {
         Arc::new(Self { configuration, report_limits, run, known, interruption, work, asking })
     }
 
-    /// One whose questions the program around the host asks, which listens there.
+    /// Creates an engine that forwards requests to `denobridge run` at `endpoint`.
     #[must_use]
     pub fn within(endpoint: Endpoint, options: WithinOptions) -> Arc<Self> {
         Self::within_with_report(endpoint, options, ReportOptions::default())
@@ -218,14 +218,14 @@ impl Engine {
         matches!(&self.asking, Asking::Own(own) if own.subscribes(name, hook))
     }
 
-    /// Where goes what is about no call; otherwise that is the log of the first call.
+    /// Sets the process-wide log, which defaults to the log of the first call.
     pub(crate) fn log_to(&self, log: &Arc<dyn LogSink>) {
         if let Asking::Own(own) = &self.asking {
             own.log_to(log);
         }
     }
 
-    /// Whether the file leaves it open that some integration is asked at one of these hooks about this provider.
+    /// Whether the report or any integration may need one of `hooks` for this provider.
     pub(crate) fn may_ask(&self, hooks: &[Hook], provider: &str) -> bool {
         self.configuration.report.is_some()
             || self.configuration.integrations.iter().any(|integration| {
@@ -234,7 +234,7 @@ impl Engine {
             })
     }
 
-    /// Asks all that want to be asked. `params` makes them as far as a view lets them out.
+    /// Calls all subscribed integrations. `params` builds the event for a given view.
     pub(crate) async fn ask<P: Serialize>(&self, question: &Question<'_>, params: impl Fn(&View<'_>) -> P) -> Outcome {
         match &self.asking {
             Asking::Own(own) => own.ask(question, self.report_view(question), params).await,
@@ -245,7 +245,7 @@ impl Engine {
         }
     }
 
-    /// Asks about a stage of one provider. The program around the host makes one stage of those of all providers.
+    /// Sends one provider's stage event. `denobridge run` merges the stages of all providers.
     pub(crate) async fn ask_about_stage(&self, question: &Question<'_>, event: &StageEvent) -> Outcome {
         match &self.asking {
             Asking::Own(own) => own.ask(question, self.report_view(question), |_| Event::Stage(event.clone())).await,
@@ -256,8 +256,7 @@ impl Engine {
         }
     }
 
-    /// A provider is about to change something: where stages are those of a whole run, its plan is complete now. Denied if that
-    /// cannot be found out.
+    /// Under `denobridge run`, completes the run's plan stage before the first change. Denies the change if that fails.
     pub(crate) async fn before_changes(&self, provider: &str) -> Outcome {
         let Asking::Wrapper(remote) = &self.asking else { return Outcome::default() };
         match remote.before_changes().await {
@@ -266,7 +265,7 @@ impl Engine {
         }
     }
 
-    /// What becomes of a question that the program around the host did not answer.
+    /// Handles a request that `denobridge run` did not respond to.
     fn unanswered(&self, question: &Question<'_>, reason: &str) -> Outcome {
         let (hook, label) = (question.hook, question.label);
         if (hook.subject(), hook.moment()) == (Subject::Instance, Moment::Before)
@@ -277,7 +276,7 @@ impl Engine {
         self.not_asked(hook, |integration| question.may_concern(integration), label.text(), reason)
     }
 
-    /// What becomes of something that integrations cannot be told of, so that nothing gets past one that is hard.
+    /// Handles an event that cannot be sent. Hard integrations fail closed.
     pub(crate) fn cannot_ask(&self, hook: Hook, provider: &str, subject: &str, reason: &str) -> Outcome {
         let is_asked = |integration: &Integration| {
             integration.is_for(provider) && integration.hooks.as_ref().is_none_or(|hooks| hooks.contains(&hook))
@@ -285,38 +284,41 @@ impl Engine {
         self.not_asked(hook, is_asked, subject, reason)
     }
 
-    /// The same for those of whom `is_asked` says so.
+    /// Like `cannot_ask`, for the integrations that `is_asked` selects.
     fn not_asked(&self, hook: Hook, is_asked: impl Fn(&Integration) -> bool, subject: &str, reason: &str) -> Outcome {
         let mut outcome = Outcome::default();
+        let (reason, hint) = split_hint(reason);
         for integration in self.configuration.integrations.iter().filter(|integration| is_asked(integration)) {
-            let summary = format!("[{}] {subject}: cannot be asked at {hook}: {reason}", integration.name);
+            let summary = format!("[{}] {subject}: failed to call the {hook} hook: {reason}", integration.name);
+            let detail = [label::consequence(integration.fail_mode, hook.moment())].into_iter().chain(hint);
+            let detail = detail.collect::<Vec<_>>().join("\n");
             let is_hard = integration.fail_mode == FailMode::Hard;
             outcome.diagnostics.push(match Place::of(hook) {
-                // An error here would taint what was made.
+                // An error here would taint the new resource.
                 Place::Changed if is_hard => {
                     let verdict = Verdict { integration: Arc::clone(&integration.name), message: reason.to_owned() };
-                    // Whoever is asked next cannot be asked either.
+                    // If this write fails, the next hook still fails closed.
                     let _ = self.run.halt(&verdict);
-                    Diagnostic::warning(summary, "It is a hard integration: nothing further begins in this run.")
+                    Diagnostic::warning(summary, detail)
                 }
                 _ if is_hard => {
                     outcome.denied |= Place::of(hook) != Place::Harmless;
-                    Diagnostic::error(summary, "It is a hard integration: nothing happens that it has not agreed to.")
+                    Diagnostic::error(summary, detail)
                 }
-                _ => Diagnostic::warning(summary, ""),
+                _ => Diagnostic::warning(summary, detail),
             });
         }
         outcome
     }
 
-    /// The user has asked the host to stop: whoever is being asked has as long as a shutdown may take.
+    /// Handles a user interrupt by limiting pending calls to the shutdown grace period.
     pub fn interrupt(&self) {
         self.work.cut_off();
         self.hurry();
     }
 
-    /// The host tells its providers to stop. Terraform does so when the user has interrupted it; Pulumi also at the end of every
-    /// deployment, when nothing is under way: that is no interruption, but Pulumi does not wait long either.
+    /// Handles a stop request. Terraform sends one only on interrupt. Pulumi also sends one when idle at the end of every
+    /// deployment; that is not an interrupt, but Pulumi still waits only briefly.
     pub(crate) fn stop(&self, host: HostKind) {
         match host {
             HostKind::Terraform => self.work.cut_off(),
@@ -332,12 +334,12 @@ impl Engine {
         }
     }
 
-    /// A call that integrations are asked about begins. It ends when what comes back is dropped.
+    /// Tracks a provider call until the returned guard is dropped.
     pub(crate) fn begin(&self, call: &Call) -> UnderWay {
         self.work.begin(call)
     }
 
-    /// Ends every integration of this process. An operation that was interrupted is not complete.
+    /// Shuts down this process's integrations. An earlier interrupt overrides `reason`.
     pub async fn shutdown(&self, reason: ShutdownReason) {
         let reason = if self.work.is_cut_off() { ShutdownReason::Interrupted } else { reason };
         match &self.asking {
@@ -347,8 +349,8 @@ impl Engine {
     }
 }
 
-/// What is not begun in a run that was halted.
+/// The error for an operation that is skipped because the run was halted.
 fn halted(halt: &Verdict, label: &Label) -> Diagnostic {
-    let summary = format!("[{}] {label}: not begun, since this integration has halted the run", halt.integration);
-    Diagnostic::error(summary, format!("It said: {}", halt.message))
+    let summary = format!("[{}] {label}: skipped because this integration halted the run", halt.integration);
+    Diagnostic::error(summary, format!("Reason: {}", halt.message))
 }

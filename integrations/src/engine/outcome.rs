@@ -1,27 +1,27 @@
-//! What becomes of the answer of one integration, by its fail mode and by when it was asked.
+//! Maps a response to its effect, based on the fail mode and the hook.
 
 use crate::configuration::{FailMode, Integration};
 use crate::process::Failure;
 use crate::protocol::{HookResult, RequestedAction, Status};
 use crate::{Hook, Moment, Subject};
 
-/// When an integration was asked, as far as it matters for what its answer can still do.
+/// A hook's position in the lifecycle, which limits the effects of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
-    /// Before something that can still be left undone.
+    /// Before an operation that can still be blocked.
     Before,
-    /// After something that changed nothing outside.
+    /// After an operation without side effects.
     Harmless,
-    /// After a real change: it must be recorded, whatever is said of it.
+    /// After a change, which must be saved to state regardless of the response.
     Changed,
-    /// After a whole plan: the host takes no diagnostics any more.
+    /// After the plan stage. The host no longer accepts diagnostics.
     Planned,
-    /// After a whole apply: so it is there, and nothing more follows.
+    /// After the apply stage. Nothing is left to block.
     Applied,
 }
 
 impl Place {
-    /// Whether a whole stage is over, so that the host takes no diagnostics any more.
+    /// Whether a stage has ended, so that the host no longer accepts diagnostics.
     pub(crate) fn is_end_of_stage(self) -> bool {
         matches!(self, Self::Planned | Self::Applied)
     }
@@ -40,22 +40,22 @@ impl Place {
     }
 }
 
-/// What becomes of an answer.
+/// The effect of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Effect {
-    /// It is in the log and the report only.
+    /// Recorded in the log and the report only.
     Noted,
     /// The user is warned.
     Warning,
-    /// The user is warned, and nothing further is begun in this run.
+    /// The user is warned, and no further operation starts.
     WarningAndHalt,
-    /// What was asked about counts as failed.
+    /// The operation fails.
     Error,
-    /// What was asked about does not happen.
+    /// The operation is blocked.
     Denied,
-    /// It does not happen, and nothing further is begun in this run.
+    /// The operation is blocked, and no further operation starts.
     DeniedAndHalt,
-    /// The apply of this run does not begin.
+    /// The run's apply stage is blocked.
     Verdict,
 }
 
@@ -100,7 +100,7 @@ pub(crate) fn effect(integration: &Integration, place: Place, answer: &Result<Ho
         (FailMode::Hard, Place::Before, Said::Fail) => Effect::DeniedAndHalt,
         (FailMode::Hard, Place::Before, Said::Fault) => Effect::Denied,
         (FailMode::Hard, Place::Harmless, _) => Effect::Error,
-        // An error here would taint what was made, and a tainted resource is replaced.
+        // An error here would taint the new resource and force its replacement.
         (FailMode::Hard, Place::Changed, _) => Effect::WarningAndHalt,
     }
 }

@@ -1,4 +1,4 @@
-//! The engine that has integrations of its own: it starts them, asks them, and writes the report.
+//! The local engine, which starts integrations, calls them and writes the report.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -26,13 +26,13 @@ use crate::redaction::{Known, View};
 use crate::report::{self, Answer, Report};
 use crate::run::{RunFolder, Verdict};
 
-/// Integrations that this process has started, or will when they are needed.
+/// The integrations that this process starts on demand.
 pub(super) struct Own {
     configuration: Arc<Configuration>,
     launcher: Arc<dyn Launcher>,
     limits: Limits,
     version: String,
-    /// Started by the first hook, since only then is it known who asks.
+    /// Created by the first hook, which identifies the host.
     clients: tokio::sync::OnceCell<Vec<Arc<Client>>>,
     run: RunFolder,
     report: Option<Report>,
@@ -40,15 +40,15 @@ pub(super) struct Own {
     log: Arc<LateLog>,
     metadata: Metadata,
     lines: Lines,
-    /// Integrations whose remarks have been made.
+    /// Integrations whose one-time warnings have been shown.
     remarked: Mutex<BTreeSet<Arc<str>>>,
-    /// Those that the user has been told do not work.
+    /// Integrations that have been reported as disabled.
     disabled: Mutex<BTreeSet<Arc<str>>>,
     interruption: CancellationToken,
 }
 
 impl Own {
-    /// Nothing is started yet.
+    /// Starts no processes.
     pub(super) fn new(
         options: EngineOptions,
         configuration: Arc<Configuration>,
@@ -76,7 +76,7 @@ impl Own {
         }
     }
 
-    /// Where goes what is about no call.
+    /// Sets the process-wide log.
     pub(super) fn log_to(&self, log: &Arc<dyn LogSink>) {
         self.log.begin(log);
     }
@@ -107,7 +107,7 @@ impl Own {
         clients.await
     }
 
-    /// Asks all that want to be asked. `params` makes them as far as a view lets them out.
+    /// Calls all subscribed integrations. `params` builds the event for a given view.
     pub(super) async fn ask<P: Serialize>(
         &self,
         question: &Question<'_>,
@@ -140,7 +140,7 @@ impl Own {
         let calls = asked.iter().map(|(client, text)| async {
             let began = Instant::now();
             let answer = client.call(question.hook, text).await;
-            // A refusal counts once it is written down.
+            // A denial is settled only after it is saved.
             if effect(client.integration(), place, &answer) != Effect::Verdict {
                 settle(awaited.as_ref(), client.integration());
             }
@@ -158,14 +158,14 @@ impl Own {
             self.remark(client, place, &mut outcome);
         }
         self.warn_about_report(place, &mut outcome);
-        // What they have said is written down.
+        // All denials are saved by now.
         if let Some(awaited) = &awaited {
             awaited.answered();
         }
         outcome
     }
 
-    /// Who wants to be asked, and with what. Those that cannot be asked have their say here.
+    /// Selects the subscribers and their payloads. Adds the failures of unavailable integrations to `outcome`.
     async fn choose<'a, P: Serialize>(
         &'a self,
         question: &Question<'_>,
@@ -204,7 +204,7 @@ impl Own {
         asked
     }
 
-    /// An interrupted run does not wait for those that are asked: what a hard one of them could refuse is refused.
+    /// Abandons pending calls after an interrupt, and denies anything that a hard integration could have denied.
     fn interrupt(
         &self,
         question: &Question<'_>,
@@ -240,8 +240,8 @@ impl Own {
         clients.any(|client| *client.integration().name == *name && client.subscribes(hook))
     }
 
-    /// Where hard integrations are asked what is to become of the apply, that is denied until they have answered: the host may end
-    /// this process before. If the program around the run ends, nothing begins anyway.
+    /// Blocks the apply until the hard integrations respond, because the host may kill this process first. `denobridge run`
+    /// needs no marker: if it exits, providers fail closed.
     fn await_verdict(&self, question: &Question<'_>) -> Option<Awaited> {
         if question.hook != Hook::PlanStageComplete || !matches!(question.who, Who::Of(_)) {
             return None;
@@ -249,22 +249,27 @@ impl Own {
         let all = self.configuration.integrations.iter();
         let mut hard = all.filter(|one| one.fail_mode == FailMode::Hard && question.may_concern(one));
         let integration = Arc::clone(&hard.next()?.name);
-        let message = format!("It has not answered to {} in time.", question.hook);
+        let message = format!("The integration did not respond to {} in time.", question.hook);
         let verdict = Verdict { integration, message };
         let file = self.remember(&verdict, RunFolder::ask_for_verdict);
         Some(Awaited::new(verdict, file, 1 + hard.count()))
     }
 
-    /// Writes down what is to hold for the rest of the run.
+    /// Saves a verdict for the rest of the run.
     fn remember<T>(&self, verdict: &Verdict, write: impl Fn(&RunFolder, &Verdict) -> io::Result<T>) -> Option<T> {
         let written = write(&self.run, verdict);
         if let Err(error) = &written {
-            self.log.log(LogLevel::Error, &verdict.integration, &format!("cannot be remembered: {error}"), &[]);
+            self.log.log(
+                LogLevel::Error,
+                &verdict.integration,
+                &format!("failed to save the policy decision: {error}"),
+                &[],
+            );
         }
         written.ok()
     }
 
-    /// Makes of one answer what it amounts to.
+    /// Applies the effect of one response.
     fn take(
         &self,
         question: &Question<'_>,
@@ -281,7 +286,7 @@ impl Own {
         let lines = self.lines.of(integration, question.hook, &answer, known);
         if let Some(report) = &self.report {
             let metadata = answer.as_ref().ok().and_then(|result| result.metadata.clone());
-            // An integration that sees full values may give them back.
+            // An integration that receives sensitive values may echo them.
             let metadata = metadata.map(|metadata| match known.scrub_json(Json::Object(metadata)) {
                 Json::Object(metadata) => metadata,
                 _ => Map::new(),
@@ -307,7 +312,7 @@ impl Own {
             let verdict = Verdict { integration: Arc::clone(&integration.name), message: lines.join("\n") };
             self.remember(&verdict, if effect.halts() { RunFolder::halt } else { RunFolder::deny_apply });
         }
-        // What does not work from the start is said once, not at each of a thousand resources.
+        // Report a permanent failure once, not for every resource.
         if effect == Effect::Warning
             && answer.as_ref().is_err_and(Failure::is_lasting)
             && !insert(&self.disabled, &integration.name)
@@ -316,13 +321,13 @@ impl Own {
         }
         outcome.denied |= effect.denies() || effect == Effect::Verdict;
         self.tell(question, integration, effect, &lines, &mut outcome.diagnostics);
-        // The host takes none of these. Who asks about a whole run has somebody to tell.
+        // The host ignores these, but `denobridge run` prints them.
         if place.is_end_of_stage() && !is_agreement {
             outcome.diagnostics.push(at_the_end(question, integration, effect, &lines));
         }
     }
 
-    /// Tells the user, or the log.
+    /// Emits a response as a diagnostic or a log message.
     fn tell(
         &self,
         question: &Question<'_>,
@@ -334,13 +339,13 @@ impl Own {
         let (first, rest) = match lines.split_first() {
             Some((first, rest)) => (first.as_str(), rest.join("\n")),
             None if effect == Effect::Noted => return,
-            None => ("said no, without a reason", String::new()),
+            None => ("check failed (no reason given)", String::new()),
         };
         let label = question.label;
         match effect {
             Effect::Noted | Effect::Verdict => {
                 let level = if effect == Effect::Noted { LogLevel::Info } else { LogLevel::Error };
-                let text = lines.join("; ");
+                let text = lines.join("; ").replace("; hint: ", "\nhint: ");
                 let log = question.log.map_or(&*self.log as &dyn LogSink, |log| &**log);
                 log.log(level, &integration.name, &format!("{label}: {text}"), &[]);
             }
@@ -354,7 +359,7 @@ impl Own {
         }
     }
 
-    /// Says once what there is to say about an integration itself.
+    /// Emits the one-time warnings about an integration.
     fn remark(&self, client: &Client, place: Place, outcome: &mut Outcome) {
         if place.is_end_of_stage() {
             return;
@@ -362,7 +367,8 @@ impl Own {
         let integration = client.integration();
         Self::warn_about_hooks(client, place, outcome);
         if insert(&self.remarked, &integration.name) && integration.values == Values::Full {
-            let summary = format!("[{}] sees sensitive values in the clear (`values = \"full\"`)", integration.name);
+            let summary =
+                format!("[{}] receives sensitive values in plaintext (`values = \"full\"`)", integration.name);
             outcome.diagnostics.push(Diagnostic::warning(summary, ""));
         }
     }
@@ -375,13 +381,13 @@ impl Own {
         }
     }
 
-    /// Ends when an interrupted run is to wait no longer.
+    /// Completes when the grace period after an interrupt expires.
     async fn given_up(&self) {
         self.interruption.cancelled().await;
         tokio::time::sleep(self.limits.grace).await;
     }
 
-    /// Ends every integration.
+    /// Shuts down every integration.
     pub(super) async fn shutdown(&self, reason: ShutdownReason) {
         if let Some(clients) = self.clients.get() {
             join_all(clients.iter().map(|client| client.shutdown(reason))).await;
@@ -392,7 +398,7 @@ impl Own {
     }
 }
 
-/// What integrations are told. They often see the same, which is made once.
+/// Caches the serialized event for each view, since integrations often share one.
 struct Messages<'a, F> {
     params: F,
     made: Vec<(View<'a>, Arc<str>)>,
@@ -409,26 +415,26 @@ impl<'a, P: Serialize, F: Fn(&View<'_>) -> P> Messages<'a, F> {
     }
 }
 
-/// Params as they are sent. None have a map with keys that are not texts, the only thing that JSON cannot have.
+/// Serializes params. This cannot fail because all map keys are strings.
 fn text(params: &impl Serialize) -> Arc<str> {
     serde_json::to_string(params).unwrap_or_default().into()
 }
 
-/// Whether it was not in there.
+/// Returns whether `name` was newly inserted.
 fn insert(set: &Mutex<BTreeSet<Arc<str>>>, name: &Arc<str>) -> bool {
     set.lock().unwrap_or_else(PoisonError::into_inner).insert(Arc::clone(name))
 }
 
-/// What an integration says at the end of a stage.
+/// The diagnostic for a response at the end of a stage.
 fn at_the_end(question: &Question<'_>, integration: &Integration, effect: Effect, lines: &[String]) -> Diagnostic {
     let (first, rest) =
-        lines.split_first().map_or(("said no, without a reason", &[][..]), |(first, rest)| (first, rest));
+        lines.split_first().map_or(("check failed (no reason given)", &[][..]), |(first, rest)| (first, rest));
     let summary = format!("[{}] {}: {first}", integration.name, question.label);
     let make = if effect == Effect::Verdict { Diagnostic::error } else { Diagnostic::warning };
     make(summary, rest.join("\n"))
 }
 
 fn interrupted(label: &Label) -> Diagnostic {
-    let summary = format!("{label}: not begun, since the run was interrupted before all integrations had answered");
+    let summary = format!("{label}: skipped because the run was interrupted before all integrations responded");
     Diagnostic::error(summary, "")
 }

@@ -1,4 +1,4 @@
-//! What becomes of answers, and what of metadata is kept.
+//! Tests of response effects and metadata limits.
 
 use std::sync::Arc;
 
@@ -59,7 +59,7 @@ fn m43_metadata_has_limits() {
         Metadata::default().keep(&"fake".into(), Some(&metadata)).1
     };
     assert_eq!(refused(json!({"cost.monthly_delta-1": {"a": [1]}})), None);
-    assert!(refused(json!({"Cost": 1})).unwrap().contains("\"Cost\" is no key"));
+    assert!(refused(json!({"Cost": 1})).unwrap().contains("invalid key \"Cost\""));
     assert!(refused(json!({"": 1})).is_some());
     assert!(refused(json!({"k".repeat(65): 1})).is_some());
     let nested = |levels: usize| (0..levels).fold(json!(1), |inner, _| json!([inner]));

@@ -1,4 +1,4 @@
-//! What is under way, so that it is known whether a host that tells everything to stop cuts something off.
+//! Tracks in-flight calls, to determine whether a stop request interrupts any work.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use denobridge_core::Call;
 use tokio_util::sync::CancellationToken;
 
-/// The calls to a process's providers that integrations are asked about.
+/// The in-flight provider calls that have hooks.
 #[derive(Clone, Default)]
 pub(crate) struct Work(Arc<State>);
 
@@ -16,32 +16,32 @@ struct State {
     is_cut_off: AtomicBool,
 }
 
-/// A call, until this is dropped.
+/// A guard for one in-flight call.
 pub(crate) struct UnderWay {
     state: Arc<State>,
     cancellation: CancellationToken,
 }
 
 impl Work {
-    /// A call begins.
+    /// Starts tracking a call.
     pub(crate) fn begin(&self, call: &Call) -> UnderWay {
         self.0.under_way.fetch_add(1, Ordering::SeqCst);
         UnderWay { state: Arc::clone(&self.0), cancellation: call.cancellation().clone() }
     }
 
-    /// Something was not to come to its end.
+    /// Marks the work as interrupted.
     pub(crate) fn cut_off(&self) {
         self.0.is_cut_off.store(true, Ordering::SeqCst);
     }
 
-    /// Everything is told to stop, if there is anything.
+    /// Marks the work as interrupted if a call is in flight.
     pub(crate) fn stop(&self) {
         if self.0.under_way.load(Ordering::SeqCst) > 0 {
             self.cut_off();
         }
     }
 
-    /// Whether something was cut off.
+    /// Whether any work was interrupted.
     pub(crate) fn is_cut_off(&self) -> bool {
         self.0.is_cut_off.load(Ordering::SeqCst)
     }
@@ -49,7 +49,7 @@ impl Work {
 
 impl Drop for UnderWay {
     fn drop(&mut self) {
-        // A call may be cancelled, and end, before the provider is told to stop.
+        // A cancelled call may finish before the stop request arrives.
         if self.cancellation.is_cancelled() {
             self.state.is_cut_off.store(true, Ordering::SeqCst);
         }

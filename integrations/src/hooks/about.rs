@@ -1,4 +1,4 @@
-//! What a request is about, as integrations are told.
+//! Identifies the resource in a request.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,14 +15,14 @@ use crate::protocol::{AddressSource, HostKind, Resource, State};
 use crate::redaction::{self, Known, View};
 use crate::state_file::{Address, Addresses};
 
-/// What a request is about.
+/// The subject of a request.
 pub(super) struct About {
     pub(super) resource: Resource,
     pub(super) label: Label,
-    /// Tells the request from every other of the run.
+    /// The request number, unique within the run.
     pub(super) number: u64,
     pub(super) scope: Scope,
-    /// Whether it repeats what was asked about in the plan.
+    /// Whether the request repeats one from the plan stage.
     pub(super) repeated: bool,
 }
 
@@ -46,7 +46,7 @@ pub(super) struct Component {
     pub(super) ty: Type,
 }
 
-/// Components of each kind that were asked about, by name: to make a type of a large schema takes a while.
+/// Caches components by kind and name, because deriving the type of a large schema is slow.
 #[derive(Default)]
 pub(super) struct Components(Mutex<ByName>);
 
@@ -82,7 +82,7 @@ impl Hooks {
 }
 
 impl Hooks {
-    /// What a request is about. `values` are its states, that which says most first.
+    /// Describes the subject of a request. `values` are its states, most informative first.
     pub(super) fn about(
         &self,
         call: &Call,
@@ -129,19 +129,19 @@ impl Hooks {
         addresses.find(type_name, id).cloned()
     }
 
-    /// A state as a view lets it out.
+    /// Redacts a state for `view`.
     pub(super) fn state(&self, about: &About, value: &Value, view: &View<'_>) -> State {
         redaction::project(about.block(), value, view, about.known())
     }
 
-    /// What there is to tell of an identity.
+    /// Decodes and redacts a resource identity.
     fn identity(&self, type_name: &str, identity: Option<&DynamicValue>, known: &Known) -> Option<Json> {
         let ty = self.schema.get()?.identities.get(type_name)?.implied_type();
         let value = identity?.decode(&ty).ok()?;
         redaction::identity(&value, known)
     }
 
-    /// The state that came of something, null where nothing did or it cannot be read.
+    /// Redacts a resulting state. A missing or undecodable state becomes null.
     pub(super) fn resulting(&self, about: &About, value: Option<&Value>, view: &View<'_>) -> State {
         value.map(|value| self.state(about, value, view)).unwrap_or_default()
     }

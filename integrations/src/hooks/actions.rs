@@ -1,4 +1,4 @@
-//! Around InvokeAction, whose answer is a stream that ends with how it went.
+//! Hooks for InvokeAction, whose response is a stream that ends with the result.
 
 use denobridge_core::cty::Value;
 use denobridge_core::provider::InvokeActionRequest;
@@ -9,7 +9,7 @@ use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::{self, View};
 
-/// An action that integrations have agreed to.
+/// An approved action invocation.
 pub(crate) struct Invoking(Option<Asked>);
 
 struct Asked {
@@ -18,10 +18,10 @@ struct Asked {
 }
 
 impl Hooks {
-    /// Before InvokeAction.
+    /// Runs before InvokeAction.
     ///
     /// # Errors
-    /// What ends the action in the provider's place, before it has begun.
+    /// A denial, which replaces the provider's response.
     pub(crate) async fn before_invoke(
         &self,
         call: &Call,
@@ -30,7 +30,9 @@ impl Hooks {
         let said = self.require_apply(call).await?;
         let name = &request.type_name;
         let Some(component) = self.component(ComponentKind::Action, name) else {
-            return self.refused(Hook::PreInvokeAction, name, "its schema is not known").map(|_| Invoking(None));
+            return self
+                .refused(Hook::PreInvokeAction, name, "the provider returned no schema for this type")
+                .map(|_| Invoking(None));
         };
         let (scope, [config]) = match self.read(component, [&request.config]).await {
             Ok(values) => values,
@@ -45,7 +47,7 @@ impl Hooks {
         Ok(Invoking(Some(Asked { pending, config })))
     }
 
-    /// After an action has come to its end with `diagnostics`: what is to be added to them, never an error.
+    /// Runs after an action completes with `diagnostics`. Returns additional warnings, never errors.
     pub(crate) async fn after_invoke(&self, call: &Call, invoking: Invoking, diagnostics: &Diagnostics) -> Diagnostics {
         let Some(Asked { pending, config }) = invoking.0 else { return Diagnostics::new() };
         let duration_ms = pending.milliseconds();

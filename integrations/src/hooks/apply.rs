@@ -1,4 +1,4 @@
-//! Around ApplyResourceChange.
+//! Hooks for ApplyResourceChange.
 
 use denobridge_core::cty::Value;
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
@@ -9,7 +9,7 @@ use crate::Hook;
 use crate::protocol::{Action, InstanceEvent};
 use crate::redaction::{self, View};
 
-/// A change that integrations have agreed to.
+/// An approved change.
 pub(crate) struct Applying(Option<Asked>);
 
 struct Asked {
@@ -19,10 +19,10 @@ struct Asked {
 }
 
 impl Hooks {
-    /// Before ApplyResourceChange. A refusal has no state: hosts then keep the one that they have.
+    /// Runs before ApplyResourceChange. A denial returns no state, so the host retains the prior state.
     ///
     /// # Errors
-    /// What answers the request in the provider's place.
+    /// A denial, which replaces the provider's response.
     pub(crate) async fn before_apply(
         &self,
         call: &Call,
@@ -31,7 +31,9 @@ impl Hooks {
         let said = self.require_apply(call).await?;
         let name = &request.type_name;
         let Some(component) = self.component(ComponentKind::Resource, name) else {
-            return self.refused(Hook::PreApply, name, "its schema is not known").map(|_| Applying(None));
+            return self
+                .refused(Hook::PreApply, name, "the provider returned no schema for this type")
+                .map(|_| Applying(None));
         };
         let values = [&request.prior_state, &request.planned_state, &request.config];
         let (scope, [prior, planned, _]) = match self.read(component, values).await {
@@ -55,7 +57,7 @@ impl Hooks {
         Ok(Applying(Some(Asked { pending, prior, action })))
     }
 
-    /// After ApplyResourceChange: what is to be added to the answer, never an error.
+    /// Runs after ApplyResourceChange. Returns additional warnings, never errors.
     pub(crate) async fn after_apply(
         &self,
         call: &Call,
@@ -67,7 +69,7 @@ impl Hooks {
         let Pending { mut about, mut said, .. } = pending;
         let new = self.read_response(&mut about, answer.ok().map(|answer| &answer.new_state)).await;
         if let Some(new) = &new {
-            // What was made has an id now.
+            // A newly created resource now has an ID.
             if about.resource.id.is_none() {
                 about.resource.id = redaction::id(about.block(), new, about.known());
             }

@@ -1,35 +1,35 @@
-//! The beginning and the end of stages: at ConfigureProvider, at the first change, and at the end of the process.
+//! Stage transitions, which occur at ConfigureProvider, at the first change and at process exit.
 //!
-//! Terraform starts a process for each walk of its graph, and says in ConfigureProvider whether a provider may defer, which it
-//! does when it applies only (measured with 1.9 to 1.14). Pulumi starts one for each deployment, and says nothing: its update
-//! is what comes after a preview in the same run, or what begins with a real change.
+//! Terraform starts a process per graph walk, and allows deferrals in ConfigureProvider only when applying (observed in 1.9
+//! to 1.14). Pulumi starts one per deployment and gives no such signal, so an update is inferred from an earlier preview in
+//! the same run, or from the first real change.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderResponse};
-use denobridge_core::{Call, CallError, Diagnostic, Diagnostics};
+use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Severity};
 
 use super::{Hooks, failed};
 use crate::Hook;
-use crate::engine::{Label, Outcome, Question, Who};
+use crate::engine::{Label, Outcome, Question, Who, split_hint};
 use crate::protocol::{HostKind, Stage, StageEvent};
 use crate::run::Verdict;
 
-/// How long to wait for what becomes of the apply. A process that has ended is not waited for.
+/// How long to wait for a pending verdict from a process that is still running.
 const VERDICT: Duration = Duration::from_secs(10);
 
 impl Hooks {
-    /// Before ConfigureProvider.
+    /// Runs before ConfigureProvider.
     ///
     /// # Errors
-    /// What answers the request in the provider's place.
+    /// A denial, which replaces the provider's response.
     pub(crate) async fn before_configure(
         &self,
         call: &Call,
         request: &ConfigureProviderRequest,
     ) -> Result<Diagnostics, Diagnostics> {
-        // A host that stays attached configures again for its next walk, without an end in between.
+        // An attached host reconfigures the same process for each walk.
         self.end_walk(Some(call)).await;
         self.previews.begin(self.engine.run(), &self.provider.address);
         if !request.terraform_version.is_empty() && self.kind == HostKind::Terraform {
@@ -45,7 +45,7 @@ impl Hooks {
         self.ask_about_stage(Some(call), Hook::InitStageStart, None).await
     }
 
-    /// After ConfigureProvider. `said` is what was said before.
+    /// Runs after ConfigureProvider. `said` holds the diagnostics from `before_configure`.
     pub(crate) async fn after_configure(
         &self,
         call: &Call,
@@ -65,7 +65,20 @@ impl Hooks {
         said
     }
 
-    /// Whether a provider that is configured now is to change things.
+    /// Without a provider block, Terraform prefixes any ConfigureProvider error with advice to add one. Corrects that.
+    pub(crate) fn explain_configure_error(&self, diagnostics: Diagnostics) -> Diagnostics {
+        const NOTE: &str = "If Terraform also reports \"Invalid provider configuration\", this error is the cause.";
+        let explain = |mut diagnostic: Diagnostic| {
+            if self.kind == HostKind::Terraform && diagnostic.severity == Severity::Error {
+                let (detail, hint) = split_hint(&diagnostic.detail);
+                diagnostic.detail = format!("{detail}\n\n{NOTE}\n{}", hint.unwrap_or_default()).trim().to_owned();
+            }
+            diagnostic
+        };
+        diagnostics.into_iter().map(explain).collect()
+    }
+
+    /// Whether the provider is being configured for an apply.
     fn applies(&self, request: &ConfigureProviderRequest) -> bool {
         match self.kind {
             HostKind::Terraform => request.client_capabilities.deferral_allowed,
@@ -73,7 +86,7 @@ impl Hooks {
         }
     }
 
-    /// What is secret in the configuration is kept from integrations wherever it turns up.
+    /// Registers the secrets in the provider's configuration for redaction.
     fn learn_configuration(&self, request: &ConfigureProviderRequest) {
         let Some(schema) = self.schema.get() else { return };
         if let Ok(config) = request.config.decode(&schema.provider.implied_type()) {
@@ -81,25 +94,25 @@ impl Hooks {
         }
     }
 
-    /// Makes sure that the apply has begun: the first change says so, whatever it looked like before.
+    /// Starts the apply stage if needed. A change proves that this is an apply, whatever was inferred earlier.
     pub(super) async fn require_apply(&self, call: &Call) -> Result<Diagnostics, Diagnostics> {
         let _turn = self.beginning.lock().await;
         if self.stages().open() == Some(Stage::Apply) {
             return Ok(Diagnostics::new());
         }
-        // What it did so far was a plan then, which may be refused; but no preview, in which everything new was planned.
+        // The work so far is a plan that can be rejected. It is not a preview, which would cover all new resources.
         self.end_stage(Some(call)).await;
         self.admit_changes().await?;
         self.begin_stage(call, Stage::Apply).await
     }
 
-    /// Whether changes may begin, or what forbids them: what was said of the plan.
+    /// Fails if an integration rejected the plan.
     async fn admit_changes(&self) -> Result<(), Diagnostics> {
         let Outcome { diagnostics, denied: is_denied } = self.engine.before_changes(&self.provider.address).await;
         if is_denied {
             return Err(diagnostics);
         }
-        // The process of the plan may still be asking. Not every system says that one has ended: so only once.
+        // The planning process may still be waiting. Wait only once, since some platforms cannot detect its exit.
         let is_first = !self.has_waited.swap(true, Ordering::Relaxed);
         let _ = tokio::time::timeout(VERDICT, async {
             while is_first && self.engine.run().awaits_verdict() {
@@ -120,9 +133,9 @@ impl Hooks {
         self.ask_about_stage(Some(call), hook, None).await
     }
 
-    /// Ends the stage that is open, if any, with the walk that it was of.
+    /// Ends the current walk and its open stage, if any.
     async fn end_walk(&self, call: Option<&Call>) {
-        // First of all: Pulumi may not wait until integrations have answered.
+        // Do this first: Pulumi may not wait for integrations to respond.
         if self.stages().open() == Some(Stage::Plan) {
             self.previews.end(self.engine.run(), &self.provider.address);
         }
@@ -134,12 +147,12 @@ impl Hooks {
         let Some(stage) = self.stages().open() else { return };
         let hook = if stage == Stage::Apply { Hook::ApplyStageComplete } else { Hook::PlanStageComplete };
         let message = self.completed(stage);
-        // Nobody can be told anything at the end of a stage; it is in the log and the report.
+        // The host accepts no diagnostics here. They go to the log and the report.
         let _ = self.ask_about_stage(call, hook, message).await;
         self.stages().end();
     }
 
-    /// What is told of a stage that ends.
+    /// Builds the completion event for a stage.
     fn completed(&self, stage: Stage) -> Option<StageEvent> {
         let (counts, took) = self.stages().so_far()?;
         Some(StageEvent {
@@ -154,7 +167,7 @@ impl Hooks {
         StageEvent::of(self.run())
     }
 
-    /// Asks about a stage. The error is a refusal.
+    /// Calls a stage hook. An error is a denial.
     async fn ask_about_stage(
         &self,
         call: Option<&Call>,
@@ -182,14 +195,13 @@ impl Hooks {
         if denied { Err(diagnostics) } else { Ok(diagnostics) }
     }
 
-    /// The provider is not asked any more: ends the stage that is open.
+    /// Ends the open stage. Call this after the provider's last request.
     pub async fn finish(&self) {
         self.end_walk(None).await;
     }
 }
 
 fn denied(verdict: &Verdict) -> Diagnostic {
-    let summary =
-        format!("[{}] apply: not begun, since this integration refuses what was planned", verdict.integration);
+    let summary = format!("[{}] apply: blocked because this integration rejected the plan", verdict.integration);
     Diagnostic::error(summary, verdict.message.clone())
 }

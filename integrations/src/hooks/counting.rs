@@ -1,9 +1,9 @@
-//! What is counted in a stage, and how it is said.
+//! Counts and summarizes the changes in a stage.
 
 use crate::protocol::{Action, Counts};
 
 impl Counts {
-    /// Counts what is to happen, or has happened, to one instance.
+    /// Counts one planned or applied action.
     pub(crate) fn add(&mut self, action: Action) {
         *match action {
             Action::Create => &mut self.create,
@@ -14,7 +14,7 @@ impl Counts {
         } += 1;
     }
 
-    /// One line for people; `done` says whether it has happened already.
+    /// Returns a one-line summary, in the past tense if `done`.
     pub(crate) fn summary(&self, done: bool) -> String {
         let words: [(u64, &str, &str); 4] = [
             (self.create, "to create", "created"),

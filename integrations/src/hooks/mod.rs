@@ -1,8 +1,7 @@
-//! The hooks of one provider: what is asked before and after each of its procedures, in terms of the seam.
+//! The hooks that run before and after the methods of the `Provider` trait.
 //!
-//! Whoever passes requests on to the provider calls `before_…` with the request and `after_…` with what came back. A refusal
-//! answers the request in the provider's place; what else there is to say is added to the provider's answer. Nothing here
-//! can change a request, a plan or a state.
+//! The caller passes each request to `before_…` and the response to `after_…`. A denial replaces the provider's response;
+//! other diagnostics are appended to it. Hooks cannot modify a request, a plan or a state.
 
 mod about;
 mod actions;
@@ -41,18 +40,18 @@ use previews::Previews;
 use repeats::Repeats;
 use stages::Stages;
 
-/// What is known of a provider and its host before anything happens.
+/// Describes a provider and its host.
 #[derive(Clone, Debug)]
 pub struct HooksOptions {
     /// The provider's source address.
     pub provider: Arc<str>,
-    /// What tells this configuration of the provider from others, where it is known.
+    /// The alias of this provider configuration, if known.
     pub alias_hint: Option<Arc<str>>,
     /// The kind of host that this process serves.
     pub kind: HostKind,
     /// The host's process.
     pub host: HostProcess,
-    /// Where the host works.
+    /// The host's working directory.
     pub directory: PathBuf,
 }
 
@@ -62,31 +61,31 @@ pub struct Hooks {
     provider: Provider,
     kind: HostKind,
     place: Place,
-    /// Pulumi's stack, once a URN has said it.
+    /// The Pulumi stack, taken from the first URN.
     stack: OnceLock<Arc<str>>,
-    /// What the user has asked for, as far as the command line says it.
+    /// The operation inferred from the host's command line.
     asked_for: Operation,
     previews: Previews,
-    /// Whether it has waited for what becomes of the apply.
+    /// Whether this process has already waited for a verdict.
     has_waited: AtomicBool,
     host: Mutex<Host>,
     schema: OnceLock<Arc<ProviderSchema>>,
     components: Components,
     sequence: AtomicU64,
     stages: Mutex<Stages>,
-    /// Held while a stage begins, so that nothing is asked before its start has been.
+    /// Held while a stage starts, so that its start event precedes all others.
     beginning: tokio::sync::Mutex<()>,
     repeats: Repeats,
-    /// What imports have found and nobody has read yet.
+    /// Imported states that have not been refreshed yet.
     imported: Mutex<Vec<(Arc<str>, DynamicValue)>>,
     addresses: OnceLock<Addresses>,
     stored_secrets: Mutex<ShortSecrets>,
 }
 
-/// Everything that was asked about one request, until its answer is there.
+/// A request between its pre hook and its post hook.
 struct Pending {
     about: About,
-    /// What is to be said with the answer already.
+    /// Diagnostics to append to the response.
     said: Diagnostics,
     began: Instant,
 }
@@ -98,7 +97,7 @@ impl Pending {
 }
 
 impl Hooks {
-    /// The hooks of a provider. Nothing is started or asked yet.
+    /// Creates the hooks for a provider without starting any integration.
     #[must_use]
     pub fn new(engine: Arc<Engine>, options: HooksOptions) -> Self {
         let HooksOptions { provider, alias_hint, kind, host, directory } = options;
@@ -129,31 +128,31 @@ impl Hooks {
         }
     }
 
-    /// The engine that asks.
+    /// The engine that dispatches the hooks.
     #[must_use]
     pub fn engine(&self) -> &Arc<Engine> {
         &self.engine
     }
 
-    /// The host tells the provider to stop.
+    /// Handles the host's stop request.
     pub(crate) fn stop(&self) {
         self.engine.stop(self.kind);
     }
 
-    /// Takes note of the provider's schema. Without one, nothing can be told of values, and whatever is hard is refused.
+    /// Stores the provider's schema. Without it, values cannot be sent and hard integrations fail closed.
     pub(crate) fn learn_schema(&self, answer: &GetProviderSchemaResponse) {
         if !answer.diagnostics.has_errors() {
             let _ = self.schema.set(Arc::clone(&answer.schema));
         }
     }
 
-    /// Whether plans of deletions are wanted, which Terraform asks for only where the provider says that it wants them.
+    /// Whether destroy plans are needed. Terraform requests them only from providers that declare the capability.
     #[must_use]
     pub fn wants_plans_of_deletions(&self) -> bool {
         self.engine.may_ask(&[Hook::PrePlan, Hook::PostPlan], &self.provider.address)
     }
 
-    /// Asks all integrations about an instance.
+    /// Calls an instance hook.
     async fn ask(
         &self,
         call: &Call,
@@ -188,8 +187,7 @@ impl Hooks {
         self.engine.ask(&question, message).await
     }
 
-    /// Asks about something before it happens. The error answers the request in the provider's place; `said` comes before
-    /// whatever is said.
+    /// Calls a pre hook and appends its diagnostics to `said`. An error replaces the provider's response.
     async fn admit(
         &self,
         call: &Call,
@@ -208,18 +206,18 @@ impl Hooks {
         Ok(Pending { about, said, began: Instant::now() })
     }
 
-    /// What becomes of a request that integrations cannot be told of. The error answers it in the provider's place.
+    /// Handles a request that cannot be sent to integrations. An error replaces the provider's response.
     fn refused(&self, hook: Hook, type_name: &str, reason: &str) -> Result<Diagnostics, Diagnostics> {
         let Outcome { diagnostics, denied } = self.engine.cannot_ask(hook, &self.provider.address, type_name, reason);
         if denied { Err(diagnostics) } else { Ok(diagnostics) }
     }
 
-    /// What tells one resource from others of its type before it has an id.
+    /// The Pulumi URN, which identifies a resource before it has an ID.
     fn subject<'c>(&self, call: &'c Call) -> Option<&'c str> {
         call.subject().filter(|_| self.kind == HostKind::Pulumi)
     }
 
-    /// What the provider has to say, or why it says nothing.
+    /// The provider's diagnostics or call error, redacted.
     fn diagnostics_of<T>(
         &self,
         about: &About,
@@ -233,7 +231,7 @@ impl Hooks {
         }
     }
 
-    /// The run as of now, for one event.
+    /// A snapshot of the run, with the next sequence number.
     fn run(&self) -> Run {
         let stages = self.stages();
         Run {
@@ -263,7 +261,7 @@ impl Hooks {
     }
 }
 
-/// What came back from a provider, as far as hooks are concerned.
+/// Whether a call failed or returned error diagnostics.
 fn failed<T>(answer: Result<&T, &CallError>, diagnostics: impl Fn(&T) -> &Diagnostics) -> bool {
     answer.map_or(true, |answer| diagnostics(answer).has_errors())
 }

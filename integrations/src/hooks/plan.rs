@@ -1,4 +1,4 @@
-//! Around PlanResourceChange.
+//! Hooks for PlanResourceChange.
 
 use denobridge_core::call::{PulumiMethod, Speculative};
 use denobridge_core::cty::Value;
@@ -12,21 +12,21 @@ use crate::Hook;
 use crate::protocol::{Action, HostKind, InstanceEvent, Phase};
 use crate::redaction::{View, scrubbed_path};
 
-/// A plan that integrations have agreed to.
+/// An approved plan request.
 pub(crate) struct Planning(Option<Asked>);
 
 struct Asked {
     pending: Pending,
     prior: Value,
-    /// What tells it from others, where Pulumi may plan it again.
+    /// The plan's hash, used to detect repeats under Pulumi.
     plan: Option<String>,
 }
 
 impl Hooks {
-    /// Before PlanResourceChange.
+    /// Runs before PlanResourceChange.
     ///
     /// # Errors
-    /// What answers the request in the provider's place.
+    /// A denial, which replaces the provider's response.
     pub(crate) async fn before_plan(
         &self,
         call: &Call,
@@ -42,7 +42,9 @@ impl Hooks {
             return Ok(Planning(None));
         }
         let Some(component) = component else {
-            return self.refused(Hook::PrePlan, name, "its schema is not known").map(|_| Planning(None));
+            return self
+                .refused(Hook::PrePlan, name, "the provider returned no schema for this type")
+                .map(|_| Planning(None));
         };
         let values = [&request.prior_state, &request.proposed_new_state, &request.config];
         let (scope, [prior, proposed, _]) = match self.read(component, values).await {
@@ -62,7 +64,7 @@ impl Hooks {
         Ok(Planning(Some(Asked { pending, prior, plan })))
     }
 
-    /// After PlanResourceChange: what is to be added to the answer.
+    /// Runs after PlanResourceChange. Returns additional diagnostics.
     pub(crate) async fn after_plan(
         &self,
         call: &Call,
@@ -83,7 +85,7 @@ impl Hooks {
         let action = decision.as_ref().map(|decision| Action::from(decision.action));
         let is_repeated = self.phase() == Phase::Apply;
         self.stages().count(|counts| match action {
-            // What an apply plans again is counted when it is made.
+            // A change that is replanned during an apply is counted when it is applied.
             Some(_) if !failed && is_repeated => {}
             Some(action) if !failed => counts.add(action),
             _ => counts.failed += 1,
@@ -116,7 +118,7 @@ impl Hooks {
         said
     }
 
-    /// Whether a plan is part of something else that is asked about.
+    /// Whether another event already covers this plan.
     fn is_silent_plan(&self, call: &Call, request: &PlanResourceChangeRequest, plan: Option<&String>) -> bool {
         let (name, config) = (&request.type_name, &request.config);
         let is_creation = request.prior_state.is_null();
@@ -128,7 +130,7 @@ impl Hooks {
         }
         match pulumi_method(call) {
             Some(PulumiMethod::Read) => true,
-            // Of what was not in the preview, or not so, this is the only plan.
+            // This is the only plan for a resource that was absent or different in the preview.
             Some(PulumiMethod::Create) if !call.preview() => self.previews.has(plan),
             Some(PulumiMethod::Update | PulumiMethod::Delete) if !call.preview() => true,
             Some(PulumiMethod::Create | PulumiMethod::Update) => {
@@ -145,7 +147,7 @@ fn pulumi_method(call: &Call) -> Option<PulumiMethod> {
 }
 
 impl Action {
-    /// As it is written everywhere.
+    /// The action's name in the protocol.
     pub(crate) fn word(self) -> &'static str {
         match self {
             Self::Create => "create",
@@ -169,7 +171,7 @@ impl From<planning::Action> for Action {
     }
 }
 
-/// The answer to a plan of a deletion, in the place of a provider that makes none: nothing is left, as Terraform assumes then.
+/// The destroy plan for a provider without that capability: a null state, as Terraform would assume.
 pub(crate) fn plan_of_deletion(request: &PlanResourceChangeRequest) -> PlanResourceChangeResponse {
     PlanResourceChangeResponse {
         planned_state: request.proposed_new_state.clone(),

@@ -1,6 +1,5 @@
-//! What integrations were asked about in a preview, so that it is not asked again when Pulumi does it: a new object is planned
-//! once more when it is made. An update may have had no preview at all, make what its preview did not, or know what its preview
-//! did not: what is then planned differs from what was.
+//! Tracks previewed plans to avoid duplicate events when Pulumi replans a resource to create it. A plan still counts as new
+//! if the update had no preview, adds a resource, or resolves values that were unknown in the preview.
 
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -11,20 +10,19 @@ use denobridge_core::provider::PlanResourceChangeRequest;
 
 use crate::run::RunFolder;
 
-/// The previews of one provider, in this process and before it.
+/// One provider's previews, from this process and earlier ones.
 #[derive(Default)]
 pub(super) struct Previews(Mutex<Known>);
 
 #[derive(Default)]
 struct Known {
-    /// The plans of a preview that had ended when the provider was configured; none if there was no such preview.
+    /// The plans of a preview that finished before the provider was configured, if there was one.
     before: Option<BTreeSet<String>>,
-    /// Those of the walk that is under way.
+    /// The plans of the current walk.
     now: BTreeSet<String>,
 }
 
-/// What tells a plan from others: the object, what there was of it and how it is configured, as a number. None where they
-/// cannot be told.
+/// Hashes a plan's URN, type, prior state and configuration. Returns `None` if a value cannot be encoded.
 pub(super) fn plan(urn: &str, ty: &Type, request: &PlanResourceChangeRequest) -> Option<String> {
     let mut hasher = DefaultHasher::new();
     (urn, &request.type_name).hash(&mut hasher);
@@ -35,28 +33,28 @@ pub(super) fn plan(urn: &str, ty: &Type, request: &PlanResourceChangeRequest) ->
 }
 
 impl Previews {
-    /// A walk begins: looks for what those before it have left.
+    /// Starts a walk and loads the plans of earlier walks.
     pub(super) fn begin(&self, run: &RunFolder, provider: &str) {
         *self.known() = Known { before: run.previewed(provider), now: BTreeSet::new() };
     }
 
-    /// Integrations have agreed to a plan.
+    /// Records an approved plan.
     pub(super) fn add(&self, plan: String) {
         self.known().now.insert(plan);
     }
 
-    /// Whether they have in this walk: Pulumi asks for the same difference in its refresh and after it.
+    /// Whether this walk already approved the plan. Pulumi requests the same diff during and after a refresh.
     pub(super) fn has_now(&self, plan: &String) -> bool {
         self.known().now.contains(plan)
     }
 
-    /// The walk was a plan or a preview, and is over.
+    /// Saves the plans of a finished plan or preview.
     pub(super) fn end(&self, run: &RunFolder, provider: &str) {
         run.set_previewed(provider, &std::mem::take(&mut self.known().now));
     }
 
-    /// Whether a plan or a preview was over when the walk began. Later there may be one only by name: where changes begin without
-    /// a preview, what the provider did until then counts as a plan.
+    /// Whether a plan or preview finished before this walk. The implicit plan stage of an update without a preview does not
+    /// count.
     pub(super) fn has_ended(&self) -> bool {
         self.known().before.is_some()
     }

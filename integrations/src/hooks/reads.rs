@@ -1,4 +1,4 @@
-//! Around ReadDataSource and OpenEphemeralResource.
+//! Hooks for ReadDataSource and OpenEphemeralResource.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::View;
 
-/// A read that integrations have agreed to.
+/// An approved read.
 pub(crate) struct Reading(Option<Asked>);
 
 struct Asked {
@@ -22,10 +22,10 @@ struct Asked {
 }
 
 impl Hooks {
-    /// Before ReadDataSource.
+    /// Runs before ReadDataSource.
     ///
     /// # Errors
-    /// What answers the request in the provider's place.
+    /// A denial, which replaces the provider's response.
     pub(crate) async fn before_read(
         &self,
         call: &Call,
@@ -35,7 +35,7 @@ impl Hooks {
         self.before_reading(call, of, &request.type_name, &request.config).await
     }
 
-    /// After ReadDataSource: what is to be added to the answer.
+    /// Runs after ReadDataSource. Returns additional diagnostics.
     pub(crate) async fn after_read(
         &self,
         call: &Call,
@@ -60,10 +60,10 @@ impl Hooks {
         said
     }
 
-    /// Before OpenEphemeralResource.
+    /// Runs before OpenEphemeralResource.
     ///
     /// # Errors
-    /// What answers the request in the provider's place.
+    /// A denial, which replaces the provider's response.
     pub(crate) async fn before_open(
         &self,
         call: &Call,
@@ -73,7 +73,7 @@ impl Hooks {
         self.before_reading(call, of, &request.type_name, &request.config).await
     }
 
-    /// After OpenEphemeralResource: what is to be added to the answer. The result itself is for nobody else.
+    /// Runs after OpenEphemeralResource. Returns additional diagnostics. Integrations never receive the result.
     pub(crate) async fn after_open(
         &self,
         call: &Call,
@@ -109,7 +109,9 @@ impl Hooks {
         config: &DynamicValue,
     ) -> Result<Reading, Diagnostics> {
         let Some(component) = self.component(kind, type_name) else {
-            return self.refused(hook, type_name, "its schema is not known").map(|_| Reading(None));
+            return self
+                .refused(hook, type_name, "the provider returned no schema for this type")
+                .map(|_| Reading(None));
         };
         let (scope, [config]) = match self.read(component, [config]).await {
             Ok(values) => values,

@@ -1,4 +1,4 @@
-//! Around ReadResource, also where it follows an import.
+//! Hooks for ReadResource, including the read after an import.
 
 use std::sync::PoisonError;
 
@@ -12,7 +12,7 @@ use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::{self, View};
 
-/// A refresh that integrations have agreed to.
+/// An approved refresh.
 pub(crate) struct Refreshing(Option<Asked>);
 
 struct Asked {
@@ -22,13 +22,13 @@ struct Asked {
 }
 
 impl Hooks {
-    /// Takes note of what an import has found: the reads of it that follow are part of the import.
+    /// Records imported states, so that the following reads are reported as imports.
     pub(crate) fn after_import(&self, answer: &ImportResourceStateResponse) {
         let mut imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
         imported.extend(answer.imported_resources.iter().map(|found| (found.type_name.clone(), found.state.clone())));
     }
 
-    /// Whether a state is one that an import has found.
+    /// Whether a state came from an import.
     fn is_import(&self, type_name: &str, component: &Component, state: &Value) -> bool {
         let mut imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
         let is_it = |found: &DynamicValue| found.decode(&component.ty).is_ok_and(|found| found == *state);
@@ -36,10 +36,10 @@ impl Hooks {
         found.map(|index| imported.swap_remove(index)).is_some()
     }
 
-    /// Before ReadResource.
+    /// Runs before ReadResource.
     ///
     /// # Errors
-    /// What answers the request in the provider's place.
+    /// A denial, which replaces the provider's response.
     pub(crate) async fn before_refresh(
         &self,
         call: &Call,
@@ -47,7 +47,9 @@ impl Hooks {
     ) -> Result<Refreshing, Diagnostics> {
         let name = &request.type_name;
         let Some(component) = self.component(ComponentKind::Resource, name) else {
-            return self.refused(Hook::PreRefresh, name, "its schema is not known").map(|_| Refreshing(None));
+            return self
+                .refused(Hook::PreRefresh, name, "the provider returned no schema for this type")
+                .map(|_| Refreshing(None));
         };
         let (scope, [prior]) = match self.read(component, [&request.current_state]).await {
             Ok(values) => values,
@@ -65,7 +67,7 @@ impl Hooks {
         Ok(Refreshing(Some(Asked { pending, prior, import })))
     }
 
-    /// After ReadResource: what is to be added to the answer.
+    /// Runs after ReadResource. Returns additional diagnostics.
     pub(crate) async fn after_refresh(
         &self,
         call: &Call,
@@ -82,7 +84,7 @@ impl Hooks {
             self.stages().count(|counts| counts.failed += 1);
         }
         let known = about.known();
-        // What an import has found was not known before, so nothing of it has drifted.
+        // An imported resource has no earlier state to drift from.
         let drift = new.as_ref().filter(|_| !import).map(|new| redaction::drift(about.block(), &prior, new, known));
         let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {

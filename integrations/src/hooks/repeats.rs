@@ -1,16 +1,16 @@
-//! Plans that a host asks for again: those are part of something that integrations have been asked about.
+//! Detects repeated plan requests that an earlier event already covers.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
 use denobridge_core::DynamicValue;
 
-/// What was planned, as far as repetitions are told by it.
+/// The plan requests that are expected to repeat.
 #[derive(Default)]
 pub(super) struct Repeats(Mutex<Vec<Expected>>);
 
 struct Expected {
     type_name: Arc<str>,
-    /// Pulumi's URN, which no other resource has.
+    /// The Pulumi URN.
     subject: Option<Arc<str>>,
     config: DynamicValue,
     kind: Kind,
@@ -20,7 +20,7 @@ struct Expected {
 pub(super) enum Kind {
     /// The second half of a replacement: the same configuration without a prior state.
     Creation,
-    /// The same change once more, as Pulumi's preview of an update repeats its diff.
+    /// Pulumi's preview of an update, which repeats the diff.
     Preview,
 }
 
@@ -32,7 +32,7 @@ impl Repeats {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push(expected);
     }
 
-    /// Whether this plan was expected; it is not any more then.
+    /// Consumes a matching expectation. Returns whether there was one.
     pub(super) fn take(&self, kind: Kind, type_name: &str, subject: Option<&str>, config: &DynamicValue) -> bool {
         let mut expected = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let found = expected.iter().position(|expected| {

@@ -1,4 +1,4 @@
-//! Which stage of an operation a provider is in, told from what it is asked, and what was counted in it.
+//! Tracks a provider's current stage, inferred from its requests, and the stage's counts.
 
 use std::time::{Duration, Instant};
 
@@ -40,7 +40,7 @@ impl Stages {
         self.open = None;
     }
 
-    /// What was counted in the stage that is open, and how long it has lasted.
+    /// The counts and elapsed time of the open stage.
     pub(super) fn so_far(&self) -> Option<(Counts, Duration)> {
         self.open.as_ref().map(|open| (open.counts, open.began.elapsed()))
     }
@@ -53,7 +53,7 @@ impl Stages {
         if self.is_apply { Phase::Apply } else { Phase::Plan }
     }
 
-    /// What the user asked for: as the command line says it, or else as what has happened so far looks.
+    /// The operation from the command line, falling back to the one that the open stage implies.
     pub(super) fn operation(&self, said: Operation) -> Operation {
         match (said, self.open()) {
             (Operation::Unknown, Some(Stage::Apply)) => Operation::Apply,
@@ -62,7 +62,7 @@ impl Stages {
         }
     }
 
-    /// Counts in the stage that is open.
+    /// Updates the counts of the open stage.
     pub(super) fn count(&mut self, count: impl FnOnce(&mut Counts)) {
         if let Some(open) = &mut self.open {
             count(&mut open.counts);

@@ -1,4 +1,4 @@
-//! What integrations answer and tell.
+//! Messages from an integration to denobridge.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,24 +10,24 @@ use super::Action;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(expecting = "an object with `name`, `version` and `subscribed_hooks`")]
 pub struct Initialized {
-    /// What the integration calls itself.
+    /// The integration's name.
     pub name: String,
-    /// Its version.
+    /// The integration's version.
     pub version: String,
-    /// The hooks that it wants to be asked at, in either spelling. Names that we do not know are warned about once.
+    /// The hooks to subscribe to, as method names or configuration names. Each unknown name produces one warning.
     pub subscribed_hooks: Vec<String>,
-    /// What it does not want to be asked about.
+    /// Restricts the events that the integration receives.
     #[serde(default)]
     pub filter: Option<Filter>,
 }
 
-/// What an integration wants to be asked about. What it leaves open is not restricted.
+/// Selects the events that an integration receives. An omitted field matches everything.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Filter {
-    /// Types of components.
+    /// The type names to match.
     #[serde(default)]
     pub types: Option<Vec<String>>,
-    /// Actions, at the hooks that have one.
+    /// The actions to match. Applies only to hooks that have an action.
     #[serde(default)]
     pub actions: Option<Vec<Action>>,
 }
@@ -36,47 +36,47 @@ pub struct Filter {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(expecting = "an object with `status`")]
 pub struct HookResult {
-    /// What the integration makes of it.
+    /// The result of the check.
     pub status: Status,
-    /// One line for the user.
+    /// A one-line message for the user.
     #[serde(default)]
     pub message: Option<String>,
-    /// Further lines.
+    /// Additional message lines.
     #[serde(default)]
     pub messages: Option<Vec<String>>,
-    /// Facts for the report, under names of the integration's own.
+    /// Custom key-value data to include in the report.
     #[serde(default)]
     pub metadata: Option<Map<String, Json>>,
-    /// What is to become of the operation.
+    /// An action for denobridge to take.
     #[serde(default)]
     pub action: Option<RequestedAction>,
 }
 
-/// What an integration makes of what it is asked about.
+/// The result of an integration's check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Status {
-    /// Nothing to say against it.
+    /// The check passed.
     Pass,
-    /// Worth a warning.
+    /// The check passed with a warning.
     Warn,
-    /// It must not be.
+    /// The check failed.
     Fail,
 }
 
-/// What is to become of the operation.
+/// An action that an integration can request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RequestedAction {
-    /// It must end; counts only for integrations that are `hard`.
+    /// Stop the run. Only enforced if `fail_mode` is `hard`.
     Halt,
 }
 
-/// Params of the notification `log` from the child.
+/// Parameters of the `log` notification that an integration sends.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LogMessage {
     /// `trace`, `debug`, `info`, `warn` or `error`.
     pub level: String,
-    /// The text.
+    /// The message to log.
     pub message: String,
 }

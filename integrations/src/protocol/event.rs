@@ -1,4 +1,4 @@
-//! What we send.
+//! Messages from denobridge to an integration.
 
 use std::sync::Arc;
 
@@ -9,79 +9,79 @@ use serde_json::{Map, Value as Json};
 
 use crate::Hook;
 
-/// Params of `initialize`, the first call to every integration.
+/// Parameters of `initialize`, the first request to every integration.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Initialize {
-    /// The version of this program.
+    /// The denobridge version.
     pub core_version: String,
-    /// [`PROTOCOL_VERSION`](super::PROTOCOL_VERSION).
+    /// The version of the integration protocol.
     pub protocol_version: u32,
-    /// The hooks that the integration can be asked at.
+    /// The hooks that the integration can subscribe to.
     pub available_hooks: Vec<Hook>,
-    /// Who asks the provider.
+    /// The tool that runs the provider.
     pub host: Host,
-    /// The run, as it is before anything has happened.
+    /// The initial state of the run.
     pub run: Run,
-    /// What the configuration file has for the integration itself.
+    /// The integration's `settings` from the configuration file.
     pub settings: Map<String, Json>,
 }
 
-/// Who asks the provider.
+/// The tool that runs the provider.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Host {
-    /// `terraform`, `tofu` or `pulumi`, as far as it is known.
+    /// The executable's name, such as `terraform`, `tofu` or `pulumi`.
     pub name: String,
-    /// Its version, where it says so.
+    /// The tool's version, if reported.
     pub version: Option<String>,
-    /// What kind of host it is.
+    /// The plugin protocol that the tool uses.
     pub kind: HostKind,
 }
 
-/// What kind of host asks.
+/// The plugin protocol that a host uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum HostKind {
-    /// Terraform, or what speaks its protocol.
+    /// Terraform or a compatible tool, such as OpenTofu.
     Terraform,
     /// The Pulumi engine.
     Pulumi,
 }
 
-/// One run of the user's command, as one provider process sees it.
+/// The context of one Terraform or Pulumi command.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Run {
-    /// The same for all provider processes of a run.
+    /// The run ID, shared by all provider processes in the run.
     pub id: Arc<str>,
-    /// Grows with each event: of this process, or of the whole run where a program around the host asks (`denobridge run`).
+    /// The event's sequence number within the provider process, or within the whole run under `denobridge run`.
     pub seq: u64,
-    /// Who asks.
+    /// The kind of tool that runs the provider.
     pub host: HostKind,
-    /// What the user asked for, as far as it can be told.
+    /// The operation that the user requested, if it can be determined.
     pub operation: Operation,
-    /// The stage that the provider is in.
+    /// The provider's current stage.
     pub stage: Stage,
-    /// Which walk of the stage this is, from 1: `terraform destroy` plans twice.
+    /// The pass through the stage, starting at 1. For example, `terraform destroy` plans twice.
     pub pass: u32,
-    /// Whether this is part of a plan, or of an apply (which may plan once more).
+    /// Whether the event belongs to a plan or an apply. An apply may plan resources again.
     pub phase: Phase,
-    /// Terraform's workspace or Pulumi's stack, where it is known.
+    /// The Terraform workspace or Pulumi stack, if known.
     pub workspace: Option<Arc<str>>,
-    /// Pulumi's project, or the name of the root module's folder.
+    /// The Pulumi project, or the name of the Terraform root module's directory.
     pub project: Option<Arc<str>>,
-    /// The provider that is asked; null where it is about all of them: a stage of a whole run.
+    /// The provider that handles the request. Null for stage events that cover the whole run.
     pub provider: Option<Provider>,
 }
 
-/// A provider, as integrations know it.
+/// Identifies a provider.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Provider {
-    /// Its source address: `registry.terraform.io/hashicorp/random`.
+    /// The source address, such as `registry.terraform.io/hashicorp/random`.
     pub address: Arc<str>,
-    /// What tells two configurations of one provider apart, where it is known: an alias or the name of an explicit provider.
+    /// The Terraform alias or the name of the explicit Pulumi provider, if known.
     pub alias_hint: Option<Arc<str>>,
 }
 
-/// What the user asked for.
+/// The operation that the user requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Operation {
@@ -89,11 +89,11 @@ pub enum Operation {
     Plan,
     /// An apply or an update.
     Apply,
-    /// Comparing states with real objects only.
+    /// A refresh-only operation.
     Refresh,
-    /// Deleting everything.
+    /// A destroy operation.
     Destroy,
-    /// Not known yet.
+    /// The operation has not been determined.
     Unknown,
 }
 
@@ -101,186 +101,186 @@ pub enum Operation {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
-    /// The provider is being made ready.
+    /// The provider is being configured.
     Init,
-    /// Finding out what to do.
+    /// Changes are being planned.
     Plan,
-    /// Doing it.
+    /// Changes are being applied.
     Apply,
 }
 
-/// Which part of the host's work a call belongs to.
+/// The phase of the run that a request belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Phase {
-    /// Finding out what to do.
+    /// Changes are being planned.
     Plan,
-    /// Doing it; plans made here repeat what was planned.
+    /// Changes are being applied. Plans in this phase repeat earlier ones.
     Apply,
 }
 
-/// One instance of a component.
+/// An instance of a resource, data source, ephemeral resource or action.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Resource {
-    /// Its type, as the provider calls it.
+    /// The type name in the provider's schema.
     #[serde(rename = "type")]
     pub type_name: Arc<str>,
-    /// The name that the user gave it, where it is known.
+    /// The name in the user's configuration, if known.
     pub name: Option<Arc<str>>,
-    /// Terraform's address or the name that people know it by, where it is known.
+    /// The Terraform address, or the Pulumi type and name, if known.
     pub address: Option<Arc<str>>,
-    /// How the address is known.
+    /// The source of `address`.
     pub address_source: AddressSource,
-    /// The path of Terraform's module that it is in, where it is known.
+    /// The path of the containing Terraform module, if known.
     pub module_path: Option<Arc<str>>,
-    /// Terraform's key of a deposed object; known only for saved plans.
+    /// The key of a deposed Terraform object. Only available for saved plans.
     pub deposed_key: Option<Arc<str>>,
-    /// Pulumi's URN.
+    /// The Pulumi URN.
     pub urn: Option<Arc<str>>,
-    /// The id in its state, where there is one that is not secret.
+    /// The `id` attribute, unless it is missing or sensitive.
     pub id: Option<String>,
-    /// Its identity, where it has one that may be told.
+    /// The resource identity, unless it is missing or redacted.
     pub identity: Option<Json>,
     /// The provider's source address.
     pub provider: Arc<str>,
 }
 
-/// How the address of a resource is known.
+/// The source of a resource's address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum AddressSource {
-    /// Pulumi says it.
+    /// Derived from the Pulumi URN.
     Urn,
     /// From the JSON output of Terraform: a saved plan, or a command with `-json`.
     Stream,
-    /// It is that of the only object in a local state file with this type and id: a guess.
+    /// Inferred from the only object with the same type and ID in the local state file.
     State,
-    /// It is not known.
+    /// The address is unknown.
     None,
 }
 
-/// A state that may leave the process.
+/// A redacted state that is safe to send.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct State {
-    /// The value; null where there is no object.
+    /// The value, or null if the object does not exist.
     pub value: Json,
-    /// What was taken out since it is secret, or not for this integration: dotted paths with `[index]`.
+    /// The paths of values that are secret or hidden from this integration, in dotted notation with `[index]`.
     pub redacted: Vec<String>,
-    /// What is not known yet.
+    /// The paths of unknown values.
     pub unknown: Vec<String>,
 }
 
-/// What will happen, or has happened, to an instance.
+/// The planned or applied change to a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Action {
-    /// A new object.
+    /// Create the resource.
     Create,
-    /// A change in place.
+    /// Update the resource in place.
     Update,
-    /// The object goes and another takes its place.
+    /// Replace the resource.
     Replace,
-    /// The object goes.
+    /// Delete the resource.
     Delete,
-    /// Nothing.
+    /// Leave the resource unchanged.
     NoOp,
 }
 
-/// How bad a diagnostic is.
+/// The severity of a diagnostic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum DiagnosticSeverity {
-    /// It failed.
+    /// The operation failed.
     Error,
-    /// Worth knowing.
+    /// A problem that does not fail the operation.
     Warning,
 }
 
-/// What the provider had to say.
+/// An error or warning from the provider.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DiagnosticMessage {
-    /// How bad it is.
+    /// The severity of the diagnostic.
     pub severity: DiagnosticSeverity,
-    /// One line.
+    /// A one-line summary.
     pub summary: String,
-    /// More of it.
+    /// A detailed description.
     pub detail: String,
-    /// The attribute that it is about, as a dotted path; empty for the whole.
+    /// The dotted path of the affected attribute. Empty if the diagnostic applies to the whole resource.
     pub attribute: String,
 }
 
-/// Params of the hooks about an instance. Which members are there depends on the hook; those that a hook does not have are
-/// absent, states that it has are null where there is no object.
+/// Parameters of instance hooks. Fields that do not apply to a hook are omitted. A state is null if the object does not
+/// exist.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct InstanceEvent {
-    /// What is or was planned (`post_plan_resource`, `pre_apply_resource`, `post_apply_resource`).
+    /// The planned action (`post_plan_resource`, `pre_apply_resource`, `post_apply_resource`).
     pub action: Option<Action>,
-    /// The state before, in its place in the message.
+    /// The state before the operation.
     pub prior_state: Option<State>,
-    /// What the user's configuration makes of it (`pre_plan_resource`).
+    /// The prior state merged with the configuration (`pre_plan_resource`).
     pub proposed_state: Option<State>,
-    /// What the provider makes of that.
+    /// The state that the provider planned.
     pub planned_state: Option<State>,
-    /// What came of it.
+    /// The state after the operation.
     pub new_state: Option<State>,
     /// Configuration of a data source, ephemeral resource or action.
     pub config: Option<State>,
-    /// Paths whose change makes a replacement necessary (`post_plan_resource`).
+    /// The changed paths that force replacement (`post_plan_resource`).
     pub requires_replace: Option<Vec<String>>,
     /// Paths that differ from the stored state (`post_refresh_resource`).
     pub drift: Option<Vec<String>>,
     /// Whether the state comes from an import (`pre_` and `post_refresh_resource`).
     pub import: Option<bool>,
-    /// What the provider had to say (post hooks).
+    /// The provider's diagnostics (post hooks).
     pub diagnostics: Option<Vec<DiagnosticMessage>>,
     /// How long the provider took, in milliseconds (post hooks).
     pub duration_ms: Option<u64>,
 }
 
-/// How many instances had what happen to them.
+/// The number of resources in a stage, by action.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Counts {
-    /// New objects.
+    /// The number of creations.
     pub create: u64,
-    /// Changes in place.
+    /// The number of in-place updates.
     pub update: u64,
-    /// Replacements, which count here only.
+    /// The number of replacements. These are not included in `create` or `delete`.
     pub replace: u64,
-    /// Objects that went.
+    /// The number of deletions.
     pub delete: u64,
-    /// Instances without a change.
+    /// The number of unchanged resources.
     pub no_op: u64,
-    /// Data sources that were read.
+    /// The number of data sources read.
     pub read: u64,
-    /// What failed or was denied.
+    /// The number of failed or denied operations.
     pub failed: u64,
 }
 
-/// Params of the hooks about a stage.
+/// Parameters of stage hooks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct StageEvent {
     /// The run.
     pub run: Run,
-    /// What the user asked for.
+    /// The operation that the user requested.
     pub operation: Operation,
-    /// Terraform's workspace or Pulumi's stack, where it is known.
+    /// The Terraform workspace or Pulumi stack, if known.
     pub workspace: Option<Arc<str>>,
-    /// What was counted (complete hooks).
+    /// The stage's totals (complete hooks).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub counts: Option<Counts>,
     /// How long the stage took, in milliseconds (complete hooks).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub duration_ms: Option<u64>,
-    /// One line for people: `2 to create, 1 to delete` (complete hooks).
+    /// A one-line summary such as `2 to create, 1 to delete` (complete hooks).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
-    /// What is planned, with Terraform's addresses, where Terraform has said it (`plan_stage_complete`).
+    /// The planned changes and their addresses, if Terraform reported them (`plan_stage_complete`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changes: Option<Vec<PlannedChange>>,
 }
 
 impl StageEvent {
-    /// What is told of a stage of the run, before anything has been counted.
+    /// Creates an event without totals.
     pub(crate) fn of(run: Run) -> Self {
         Self {
             operation: run.operation,
@@ -294,55 +294,55 @@ impl StageEvent {
     }
 }
 
-/// A change that is planned, as Terraform tells it.
+/// A planned change that Terraform reported.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PlannedChange {
-    /// Terraform's address.
+    /// The resource's Terraform address.
     pub address: Arc<str>,
-    /// What is to happen.
+    /// The planned action.
     pub action: Action,
 }
 
-/// What is sent at one hook.
+/// The payload of a hook call.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
-    /// About an instance.
+    /// An instance event.
     Instance {
         /// The run.
         run: Run,
         /// The instance.
         resource: Resource,
-        /// The rest.
+        /// The hook-specific fields.
         event: Box<InstanceEvent>,
     },
-    /// About a stage.
+    /// A stage event.
     Stage(StageEvent),
 }
 
-/// Params of `shutdown`, the last call.
+/// Parameters of `shutdown`, the last request to an integration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Shutdown {
-    /// Why.
+    /// The reason for the shutdown.
     pub reason: ShutdownReason,
 }
 
-/// Why an integration is shut down.
+/// The reason for shutting down an integration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ShutdownReason {
-    /// The operation is over.
+    /// The operation completed.
     Complete,
-    /// The user or the host stopped it.
+    /// The user or the host interrupted the operation.
     Interrupted,
-    /// Something of ours failed.
+    /// denobridge encountered an error.
     Error,
 }
 
 impl Event {
-    /// The params, as they are sent.
+    /// Returns the JSON-RPC params.
     #[must_use]
     pub fn params(&self) -> Json {
-        // No member has a map with keys that are not texts, the only thing that JSON cannot have.
+        // Cannot fail: all map keys are strings.
         serde_json::to_value(self).unwrap_or_default()
     }
 }
@@ -380,7 +380,7 @@ impl Serialize for Event {
 }
 
 impl InstanceEvent {
-    /// The states that a message can have, by the names of their members.
+    /// The event's states, by field name.
     fn states(&self) -> [(&'static str, Option<&State>); STATES] {
         [
             ("prior_state", self.prior_state.as_ref()),
@@ -394,7 +394,7 @@ impl InstanceEvent {
 
 const STATES: usize = 5;
 
-/// Paths in each state that there is.
+/// A list of paths for each state that is present.
 struct Paths<'p>([(&'static str, Option<&'p [String]>); STATES]);
 
 impl Serialize for Paths<'_> {
@@ -407,7 +407,7 @@ impl Serialize for Paths<'_> {
     }
 }
 
-/// A member, if there is one.
+/// Serializes a field if it is present.
 fn add<M: SerializeMap, T: Serialize>(members: &mut M, name: &str, value: Option<T>) -> Result<(), M::Error> {
     value.map_or(Ok(()), |value| members.serialize_entry(name, &value))
 }

@@ -1,7 +1,7 @@
-//! The messages between us and an integration: JSON-RPC 2.0, one object per line, protocol version 1.
+//! Version 1 of the integration protocol: JSON-RPC 2.0, one object per line.
 //!
-//! Requests are numbered; an integration may answer them in any order. Both sides ignore members that they do not know.
-//! Standard error of the child is free text for logs.
+//! An integration may respond to requests in any order. Both sides ignore unknown fields. The child's stderr is free-form
+//! log output.
 
 mod answer;
 mod event;
@@ -19,8 +19,8 @@ pub use event::{
 pub use samples::samples;
 pub use schema::schema;
 
-/// The version of the protocol that we speak.
+/// The protocol version that denobridge implements.
 pub const PROTOCOL_VERSION: u32 = 1;
 
-/// The longest line in either direction, in bytes. A longer one is a fault of the protocol.
+/// The maximum line length in either direction, in bytes. A longer line is a protocol error.
 pub const MAXIMUM_LINE: usize = 8 << 20;

@@ -1,5 +1,4 @@
-//! One event of every hook, as a run that makes, changes and removes an instance has them: for trying an integration without
-//! a run.
+//! Sample events for testing an integration without running Terraform or Pulumi.
 
 use std::sync::Arc;
 
@@ -13,7 +12,7 @@ use crate::{Hook, Moment, Subject};
 
 const PROVIDER: &str = "registry.terraform.io/hashicorp/example";
 
-/// An event of every hook, in the order in which an operation gets to them.
+/// Returns one event per hook, in lifecycle order.
 #[must_use]
 pub fn samples() -> Vec<(Hook, Event)> {
     (1..).zip(Hook::ALL).map(|(seq, hook)| (*hook, sample(*hook, seq))).collect()

@@ -1,6 +1,6 @@
-//! All messages as one JSON Schema (2020-12), made of the types that are sent and read.
+//! Generates the protocol's JSON Schema (2020-12) from the message types.
 //!
-//! Objects are open: both sides ignore members that they do not know, which is how the protocol grows within its version.
+//! Objects allow additional properties, so that fields can be added without a new protocol version.
 
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value as Json, json};
@@ -11,11 +11,11 @@ use super::{
 };
 use crate::{Hook, Moment, Subject};
 
-/// Whether a member is always there.
+/// Whether a field is required.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Presence {
     Always,
-    /// Not where the provider failed, or where it is not known.
+    /// Omitted if the provider failed or the value is unknown.
     Sometimes,
 }
 
@@ -34,7 +34,7 @@ pub fn schema() -> Json {
     define("initialize.params", sent.subschema_for::<Initialize>().to_value());
     define("initialize.result", read.subschema_for::<Initialized>().to_value());
     define("shutdown.params", sent.subschema_for::<Shutdown>().to_value());
-    define("shutdown.result", json!({ "description": "Anything; null is usual." }));
+    define("shutdown.result", json!({ "description": "Any value, typically null." }));
     define("hook.result", read.subschema_for::<HookResult>().to_value());
     define("log.params", read.subschema_for::<LogMessage>().to_value());
     define("cancel.params", object(&[("id", json!({ "type": "integer" }), Always)]));
@@ -51,8 +51,8 @@ pub fn schema() -> Json {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "title": format!("Messages between denobridge and integrations, protocol version {PROTOCOL_VERSION}"),
         "description": format!(
-            "JSON-RPC 2.0, one object per line of at most {MAXIMUM_LINE} bytes, in UTF-8. Members that are not named here \
-             are to be ignored."
+            "JSON-RPC 2.0 in UTF-8, with one object per line and at most {MAXIMUM_LINE} bytes per line. \
+             Receivers must ignore unknown fields."
         ),
         "anyOf": [reference("to_integration"), reference("to_host")],
         "$defs": definitions,
@@ -63,7 +63,7 @@ fn reference(name: &str) -> Json {
     json!({ "$ref": format!("#/$defs/{name}") })
 }
 
-/// The params of a hook, as [`Event::params`](super::Event::params) makes them.
+/// The schema of a hook's [`Event::params`](super::Event::params).
 fn params(hook: Hook, generator: &mut SchemaGenerator) -> Json {
     let mut members = vec![("run", generator.subschema_for::<Run>().to_value(), Always)];
     match hook.subject() {
@@ -82,8 +82,7 @@ fn params(hook: Hook, generator: &mut SchemaGenerator) -> Json {
         Subject::Instance => {
             members.push(("resource", generator.subschema_for::<Resource>().to_value(), Always));
             for (name, presence) in states(hook) {
-                let described =
-                    json!({ "description": "Without what redacted and unknown list.", "type": ["object", "null"] });
+                let described = json!({ "description": "The attribute values, excluding the paths listed in `redacted` and `unknown`.", "type": ["object", "null"] });
                 members.push((name, described, *presence));
             }
             for name in ["redacted", "unknown"] {
@@ -106,7 +105,7 @@ fn states(hook: Hook) -> &'static [(&'static str, Presence)] {
         Hook::PostRefresh => &[("prior_state", Always), ("new_state", Sometimes)],
         Hook::PreReadDataSource => &[("config", Always)],
         Hook::PostReadDataSource => &[("config", Always), ("new_state", Sometimes)],
-        // What an ephemeral resource gives is for the run only, and an action leaves nothing.
+        // Ephemeral results are never sent, and actions have no state.
         Hook::PreOpenEphemeral | Hook::PostOpenEphemeral | Hook::PreInvokeAction | Hook::PostInvokeAction => {
             &[("config", Always)]
         }
@@ -163,7 +162,7 @@ fn object(members: &[(&'static str, Json, Presence)]) -> Json {
     json!({ "type": "object", "properties": properties, "required": required })
 }
 
-/// Requests, and the notification that an answer is no longer awaited.
+/// Requests and the `cancel` notification.
 fn to_integration() -> Json {
     let hooks = Hook::ALL.iter().map(|hook| hook.method());
     let requests = ["initialize"].into_iter().chain(hooks).chain(["shutdown"]);
@@ -184,7 +183,7 @@ fn call(method: &str, is_request: bool) -> Json {
     object(&members)
 }
 
-/// Answers, and the notification with something for the log.
+/// Responses and the `log` notification.
 fn to_host() -> Json {
     let version = || ("jsonrpc", json!({ "const": "2.0" }), Always);
     let id = || ("id", json!({ "type": "integer" }), Always);

@@ -28,14 +28,14 @@ fn request(method: &str, params: Json) -> Json {
 
 #[test]
 fn m45_the_schema_in_docs_is_up_to_date() {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/integrations/protocol.schema.json");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/integration-protocol.schema.json");
     let text = format!("{:#}\n", schema());
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::create_dir_all(file.parent().unwrap()).unwrap();
         std::fs::write(&file, &text).unwrap();
     }
     let committed = std::fs::read_to_string(&file).unwrap_or_default();
-    assert!(committed == text, "{} is not what the types say: set UPDATE_EXPECT=1", file.display());
+    assert!(committed == text, "{} is out of date: set UPDATE_EXPECT=1", file.display());
 }
 
 #[test]

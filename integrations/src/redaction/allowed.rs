@@ -1,11 +1,11 @@
-//! Which attributes an integration sees, where its configuration restricts them.
+//! Applies an integration's `attributes` allowlist.
 
-/// What of a part of a value is seen.
+/// The visible parts of a value.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Allowed<'a> {
-    /// All of it.
+    /// The whole value.
     Whole,
-    /// Only what these paths lead to from here. None of them is empty.
+    /// Only these non-empty relative paths.
     Only(Vec<&'a str>),
 }
 
@@ -17,22 +17,22 @@ impl<'a> Allowed<'a> {
         }
     }
 
-    /// What of an attribute is seen.
+    /// The visible parts of an attribute.
     pub(super) fn attribute(&self, name: &str) -> Self {
         self.after(|path| step(path, name).into_iter().collect())
     }
 
-    /// What of an element of a map is seen. Paths may name its key or leave it out.
+    /// The visible parts of a map element. Paths may include or omit its key.
     pub(super) fn key(&self, key: &str) -> Self {
         self.after(|path| step(path, key).into_iter().chain([path]).collect())
     }
 
-    /// Whether nothing is seen, whatever is there.
+    /// Whether the value is entirely hidden.
     pub(super) fn is_nothing(&self) -> bool {
         matches!(self, Self::Only(paths) if paths.is_empty())
     }
 
-    /// Whether all of it is seen. A value that has no parts is seen only then.
+    /// Whether the value is entirely visible, which a primitive must be to be sent.
     pub(super) fn is_whole(&self) -> bool {
         *self == Self::Whole
     }
@@ -44,7 +44,7 @@ impl<'a> Allowed<'a> {
     }
 }
 
-/// The rest of a path that begins with this name. A name may have dots of its own.
+/// Strips a leading `name` from `path`. The name may contain dots.
 fn step<'a>(path: &'a str, name: &str) -> Option<&'a str> {
     let rest = path.strip_prefix(name)?;
     if rest.is_empty() { Some(rest) } else { rest.strip_prefix('.') }

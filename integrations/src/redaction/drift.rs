@@ -1,4 +1,4 @@
-//! Where two states differ.
+//! Finds the paths at which two states differ.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,9 +12,8 @@ use super::lookup::Lookup;
 use super::paths::{Step, Trail};
 use super::secrets::reach_of_attribute;
 
-/// The paths at which a new state differs from the prior one, as deep inside as can be said without telling of what is secret:
-/// a sensitive attribute is named as a whole. So is a set, whose elements have no place. An object that came or went differs as
-/// a whole, which is the empty path.
+/// Returns the most specific paths that changed, without revealing secrets. Sensitive attributes and sets are reported as a
+/// whole. An object that was created or deleted is reported as the empty path.
 #[must_use]
 pub fn drift(block: &Block, prior: &Value, new: &Value, known: &Known) -> Vec<String> {
     let known = known.lookup();
@@ -74,7 +73,7 @@ impl Comparison<'_> {
         self.parts(prior, new, &mut |comparison, prior, new| comparison.plain(prior, new));
     }
 
-    /// The parts of two values that differ. What has none, or no place for them, differs as a whole.
+    /// Compares the children of two unequal values. Primitives and sets differ as a whole.
     fn parts(&mut self, prior: &Value, new: &Value, each: &mut Each<'_>) {
         if !self.goes_inside(prior, new) {
             return;
@@ -134,7 +133,7 @@ impl Comparison<'_> {
         self.trail.leave(length);
     }
 
-    /// Whether there are parts to be compared; notes the whole if there are not, and it differs.
+    /// Whether both values can be descended into. Otherwise, records the current path if they differ.
     fn goes_inside(&mut self, prior: &Value, new: &Value) -> bool {
         let has_parts = |value: &Value| value.is_known() && !value.is_null() && value.marks().is_empty();
         let both = has_parts(prior) && has_parts(new);

@@ -1,14 +1,14 @@
 //! Decides which parts of a value integrations and reports see.
 //!
-//! [`project`] removes marked, sensitive, write-only and unknown values, and lists their paths. A provider can repeat a
-//! secret elsewhere, so [`Known`] collects the secrets and redacts their copies with [`denobridge_core::mask`]. A secret
-//! that nothing declares is not recognised; only [`Values::None`] keeps it out of states.
+//! [`project()`] removes marked, sensitive, write-only and unknown values, and lists their paths. A provider can repeat a
+//! secret elsewhere, so [`Known`] collects the secrets and redacts their copies with [`denobridge_core::mask`]. Redaction
+//! can miss secrets that are not marked sensitive; only [`Values::None`] excludes those from states.
 //!
 //! # Paths
 //!
-//! Paths are written as users write them: `rules[0].ports["http"]`. An attribute follows a dot, or stands in brackets and quotes
-//! if it is no plain word; the key of a map always does. An element of a list, and one of a set as it is sent, is a position in
-//! brackets; an element of a set that is not sent is `[]`. The whole value is the empty text.
+//! Paths use HCL syntax: `rules[0].ports["http"]`. Map keys, and attribute names that are not identifiers, are quoted in
+//! brackets. List and set elements use their index in the event; an omitted set element is `[]`. The root is the empty
+//! string.
 
 mod allowed;
 mod drift;
@@ -36,15 +36,15 @@ pub use store::{MAXIMUM_BYTES, MAXIMUM_SECRETS};
 pub(crate) use stored::ShortSecrets;
 pub use texts::diagnostics;
 
-/// How much an integration sees. Two integrations with equal views see the same of a value.
+/// An integration's visibility settings. Equal views produce identical events.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct View<'a> {
-    /// How much of values.
+    /// Which values are visible.
     pub values: Values,
-    /// The only attributes whose values it sees: dotted paths without positions. A key of a map may be named or left out, so
-    /// that `listeners.http.port` is one of the ports and `listeners.port` all of them.
+    /// An allowlist of dotted paths without indices. Map keys are optional: `listeners.http.port` selects one port and
+    /// `listeners.port` selects all.
     pub attributes: Option<&'a [String]>,
-    /// What of values whose type their schema leaves open.
+    /// How dynamically typed values are handled.
     pub dynamic: Dynamic,
 }
 

@@ -1,6 +1,6 @@
-//! Names that say that what they name is a secret, for values without a schema that could say it.
+//! Recognizes field names that suggest a secret, for values without a schema.
 
-/// Words that name secrets, as they stand when a name is taken apart.
+/// Word sequences that suggest a secret.
 const WORDS: [&[&str]; 11] = [
     &["password"],
     &["passwd"],
@@ -15,8 +15,8 @@ const WORDS: [&[&str]; 11] = [
     &["connectionstring"],
 ];
 
-/// Whether a name has one of [`WORDS`] in it, in the singular or plural and however the name is put together: `db_password`,
-/// `clientSecret` and `API-KEYS` have, `passwordless` and `tokenizer` do not.
+/// Whether a name contains one of [`WORDS`], singular or plural, in any case convention. Matches `db_password`,
+/// `clientSecret` and `API-KEYS`, but not `passwordless` or `tokenizer`.
 pub(super) fn names_a_secret(name: &str) -> bool {
     let segments = segments(name);
     WORDS.iter().any(|words| segments.windows(words.len()).any(|found| is_spelled(found, words)))
@@ -29,7 +29,7 @@ fn is_spelled(found: &[String], words: &[&str]) -> bool {
     before == words_before && (last == last_word || last.strip_suffix('s') == Some(last_word))
 }
 
-/// The words of a name in lower case: between what is neither letter nor digit, and where capitals begin one.
+/// Splits a name into lowercase words at punctuation and case boundaries.
 fn segments(name: &str) -> Vec<String> {
     let mut segments = vec![String::new()];
     let characters: Vec<char> = name.chars().collect();
@@ -46,7 +46,7 @@ fn segments(name: &str) -> Vec<String> {
     segments
 }
 
-/// In `apiKey` the capital begins a word, and in `APIKey` the last one of several.
+/// Detects the boundary before `Key` in both `apiKey` and `APIKey`.
 fn begins_word(previous: Option<&char>, character: char, next: Option<&char>) -> bool {
     character.is_uppercase()
         && previous.is_some_and(|previous| {

@@ -1,4 +1,4 @@
-//! What becomes of the parts of a value, whatever the schema says of them.
+//! The schema-independent steps of redacting a value.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,14 +16,14 @@ use super::paths::{Step, Trail};
 use super::secrets::{Reach, is_pulumi_secret, reach_of_marks};
 use crate::configuration::{Dynamic, Values};
 
-/// The largest integer up to which every one is a double of its own.
+/// Doubles represent every integer up to this one exactly.
 const MAXIMUM_EXACT_INTEGER: i64 = 1 << 53;
 
-/// What becomes of a part of a value.
+/// The result of redacting part of a value.
 pub(super) enum Part {
-    /// It is sent so.
+    /// The JSON to send.
     Sent(Json),
-    /// It is not there. Why is noted under its path.
+    /// Omitted, with its path recorded as redacted or unknown.
     Absent,
 }
 
@@ -36,10 +36,10 @@ impl Part {
     }
 }
 
-/// What an element or a member becomes.
+/// Redacts one element or field.
 pub(super) type Each<'e, 'p> = dyn FnMut(&mut Projection<'p>, &Value, &Allowed<'p>) -> Part + 'e;
 
-/// A value on its way to an integration.
+/// The state of redacting one value for one view.
 pub(super) struct Projection<'p> {
     view: View<'p>,
     known: &'p Lookup<'p>,
@@ -53,17 +53,17 @@ impl<'p> Projection<'p> {
         Self { view, known, trail: Trail::default(), redacted: Vec::new(), unknown: Vec::new() }
     }
 
-    /// Whether what has this reach does not reach the integration.
+    /// Whether secrets with this reach are hidden from the integration.
     pub(super) fn hides(&self, reach: Reach) -> bool {
         reach >= self.hidden_from()
     }
 
-    /// Whether values whose type their schema leaves open are not for it.
+    /// Whether dynamically typed values are hidden.
     pub(super) fn omits_dynamic(&self) -> bool {
         self.view.dynamic == Dynamic::Omit
     }
 
-    /// What becomes of a value whatever is in it; nothing if that depends on its parts.
+    /// Handles hidden, null and unknown values. Returns `None` if the result depends on the contents.
     pub(super) fn whole(&mut self, value: &Value) -> Option<Part> {
         let is_hidden = reach_of_marks(value.marks()).is_some_and(|reach| self.hides(reach));
         if is_hidden || is_pulumi_secret(value) || self.trail.depth() > MAX_DEPTH {
@@ -79,7 +79,7 @@ impl<'p> Projection<'p> {
         }
     }
 
-    /// Nothing of it is sent.
+    /// Omits the current value and records its path.
     pub(super) fn redact(&mut self) -> Part {
         self.redacted.push(self.trail.text());
         Part::Absent
@@ -94,7 +94,7 @@ impl<'p> Projection<'p> {
         Part::Sent(Json::Object(members))
     }
 
-    /// A member that a schema or a type names.
+    /// Adds a field that a schema or type declares.
     pub(super) fn attribute_member(
         &mut self,
         members: &mut Map<String, Json>,
@@ -111,14 +111,14 @@ impl<'p> Projection<'p> {
         }
     }
 
-    /// The elements of a list or tuple, each in its place.
+    /// Redacts a list or tuple, preserving indices.
     pub(super) fn items(&mut self, items: &[Value], allowed: &Allowed<'p>, each: &mut Each<'_, 'p>) -> Part {
         let place =
             |(at, item)| self.within(Step::position(at), |projection| each(projection, item, allowed)).or_null();
         Part::Sent(items.iter().enumerate().map(place).collect())
     }
 
-    /// The elements of a set. Those that are not sent have no place in it.
+    /// Redacts a set, dropping omitted elements.
     pub(super) fn set(&mut self, items: &[Value], allowed: &Allowed<'p>, each: &mut Each<'_, 'p>) -> Part {
         let mut sent = Vec::with_capacity(items.len());
         for item in items {
@@ -140,7 +140,7 @@ impl<'p> Projection<'p> {
         Part::Sent(Json::Array(sent))
     }
 
-    /// The elements of a map by their keys. In an open one, keys may say that what they lead to is a secret.
+    /// Redacts a map. If `is_open`, a key's name can mark its value as a secret.
     pub(super) fn entries(
         &mut self,
         entries: &BTreeMap<Arc<str>, Value>,
@@ -161,7 +161,7 @@ impl<'p> Projection<'p> {
             });
         }
         if hides_any {
-            // Under the path of the map: the keys of what is not seen are not seen either.
+            // Record the map's path, because the keys of hidden elements are hidden too.
             self.redacted.push(self.trail.text());
         }
         Part::Sent(Json::Object(members))
@@ -184,7 +184,7 @@ impl<'p> Projection<'p> {
         Part::Sent(Json::Object(members))
     }
 
-    /// A member whose name is a part of the value, and may be a secret itself.
+    /// Adds a field whose name is data, and may itself be a secret.
     fn open_member(
         &mut self,
         members: &mut Map<String, Json>,
@@ -204,7 +204,7 @@ impl<'p> Projection<'p> {
         }
     }
 
-    /// A value without parts.
+    /// Redacts a primitive.
     pub(super) fn leaf(&mut self, value: &Value, allowed: &Allowed<'p>) -> Part {
         if !allowed.is_whole() {
             return self.redact();
@@ -218,7 +218,7 @@ impl<'p> Projection<'p> {
                 Part::Sent(MASK.into())
             }
             ValueKind::String(text) => Part::Sent((&**text).into()),
-            // Whatever has parts, or is not known, does not get here.
+            // Collections and unknown values are handled earlier.
             _ => self.redact(),
         }
     }
@@ -242,7 +242,7 @@ fn is_leaf(value: &Value) -> bool {
     )
 }
 
-/// A number, as a text of its digits if readers with doubles would see another one.
+/// Encodes a number, as a string if a double would lose precision.
 fn number_json(number: &Number) -> Json {
     let text = number.to_string();
     let is_exact = match number.to_i64() {

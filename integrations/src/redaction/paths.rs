@@ -1,4 +1,4 @@
-//! Paths as texts.
+//! Formats attribute paths.
 
 use std::fmt::{Display, Write as _};
 
@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 use super::Known;
 
-/// A path as it is written in messages; the [module](super) says how. Nothing is taken out of it.
+/// Formats a path without redaction. See [`redaction`](crate::redaction) for the syntax.
 #[must_use]
 pub fn path_text(path: &Path) -> String {
     scrubbed_path(path, &Known::default())
@@ -43,7 +43,7 @@ pub(super) enum Step<'s> {
 }
 
 impl Step<'_> {
-    /// To an element of what is in memory.
+    /// The step for a slice index.
     pub(super) fn position(at: usize) -> Self {
         Self::Position(i64::try_from(at).unwrap_or(i64::MAX))
     }
@@ -66,7 +66,7 @@ impl Step<'_> {
 
 /// Appends something in brackets.
 fn append(path: &mut String, what: &impl Display) {
-    // A text takes whatever is written to it.
+    // Writing to a `String` cannot fail.
     let _ = write!(path, "[{what}]");
 }
 
@@ -82,12 +82,12 @@ impl Trail {
         self.text.clone()
     }
 
-    /// How many steps there are.
+    /// The number of steps.
     pub(super) fn depth(&self) -> usize {
         self.depth
     }
 
-    /// Takes a step; what is returned takes it back.
+    /// Appends a step. Pass the result to `leave` to undo it.
     pub(super) fn enter(&mut self, step: Step<'_>) -> usize {
         let length = self.text.len();
         step.append_to(&mut self.text);
@@ -95,7 +95,7 @@ impl Trail {
         length
     }
 
-    /// Takes a step back.
+    /// Removes the last step.
     pub(super) fn leave(&mut self, length: usize) {
         self.text.truncate(length);
         self.depth -= 1;

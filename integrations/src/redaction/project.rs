@@ -1,4 +1,4 @@
-//! From a value to what an integration sees of it.
+//! Converts a value to the redacted form that an integration receives.
 
 use denobridge_core::cty::{Type, Value, ValueKind};
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
@@ -12,17 +12,17 @@ use super::secrets::{Reach, reach_of_attribute};
 use crate::configuration::{Dynamic, Values};
 use crate::protocol::State;
 
-/// What of a value is seen. The secrets in it, and in whatever else belongs to the same operation, must be [known](Known::learn)
-/// before: they may stand in any part of it.
+/// Redacts a value for `view`. [Register](Known::learn) the secrets of the whole operation first, because copies can appear
+/// anywhere in the value.
 ///
-/// | what is there | what is sent |
+/// | Input | Output |
 /// |---|---|
-/// | sensitive or write-only by its schema, null or not; marked; hidden from this integration | nothing, and its path in `redacted` |
-/// | a text with a known secret in it | `(sensitive)`, and its path in `redacted` |
-/// | the key of a map with a known secret in it | `(sensitive)`, with a number if there are several |
-/// | not known yet | nothing, and its path in `unknown` |
-/// | one of these as an element of a list or tuple | null in its place, so that the others keep theirs |
-/// | an integer beyond 2^53, or a number that no double stands for | its digits as a text |
+/// | sensitive or write-only (even if null), marked, or hidden by the view | omitted and listed in `redacted` |
+/// | a string that contains a known secret | `(sensitive)`, listed in `redacted` |
+/// | a map key that contains a known secret | `(sensitive)`, numbered if there are several |
+/// | unknown | omitted and listed in `unknown` |
+/// | an omitted list or tuple element | null, to preserve indices |
+/// | an integer beyond 2^53, or a number that a double cannot represent | a decimal string |
 #[must_use]
 pub fn project(block: &Block, value: &Value, view: &View<'_>, known: &Known) -> State {
     let known = known.lookup();
@@ -37,7 +37,7 @@ pub fn project(block: &Block, value: &Value, view: &View<'_>, known: &Known) -> 
     State { value: part.or_null(), redacted: projection.redacted, unknown: projection.unknown }
 }
 
-/// The id in a state, if it may be told.
+/// Returns a state's ID, unless it is secret.
 #[must_use]
 pub fn id(block: &Block, state: &Value, known: &Known) -> Option<String> {
     let declared = block.attribute("id").filter(|attribute| reach_of_attribute(attribute).is_none())?;
@@ -50,7 +50,7 @@ pub fn id(block: &Block, state: &Value, known: &Known) -> Option<String> {
     (!known.lookup().has_secret(&text, Reach::Full)).then_some(text)
 }
 
-/// What may be told of an identity. Nothing in an identity is sensitive by its schema.
+/// Redacts known secrets from an identity. Identity schemas have no sensitive attributes.
 #[must_use]
 pub fn identity(identity: &Value, known: &Known) -> Option<Json> {
     let known = known.lookup();
@@ -61,7 +61,7 @@ pub fn identity(identity: &Value, known: &Known) -> Option<Json> {
     }
 }
 
-/// An object of which no attribute is seen, not even whether it has a value.
+/// An object with every attribute redacted, including null ones.
 fn nothing(block: &Block) -> State {
     let attributes = block.attributes.iter().map(|attribute| attribute.name.to_string());
     let blocks = block.blocks.iter().map(|nested| nested.name.to_string());
@@ -114,7 +114,7 @@ impl<'p> Projection<'p> {
         }
     }
 
-    /// Nested attributes or blocks. Blocks with something in them whose type is open are tuples and objects, not lists and maps.
+    /// Redacts nested attributes or blocks. Blocks with dynamic attributes are tuples and objects instead of lists and maps.
     fn nested(
         &mut self,
         nesting: Nesting,
@@ -132,13 +132,12 @@ impl<'p> Projection<'p> {
             ValueKind::List(_, items) | ValueKind::Tuple(items) => self.items(items, allowed, each),
             ValueKind::Set(_, items) => self.set(items, allowed, each),
             ValueKind::Map(_, entries) | ValueKind::Object(entries) => self.entries(entries, allowed, false, each),
-            // Not what the schema says, so that it does not say what is secret in it either.
+            // The value does not match the schema, so its secrets cannot be located.
             _ => self.redact(),
         }
     }
 
-    /// A value of a plain type. Where the type leaves open what the value is, the value itself says, and names in it say what
-    /// is secret.
+    /// Redacts a value of a plain type. In dynamic values, field names determine which parts are secret.
     fn plain(&mut self, ty: &Type, value: &Value, allowed: &Allowed<'p>) -> Part {
         if *ty == Type::Dynamic && self.omits_dynamic() {
             return self.redact();

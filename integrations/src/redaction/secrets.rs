@@ -1,4 +1,4 @@
-//! Where in a value there are secrets.
+//! Finds the secrets in a value.
 
 use denobridge_core::cty::{Marks, Type, Value, ValueKind};
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
@@ -6,18 +6,18 @@ use serde::{Deserialize, Serialize};
 
 use super::names::names_a_secret;
 
-/// The member by which Pulumi tells its special objects apart, in values that came through something that does not know them.
+/// The key that tags Pulumi's special objects. It can survive in values that passed through other tools.
 pub(super) const SIGNATURE: &str = "4dabf18193072939515e22adb298388d";
 
-/// What stands there if the object is a secret.
+/// The tag of a Pulumi secret.
 pub(super) const SECRET_SIGNATURE: &str = "1b47061264138c4ac30d75fd1eb44270";
 
-/// To whom a secret may be shown.
+/// The integrations that may receive a secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum Reach {
-    /// To integrations that see full values.
+    /// Those with `values = "full"`.
     Full,
-    /// To nobody.
+    /// None.
     Nobody,
 }
 
@@ -30,14 +30,14 @@ pub(super) enum Evidence {
     Guessed,
 }
 
-/// Whether a value is an object that stands for a secret of Pulumi's.
+/// Whether a value is an encoded Pulumi secret.
 pub(super) fn is_pulumi_secret(value: &Value) -> bool {
     let signature = value.as_entries().and_then(|entries| entries.get(SIGNATURE));
     signature.and_then(Value::as_str) == Some(SECRET_SIGNATURE)
 }
 
-/// The reach of what its marks call secret; none if there are no marks. What the user has made a secret under Pulumi is shown
-/// to nobody; that something is sensitive, a schema says too.
+/// The reach of a marked value. Explicit Pulumi secrets are never sent. A sensitive mark is treated like a sensitive
+/// attribute.
 pub(super) fn reach_of_marks(marks: Marks) -> Option<Reach> {
     match marks {
         Marks::NONE => None,
@@ -46,7 +46,7 @@ pub(super) fn reach_of_marks(marks: Marks) -> Option<Reach> {
     }
 }
 
-/// The reach of what its schema calls secret; none if it does not.
+/// The reach of a write-only or sensitive attribute.
 pub(super) fn reach_of_attribute(attribute: &Attribute) -> Option<Reach> {
     match attribute {
         Attribute { write_only: true, .. } => Some(Reach::Nobody),
@@ -55,7 +55,7 @@ pub(super) fn reach_of_attribute(attribute: &Attribute) -> Option<Reach> {
     }
 }
 
-/// Calls `found` with each text and number that is a secret.
+/// Calls `found` with each secret string and number.
 pub(super) fn each_secret<'v>(block: &Block, value: &'v Value, found: &mut dyn FnMut(&'v Value, Reach, Evidence)) {
     Search { found }.block(block, value);
 }
@@ -65,7 +65,7 @@ pub(super) fn each_schemaless_secret<'v>(value: &'v Value, found: &mut dyn FnMut
     Search { found }.open(value);
 }
 
-/// Calls `found` with each text and number.
+/// Calls `found` with each string and number.
 pub(super) fn each_leaf<'v>(value: &'v Value, found: &mut dyn FnMut(&'v Value)) {
     match value.kind() {
         ValueKind::String(_) | ValueKind::Number(_) => found(value),
@@ -137,7 +137,7 @@ impl<'v> Search<'_, 'v> {
         }
     }
 
-    /// Takes all of a value that is marked, or stands for a secret of Pulumi's.
+    /// Collects the whole value if it is marked or is a Pulumi secret.
     fn is_secret_as_a_whole(&mut self, value: &'v Value) -> bool {
         let reach = reach_of_marks(value.marks()).or_else(|| is_pulumi_secret(value).then_some(Reach::Nobody));
         if let Some(reach) = reach {
@@ -146,7 +146,7 @@ impl<'v> Search<'_, 'v> {
         reach.is_some()
     }
 
-    /// Takes all of a value. What is marked in it may have a reach of its own.
+    /// Collects the whole value. Nested marks can restrict the reach further.
     fn take(&mut self, value: &'v Value, reach: Reach) {
         let reach = reach_of_marks(value.marks()).map_or(reach, |own| own.max(reach));
         match value.kind() {

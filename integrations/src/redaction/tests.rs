@@ -1,4 +1,4 @@
-//! What leaves, by rule.
+//! Tests of each redaction rule.
 
 use denobridge_core::cty::{Marks, Path, PathStep, Type, Value};
 use denobridge_core::schema::{Attribute, Block, NestedBlock, Nesting};

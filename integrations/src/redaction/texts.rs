@@ -1,4 +1,4 @@
-//! What a provider has to say, without secrets.
+//! Redacts provider diagnostics.
 
 use denobridge_core::{Diagnostics, Severity};
 
@@ -6,7 +6,7 @@ use super::Known;
 use super::paths::scrubbed_path;
 use crate::protocol::{DiagnosticMessage, DiagnosticSeverity};
 
-/// What a provider has to say, as integrations get it.
+/// Converts diagnostics to their redacted protocol form.
 #[must_use]
 pub fn diagnostics(diagnostics: &Diagnostics, known: &Known) -> Vec<DiagnosticMessage> {
     let message = |diagnostic: &denobridge_core::Diagnostic| DiagnosticMessage {

@@ -1,8 +1,7 @@
-//! What is left of a run for people and programs: one JSON object per line for each event and each answer.
+//! Run reports, with one JSON line per event and per response.
 //!
-//! All provider processes of a run append to one file, `RUN.jsonl` in the folder that the configuration names. A line is
-//! written by one call, so lines of several processes do not mix. `RUN.html` is a self-contained page generated
-//! from those lines.
+//! All provider processes append to `RUN.jsonl` in the configured directory. Each line is a single write, so lines never
+//! interleave. `RUN.html` is a self-contained page generated from those lines.
 
 mod fingerprint;
 mod limits;
@@ -22,6 +21,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use denobridge_core::Diagnostic;
 use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_process::files::write_atomically;
 use serde::Serialize;
 use serde_json::{Map, Value as Json};
 
@@ -35,17 +35,17 @@ pub(crate) use limits::ValueLimits;
 pub(crate) use request::next_request;
 use request::request_id;
 
-/// What one integration has answered, and what became of it.
+/// An integration's response and its effect.
 #[derive(Debug)]
 pub(crate) struct Answer<'a> {
     pub(crate) run: &'a Run,
     pub(crate) hook: Hook,
     /// The request number of the event.
     pub(crate) request: u64,
-    /// What it was asked about.
+    /// The label of the resource or stage.
     pub(crate) subject: &'a str,
     pub(crate) integration: &'a str,
-    /// None if it gave no answer.
+    /// `None` if the call failed.
     pub(crate) status: Option<Status>,
     pub(crate) effect: &'static str,
     pub(crate) messages: &'a [String],
@@ -53,7 +53,7 @@ pub(crate) struct Answer<'a> {
     pub(crate) duration: Duration,
 }
 
-/// The report of a run, as far as this process writes it.
+/// This process's writer for the run report.
 pub(crate) struct Report {
     path: PathBuf,
     file: Mutex<Option<File>>,
@@ -64,13 +64,13 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    /// The report of `run` in `folder`. Nothing is made before there is something to write.
+    /// Prepares the report of `run` in `folder`. The first write creates the file.
     pub(crate) fn new(folder: &Path, run: &RunFolder, log: Arc<dyn LogSink>) -> Self {
         let path = folder.join(format!("{}.jsonl", run.id()));
         Self { path, file: Mutex::default(), error: OnceLock::new(), has_warned: AtomicBool::new(false), log }
     }
 
-    /// Something has happened, or is about to.
+    /// Appends an event.
     pub(crate) fn event(&self, hook: Hook, request: u64, subject: &str, params: &impl Serialize) {
         #[derive(Serialize)]
         struct Line<'a, P> {
@@ -84,7 +84,7 @@ impl Report {
         self.write(&Line { kind: "event", time: now(), hook, request: request_id(request), subject, params });
     }
 
-    /// An integration has said what it makes of it.
+    /// Appends a response.
     pub(crate) fn answer(&self, answer: &Answer<'_>) {
         #[derive(Serialize)]
         struct Line<'a> {
@@ -121,8 +121,7 @@ impl Report {
         self.write(&line);
     }
 
-    /// Nothing further comes from this process: makes the page of what there is by now. The process that ends last makes the one
-    /// that stays.
+    /// Closes the file and renders the HTML page. The last process to exit renders the final version.
     pub(crate) fn close(&self) {
         let is_begun = self.file.lock().unwrap_or_else(PoisonError::into_inner).take().is_some();
         if is_begun && let Err(error) = self.write_page() {
@@ -147,17 +146,16 @@ impl Report {
     /// Replaces the page atomically.
     fn write_page(&self) -> io::Result<()> {
         let page = page::of(BufReader::new(File::open(&self.path)?))?;
-        let temporary = self.path.with_extension(format!("html.{}", std::process::id()));
-        let written = open(&temporary)?.write_all(page.as_bytes());
-        written.and_then(|()| fs::rename(&temporary, self.path.with_extension("html"))).inspect_err(|_| {
-            let _ = fs::remove_file(&temporary);
-        })
+        write_atomically(&self.path.with_extension("html"), page.as_bytes())
     }
 
     fn record_error(&self, path: &Path, error: &io::Error) {
         self.error.get_or_init(|| {
-            let summary = format!("integrations: the report {} cannot be written: {error}", path.display());
-            Diagnostic::warning(summary, "hint: set `report` to a writable directory with free space")
+            let summary = format!("integrations: failed to write the report {}: {error}", path.display());
+            Diagnostic::warning(
+                summary,
+                "The report for this run is incomplete.\nhint: set `report` to a writable directory with free space",
+            )
         });
     }
 
@@ -190,7 +188,7 @@ pub(crate) fn subject(label: &str, view: &View<'_>, params: &impl Serialize) -> 
     }
 }
 
-/// States are in it, so it is for its owner only.
+/// Opens the file with owner-only permissions, because it contains state.
 fn open(path: &Path) -> io::Result<File> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;

@@ -1,10 +1,8 @@
-//! The report of a run as a page: one file without anything from elsewhere, readable without scripts.
+//! Renders a report as a self-contained HTML page that needs no JavaScript.
 
 use std::fmt::Write as _;
 use std::io::{self, BufRead};
 use std::time::{Duration, UNIX_EPOCH};
-
-use denobridge_core::calendar::date;
 
 use super::request::{Request, Status, Step};
 use super::rows::{self, Row};
@@ -12,15 +10,15 @@ use super::story::{Answered, Story};
 
 const STYLE: &str = include_str!("page.css");
 
-/// The page of a report's lines.
+/// Renders the page from JSONL input.
 ///
 /// # Errors
-/// They cannot be read.
+/// Reading the input failed.
 pub(super) fn of(lines: impl BufRead) -> io::Result<String> {
     let story = Story::read(lines)?;
     let mut page = String::with_capacity(64 << 10);
     let title = story.facts.iter().find(|(name, _)| *name == "id").map_or("", |(_, id)| id);
-    // Writing to a text cannot fail.
+    // Writing to a `String` cannot fail.
     let _ = write!(
         page,
         "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n<meta name=\"viewport\" \
@@ -44,16 +42,16 @@ fn head(page: &mut String, story: &Story, rows: &[Row<'_>]) {
         (count > 0).then(|| format!("{count} {word}"))
     });
     let verdict = match counts.collect::<Vec<_>>().join(", ").as_str() {
-        "" => "<span class=\"good\">nothing denied</span>".to_owned(),
+        "" => "<span class=\"good\">no denials</span>".to_owned(),
         counts => format!("<span class=\"bad\">{counts}</span>"),
     };
-    let _ = write!(page, "<h1>What was planned and done</h1>\n<p class=\"verdict\">{verdict}</p>\n<dl>\n");
+    let _ = write!(page, "<h1>Run report</h1>\n<p class=\"verdict\">{verdict}</p>\n<dl>\n");
     for (name, value) in &story.facts {
         let _ = writeln!(page, "<dt>{name}</dt><dd>{}</dd>", escaped(value));
     }
     if let Some((first, last)) = story.times {
-        let _ = writeln!(page, "<dt>begun</dt><dd>{}</dd>", moment(first));
-        let _ = writeln!(page, "<dt>took</dt><dd>{}</dd>", duration((last - first) * 1e3));
+        let _ = writeln!(page, "<dt>started</dt><dd>{}</dd>", moment(first));
+        let _ = writeln!(page, "<dt>duration</dt><dd>{}</dd>", duration((last - first) * 1e3));
     }
     page.push_str("</dl>\n");
 }
@@ -62,7 +60,7 @@ fn stages(page: &mut String, story: &Story) {
     if story.stages.is_empty() {
         return;
     }
-    page.push_str("<h2>Stages</h2>\n<table id=\"stages\">\n<tr><th>stage</th><th>provider</th><th>summary</th><th>took</th></tr>\n");
+    page.push_str("<h2>Stages</h2>\n<table id=\"stages\">\n<tr><th>stage</th><th>provider</th><th>summary</th><th>duration</th></tr>\n");
     for stage in &story.stages {
         let _ = writeln!(
             page,
@@ -78,14 +76,14 @@ fn stages(page: &mut String, story: &Story) {
 
 fn resources(page: &mut String, rows: &[Row<'_>]) {
     page.push_str(
-        "<h2>Resources and stages</h2>\n<table id=\"resources\">\n<tr><th>resource</th><th>planned</th><th>done</th><th>provider took</th>\
-         <th>what integrations said</th></tr>\n",
+        "<h2>Resources and stages</h2>\n<table id=\"resources\">\n<tr><th>resource</th><th>planned</th><th>result</th><th>provider time</th>\
+         <th>integration results</th></tr>\n",
     );
     rows.iter().for_each(|resource| row(page, resource));
     page.push_str("</table>\n");
 }
 
-/// The entry of a request in the "done" column. Successful plans and reads have none.
+/// The entry of a request in the "result" column. Successful plans and reads have none.
 fn outcome(request: &Request) -> Option<String> {
     let (class, suffix) = match request.status() {
         _ if request.failed => ("bad", " failed"),
@@ -113,13 +111,13 @@ fn row(page: &mut String, row: &Row<'_>) {
         let _ = write!(page, "<p>drifted: {}</p>", escaped(&refresh.drift.join(", ")));
     }
     for diagnostic in requests().flat_map(|request| &request.diagnostics) {
-        let _ = write!(page, "<p>the provider said: {}</p>", escaped(diagnostic));
+        let _ = write!(page, "<p>provider diagnostic: {}</p>", escaped(diagnostic));
     }
     let answers = requests().flat_map(|request| &request.answers);
-    let (worth, quiet): (Vec<_>, Vec<_>) = answers.partition(|answer| is_worth_a_word(answer));
+    let (worth, quiet): (Vec<_>, Vec<_>) = answers.partition(|answer| is_notable(answer));
     worth.iter().for_each(|answered| answer(page, answered));
     if !quiet.is_empty() {
-        let _ = write!(page, "<details><summary>{} without objection</summary>", quiet.len());
+        let _ = write!(page, "<details><summary>{} informational</summary>", quiet.len());
         quiet.iter().for_each(|answered| answer(page, answered));
         page.push_str("</details>");
     }
@@ -154,8 +152,8 @@ fn integrations(page: &mut String, story: &Story) {
         return;
     }
     page.push_str(
-        "<h2>Integrations</h2>\n<table id=\"integrations\">\n<tr><th>integration</th><th>asked</th><th>objected</th>\
-         <th>not answered</th><th>median answer</th><th>longest</th></tr>\n",
+        "<h2>Integrations</h2>\n<table id=\"integrations\">\n<tr><th>integration</th><th>calls</th><th>findings</th>\
+         <th>failed calls</th><th>median time</th><th>max time</th></tr>\n",
     );
     for (name, tally) in &story.integrations {
         let (median, longest) = tally.median_and_longest();
@@ -173,8 +171,8 @@ fn integrations(page: &mut String, story: &Story) {
     page.push_str("</table>\n");
 }
 
-/// Whether it is shown at once: what had an effect, and what the user may want to read.
-fn is_worth_a_word(answer: &Answered) -> bool {
+/// Whether a response is expanded by default, because it had an effect or has metadata.
+fn is_notable(answer: &Answered) -> bool {
     answer.effect != "noted" || answer.metadata.is_some()
 }
 
@@ -182,16 +180,14 @@ fn duration(milliseconds: f64) -> String {
     if milliseconds >= 1000.0 { format!("{:.1} s", milliseconds / 1e3) } else { format!("{milliseconds:.1} ms") }
 }
 
-/// A moment as RFC 3339 writes it, in UTC.
+/// Formats a Unix timestamp in UTC.
 fn moment(seconds: f64) -> String {
-    let time = UNIX_EPOCH + Duration::try_from_secs_f64(seconds).unwrap_or_default();
-    let days = time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-    let (days, rest) = (days / 86_400, days % 86_400);
-    let (year, month, day) = date(days);
-    format!("{year:04}-{month:02}-{day:02} {:02}:{:02}:{:02} UTC", rest / 3600, rest / 60 % 60, rest % 60)
+    // humantime cannot format dates after the year 9999.
+    let time = UNIX_EPOCH + Duration::try_from_secs_f64(seconds.clamp(0.0, 253_402_300_799.0)).unwrap_or_default();
+    humantime::format_rfc3339_seconds(time).to_string().replace('T', " ").replace('Z', " UTC")
 }
 
-/// Text as it may stand in a page, wherever that is.
+/// Escapes text for HTML content and attributes.
 fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {

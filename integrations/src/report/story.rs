@@ -1,4 +1,4 @@
-//! What happened in a run, put together from the lines of its report.
+//! Reconstructs a run from its JSONL report.
 
 use std::collections::{BTreeMap, HashMap};
 use std::io::{self, BufRead};
@@ -8,22 +8,22 @@ use serde_json::Value as Json;
 use super::request::{Request, Step};
 use crate::{Hook, Moment};
 
-/// What happened in a run.
+/// The contents of a report.
 #[derive(Debug, Default)]
 pub(super) struct Story {
-    /// Facts of the run: name and value.
+    /// The run's properties, as names and values.
     pub(super) facts: Vec<(&'static str, String)>,
     /// When the first and the last line were written, in seconds since 1970.
     pub(super) times: Option<(f64, f64)>,
     pub(super) stages: Vec<StageLine>,
-    /// In the order in which they first came up.
+    /// In order of first appearance.
     pub(super) requests: Vec<Request>,
     /// The position of the latest request with each [`key`].
     positions: HashMap<(Step, String), usize>,
     pub(super) integrations: BTreeMap<String, Tally>,
 }
 
-/// A stage that has come to its end.
+/// A completed stage.
 #[derive(Debug)]
 pub(super) struct StageLine {
     pub(super) stage: String,
@@ -32,7 +32,7 @@ pub(super) struct StageLine {
     pub(super) milliseconds: f64,
 }
 
-/// What an integration has answered.
+/// An integration's response.
 #[derive(Debug)]
 pub(super) struct Answered {
     pub(super) hook: String,
@@ -43,7 +43,7 @@ pub(super) struct Answered {
     pub(super) milliseconds: f64,
 }
 
-/// All answers of one integration.
+/// The response statistics of one integration.
 #[derive(Debug, Default)]
 pub(super) struct Tally {
     pub(super) asked: u64,
@@ -53,10 +53,10 @@ pub(super) struct Tally {
 }
 
 impl Story {
-    /// Reads the lines, one at a time. One that is none, such as the last of a process that was killed, is passed over.
+    /// Streams the report. Skips invalid lines, such as one truncated by a killed process.
     ///
     /// # Errors
-    /// They cannot be read.
+    /// Reading the input failed.
     pub(super) fn read(lines: impl BufRead) -> io::Result<Self> {
         let mut story = Self::default();
         for line in lines.split(b'\n') {
@@ -88,7 +88,7 @@ impl Story {
             if stage != "init" {
                 self.stages.push(StageLine {
                     stage: stage.to_owned(),
-                    // A stage of a whole run is of all of them.
+                    // A run-wide stage covers all providers.
                     provider: params["run"]["provider"]["address"].as_str().unwrap_or("all").to_owned(),
                     summary: text(&params["summary"]),
                     milliseconds: params["duration_ms"].as_f64().unwrap_or_default(),
@@ -144,7 +144,7 @@ impl Answered {
 }
 
 impl Tally {
-    /// The median and the longest time of an answer, in milliseconds.
+    /// The median and maximum response times in milliseconds.
     pub(super) fn median_and_longest(&self) -> (f64, f64) {
         let mut times = self.times.clone();
         times.sort_by(f64::total_cmp);
@@ -158,7 +158,7 @@ fn facts(run: &Json) -> Vec<(&'static str, String)> {
     facts.filter(|(_, value)| !value.is_empty()).collect()
 }
 
-/// A text as it is, nothing for what is no text.
+/// Returns a JSON string's value, or an empty string for other types.
 pub(super) fn text(json: &Json) -> String {
     json.as_str().unwrap_or_default().to_owned()
 }

@@ -1,8 +1,8 @@
-//! What the user asked for, as the host's command line says it.
+//! Infers the operation from the host's command line.
 
 use crate::protocol::Operation;
 
-/// What a host was asked to do, if its arguments say so.
+/// Returns the operation that the arguments request.
 pub(crate) fn operation_of(arguments: &[String]) -> Operation {
     let words = || arguments.iter().map(String::as_str).filter(|argument| !argument.starts_with('-'));
     let has = |flag: &str| {
@@ -17,7 +17,7 @@ pub(crate) fn operation_of(arguments: &[String]) -> Operation {
     }
 }
 
-/// Whether a host is a Terraform, or one of its kind, that was asked to test: it plans and applies as often as its files say.
+/// Whether the command is `terraform test` or `tofu test`, which can plan and apply repeatedly.
 pub(crate) fn is_test(program: &str, arguments: &[String]) -> bool {
     let command = arguments.iter().find(|argument| !argument.starts_with('-'));
     ["terraform", "tofu"].iter().any(|name| program.starts_with(name))

@@ -1,4 +1,4 @@
-//! The process that started this one: the command that the user typed.
+//! Identifies the host: the Terraform or Pulumi process that started this one.
 
 use std::path::Path;
 
@@ -6,9 +6,9 @@ use std::path::Path;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostProcess {
     id: u32,
-    /// When it started, in clock ticks since the system did; 0 where the system does not say.
+    /// The start time in clock ticks since boot, or 0 if unavailable.
     started: u64,
-    /// Its command line, where the system tells.
+    /// The command line, if available.
     arguments: Vec<String>,
 }
 
@@ -20,7 +20,7 @@ impl HostProcess {
         Self { id, started: started(id).unwrap_or(0), arguments: arguments(id) }
     }
 
-    /// This process itself, where it starts the host.
+    /// The current process, for when it starts the host itself.
     #[must_use]
     pub fn this_process() -> Self {
         let id = std::process::id();
@@ -39,13 +39,13 @@ impl HostProcess {
         format!("/proc/{}", self.id).into()
     }
 
-    /// What tells this process from others, where processes know their parents.
+    /// A unique name for the process, on platforms that expose parent processes.
     #[must_use]
     pub fn name(&self) -> Option<String> {
         cfg!(unix).then(|| self.run_id())
     }
 
-    /// What the run is called: the host's number and when it started.
+    /// The run ID: the host's process ID and start time.
     #[must_use]
     pub fn run_id(&self) -> String {
         format!("{}-{}", self.id, self.started)
@@ -64,7 +64,7 @@ impl HostProcess {
         self.arguments.get(1..).unwrap_or_default()
     }
 
-    /// Whether the host of the run of that name is gone. False for names that are none of ours.
+    /// Whether the run's host has exited. Returns `false` for an unrecognized ID.
     pub(super) fn is_over(run_id: &str) -> bool {
         let parts = run_id.split_once('-').and_then(|(id, time)| Some((id.parse().ok()?, time.parse::<u64>().ok()?)));
         parts.is_some_and(|(id, time)| time > 0 && started(id) != Some(time))
@@ -76,7 +76,7 @@ fn parent() -> u32 {
     std::os::unix::process::parent_id()
 }
 
-/// Where processes do not know their parents, each is a run of its own.
+/// Without a parent process ID, each process is its own run.
 #[cfg(not(unix))]
 fn parent() -> u32 {
     std::process::id()
@@ -100,7 +100,7 @@ fn arguments(id: u32) -> Vec<String> {
     let line = std::fs::read(format!("/proc/{id}/cmdline")).unwrap_or_default();
     let arguments = line.split(|byte| *byte == 0).map(|argument| String::from_utf8_lossy(argument).into_owned());
     let mut arguments: Vec<String> = arguments.collect();
-    // Each argument ends with a zero.
+    // Each argument is NUL-terminated.
     arguments.pop();
     arguments
 }

@@ -1,8 +1,7 @@
-//! One run of the user's command: what its provider processes share, and what is known of it from outside.
+//! State shared by the provider processes of one command.
 //!
-//! Terraform starts a process for each provider configuration and walk of its graph, Pulumi for each deployment. All of one
-//! run have the same parent, so a folder named after that process and the moment it started holds what they share: who has
-//! halted the run, what forbids its apply, which walks there were.
+//! Terraform starts a process per provider configuration and graph walk, and Pulumi one per deployment. They have the same
+//! parent, so a directory named after its ID and start time stores the run's halts, apply denials and completed walks.
 
 mod command;
 mod host;
@@ -21,30 +20,30 @@ pub(crate) use command::{is_test, operation_of};
 pub use host::HostProcess;
 pub use place::Place;
 
-/// Names the folder of the run, where a program around the host has made one: `denobridge run`.
+/// The environment variable in which `denobridge run` passes the run directory.
 pub const RUN_VARIABLE: &str = "DENOBRIDGE_RUN";
 
-/// What an integration has decided for the rest of a run.
+/// An integration's decision that applies to the rest of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
-    /// Who.
+    /// The integration's name.
     pub integration: Arc<str>,
-    /// Why, in lines.
+    /// The reason, which may span several lines.
     pub message: String,
 }
 
-/// How the names of files begin that deny the apply until somebody has answered.
+/// The prefix of marker files that block the apply until an integration responds.
 const UNANSWERED: &str = "unanswered-";
 
-/// A question that denies the apply as long as it has no answer.
+/// A pending verdict, which blocks the apply until it is resolved.
 #[must_use]
 #[derive(Debug)]
 pub struct Unanswered(PathBuf);
 
 impl Unanswered {
-    /// It has one, which was written down if it denies the apply.
+    /// Removes the marker. Save any denial first.
     pub fn answered(self) {
-        // If it stays, the apply is denied for it.
+        // If removal fails, the apply stays blocked.
         let _ = fs::remove_file(self.0);
     }
 }
@@ -59,11 +58,10 @@ pub struct RunFolder {
 }
 
 impl RunFolder {
-    /// The folder of the run that this process belongs to, which the first process of a run makes. Folders of runs whose host
-    /// is gone are removed.
+    /// Opens or creates this process's run directory, and removes those of hosts that have exited.
     ///
     /// # Errors
-    /// The folder cannot be made, or belongs to somebody else.
+    /// The directory cannot be created or belongs to another user.
     pub fn of_process(host: &HostProcess) -> io::Result<Self> {
         if let Some(path) = std::env::var_os(RUN_VARIABLE).filter(|path| !path.is_empty()) {
             let path = PathBuf::from(path);
@@ -75,21 +73,21 @@ impl RunFolder {
         Self::at(Self::all(host)?.join(&id), &id)
     }
 
-    /// The folder of the run that `host` is the beginning of, where there is nothing yet.
+    /// Creates an empty directory for the run that `host` starts.
     ///
     /// # Errors
-    /// The folder cannot be made, or belongs to somebody else.
+    /// The directory cannot be created or belongs to another user.
     pub fn begin(host: &HostProcess) -> io::Result<Self> {
         let all = Self::all(host)?;
         let path = all.join(host.run_id());
-        // Numbers of processes come again, and not every system says when one has started.
+        // Process IDs are reused, and some platforms do not report start times.
         if path.exists() {
             fs::remove_dir_all(&path)?;
         }
         Self::at(path, &host.run_id())
     }
 
-    /// Where the folders of all runs of this user are.
+    /// The parent of this user's run directories.
     fn all(host: &HostProcess) -> io::Result<PathBuf> {
         let all = std::env::temp_dir().join(format!("denobridge-runs-{}", owner()));
         private(&all)?;
@@ -97,21 +95,21 @@ impl RunFolder {
         Ok(all)
     }
 
-    /// Removes it: the run is over. Whatever stands in the way of that can stay.
+    /// Removes the directory at the end of the run, ignoring errors.
     pub fn remove(&self) {
         let _ = fs::remove_dir_all(&self.path);
     }
 
-    /// The run of this name, in a folder that is made if it is not there.
+    /// Opens or creates a run directory at `path`.
     ///
     /// # Errors
-    /// The folder cannot be made, or belongs to somebody else.
+    /// The directory cannot be created or belongs to another user.
     pub fn at(path: PathBuf, id: &str) -> io::Result<Self> {
         private(&path)?;
         Ok(Self { path, id: id.into(), host: None })
     }
 
-    /// What all processes of the run call it.
+    /// The run ID.
     #[must_use]
     pub fn id(&self) -> &Arc<str> {
         &self.id
@@ -123,38 +121,38 @@ impl RunFolder {
         &self.path
     }
 
-    /// Nothing further is to be begun in this run. The first who says so stays.
+    /// Blocks all further operations in the run. The first verdict wins.
     ///
     /// # Errors
-    /// It cannot be written down.
+    /// The verdict cannot be saved.
     pub fn halt(&self, verdict: &Verdict) -> io::Result<()> {
         self.keep("halt.json", verdict)
     }
 
-    /// Who has halted the run, if anybody.
+    /// The verdict that halted the run, if any.
     #[must_use]
     pub fn halted(&self) -> Option<Verdict> {
         self.kept("halt.json")
     }
 
-    /// The apply of this run is not to begin.
+    /// Blocks the run's apply stage.
     ///
     /// # Errors
-    /// It cannot be written down.
+    /// The verdict cannot be saved.
     pub fn deny_apply(&self, verdict: &Verdict) -> io::Result<()> {
         self.keep("verdict.json", verdict)
     }
 
-    /// Who has denied the apply, if anybody.
+    /// The verdict that blocks the apply, if any.
     #[must_use]
     pub fn apply_denied(&self) -> Option<Verdict> {
         self.kept("verdict.json").or_else(|| self.unanswered().into_iter().find_map(|name| self.kept(&name)))
     }
 
-    /// Somebody is asked what is to become of the apply. It is denied so unless there is an answer, however this process ends.
+    /// Blocks the apply with `without_answer` until the result is resolved, even if this process is killed.
     ///
     /// # Errors
-    /// It cannot be written down.
+    /// The verdict cannot be saved.
     pub fn ask_for_verdict(&self, without_answer: &Verdict) -> io::Result<Unanswered> {
         static COUNT: AtomicU64 = AtomicU64::new(0);
         let process = HostProcess::this_process().run_id();
@@ -163,7 +161,7 @@ impl RunFolder {
         Ok(Unanswered(self.path.join(name)))
     }
 
-    /// Whether somebody is asked what is to become of the apply, by a process that still runs.
+    /// Whether a running process has a pending verdict.
     #[must_use]
     pub fn awaits_verdict(&self) -> bool {
         self.unanswered().iter().any(|name| {
@@ -173,30 +171,30 @@ impl RunFolder {
         })
     }
 
-    /// The files of questions without an answer.
+    /// The file names of pending verdicts.
     fn unanswered(&self) -> Vec<String> {
         let entries = fs::read_dir(&self.path).into_iter().flatten().flatten();
         let names = entries.map(|entry| entry.file_name().to_string_lossy().into_owned());
-        // What is written aside has a further name.
+        // Temporary files have an extra suffix.
         names.filter(|name| name.strip_prefix(UNANSWERED).is_some_and(|rest| rest.matches('.').count() == 1)).collect()
     }
 
-    /// Which plan of this provider begins now, from 1: `terraform destroy` plans twice, each time in a process of its own.
+    /// The one-based number of the provider's next plan. `terraform destroy` plans twice, in separate processes.
     #[must_use]
     pub fn next_pass(&self, provider: &str) -> u32 {
-        // Several configurations of a provider plan side by side; the second plan begins when one of the first has ended.
+        // A provider's configurations plan concurrently. The second pass starts once any of them has finished.
         1 + u32::from(self.marker(provider).exists())
     }
 
-    /// Remembers that a plan or a preview of this provider has come to its end, and what it was about, in words without line feeds.
+    /// Records that the provider finished a plan or preview. The entries of `plans` must not contain newlines.
     pub fn set_previewed(&self, provider: &str, plans: &BTreeSet<String>) {
         let lines: String = plans.iter().map(|plan| format!("{plan}\n")).collect();
         let marker = OpenOptions::new().create(true).append(true).open(self.marker(provider));
-        // Without it, an update asks integrations about plans that they have seen.
+        // A failure only causes duplicate plan events during the update.
         let _ = marker.and_then(|mut marker| marker.write_all(lines.as_bytes()));
     }
 
-    /// What plans or previews of this provider were about that have come to their end in this run; none if there were no plans.
+    /// The entries of the provider's finished plans or previews, or `None` if none has finished.
     #[must_use]
     pub fn previewed(&self, provider: &str) -> Option<BTreeSet<String>> {
         let text = fs::read_to_string(self.marker(provider)).ok()?;
@@ -209,7 +207,7 @@ impl RunFolder {
     }
 
     fn keep(&self, name: &str, verdict: &Verdict) -> io::Result<()> {
-        // Written aside and linked: whoever finds it finds all of it, and the first stays.
+        // A hard link publishes the file atomically without replacing an earlier verdict.
         let aside = self.path.join(format!("{name}.{}", std::process::id()));
         let mut file = File::create(&aside)?;
         file.write_all(&serde_json::to_vec(verdict)?)?;
@@ -224,10 +222,10 @@ impl RunFolder {
 
     fn kept(&self, name: &str) -> Option<Verdict> {
         let text = fs::read(self.path.join(name)).ok()?;
-        // A file that cannot be read still says that somebody said no.
+        // A corrupt file still counts as a denial.
         Some(serde_json::from_slice(&text).unwrap_or_else(|error| Verdict {
             integration: "denobridge".into(),
-            message: format!("{} cannot be read: {error}", self.path.join(name).display()),
+            message: format!("failed to read {}: {error}", self.path.join(name).display()),
         }))
     }
 }
@@ -237,7 +235,7 @@ fn file_name(provider: &str) -> String {
     provider.chars().map(|character| if character.is_ascii_alphanumeric() { character } else { '-' }).collect()
 }
 
-/// Makes a folder that only its owner can look into, and makes sure that it is one.
+/// Creates a directory with owner-only permissions, or verifies an existing one.
 #[cfg(unix)]
 fn private(path: &Path) -> io::Result<()> {
     use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
@@ -246,9 +244,9 @@ fn private(path: &Path) -> io::Result<()> {
         made => return made.map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", path.display()))),
     }
     let metadata = fs::symlink_metadata(path)?;
-    // Anybody may have put something there before us.
+    // Another user may have created the path first.
     if !metadata.is_dir() || metadata.uid() != rustix::process::geteuid().as_raw() {
-        return Err(io::Error::other(format!("{} belongs to somebody else", path.display())));
+        return Err(io::Error::other(format!("{} is not a directory owned by the current user", path.display())));
     }
     fs::set_permissions(path, fs::Permissions::from_mode(0o700))
 }
@@ -258,7 +256,7 @@ fn private(path: &Path) -> io::Result<()> {
     fs::create_dir_all(path)
 }
 
-/// Tells users of one machine apart.
+/// Identifies the current user.
 #[cfg(unix)]
 fn owner() -> String {
     rustix::process::geteuid().as_raw().to_string()
@@ -269,7 +267,7 @@ fn owner() -> String {
     std::env::var("USERNAME").unwrap_or_default()
 }
 
-/// Removes the folders of runs whose host is gone. Whatever stands in the way of that can stay.
+/// Removes the run directories of hosts that have exited, ignoring errors.
 fn remove_ended(all: &Path, host: &HostProcess) {
     for entry in fs::read_dir(all).into_iter().flatten().flatten() {
         let name = entry.file_name().to_string_lossy().into_owned();

@@ -1,23 +1,23 @@
-//! Where a run takes place: workspace or stack, and project.
+//! Detects a run's project and its workspace or stack.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::protocol::HostKind;
 
-/// Where a run takes place, as far as a provider can tell.
+/// A run's location, as far as a provider can detect it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Place {
     /// Terraform's workspace. Pulumi's stack is in each URN.
     pub workspace: Option<Arc<str>>,
     /// The name of the root module's folder, or of Pulumi's project.
     pub project: Option<Arc<str>>,
-    /// Where Terraform keeps the state of this workspace, if it keeps it in a local file.
+    /// The workspace's local Terraform state file, if any.
     pub state_file: Option<PathBuf>,
 }
 
 impl Place {
-    /// The place of a process that works in `directory`, with the variables of its environment.
+    /// Detects the location from a working directory and environment variables.
     #[must_use]
     pub fn of(kind: HostKind, directory: &Path, variable: impl Fn(&str) -> Option<String>) -> Self {
         let folder = directory.file_name().map(|name| name.to_string_lossy().into());

@@ -1,9 +1,10 @@
-//! Where the program around a run listens: a socket in the run's folder, which only the user can look into. Where that cannot be,
-//! a port of the loopback interface. A file in the folder says which, with a word that only who can read it knows.
+//! The `denobridge run` listener: a Unix socket in the private run directory, or a loopback port as a fallback. A file in
+//! that directory holds the address and an authentication token.
 
 use std::io;
 use std::path::PathBuf;
 
+use denobridge_process::files::write_atomically;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
@@ -19,16 +20,16 @@ const FILE: &str = "wrapper.json";
 #[cfg(unix)]
 const SOCKET: &str = "wrapper.sock";
 
-/// What is read from.
+/// The read half of a connection.
 pub(super) type Reader = Box<dyn AsyncRead + Send + Unpin>;
-/// What is written to.
+/// The write half of a connection.
 pub(super) type Writer = Box<dyn AsyncWrite + Send + Unpin>;
 
-/// Where the program around a run listens.
+/// The address and token for connecting to `denobridge run`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Endpoint {
     place: Place,
-    /// Whoever knows it has read the file.
+    /// Proves that a client can read the endpoint file.
     pub(super) token: String,
 }
 
@@ -42,10 +43,10 @@ enum Place {
 }
 
 impl Endpoint {
-    /// That of a run, if there is a program around it.
+    /// Reads the run's endpoint. Returns `None` outside `denobridge run`.
     ///
     /// # Errors
-    /// The file that says so cannot be read.
+    /// The endpoint file is unreadable or invalid.
     pub fn of(run: &RunFolder) -> io::Result<Option<Self>> {
         match std::fs::read(run.path().join(FILE)) {
             Ok(text) => Ok(Some(serde_json::from_slice(&text)?)),
@@ -59,7 +60,7 @@ impl Endpoint {
             #[cfg(unix)]
             Place::Unix(path) => Ok(halves(UnixStream::connect(path).await?)),
             #[cfg(not(unix))]
-            Place::Unix(_) => Err(io::Error::other("there are no such sockets here")),
+            Place::Unix(_) => Err(io::Error::other("Unix sockets are not supported on this platform")),
             Place::Port(port) => {
                 let stream = TcpStream::connect((std::net::Ipv4Addr::LOCALHOST, *port)).await?;
                 stream.set_nodelay(true)?;
@@ -77,19 +78,11 @@ pub(super) enum Listener {
 }
 
 impl Listener {
-    /// Listens, and writes down where. `token` is a word that cannot be guessed.
+    /// Starts listening and writes the endpoint file. `token` must be unguessable.
     pub(super) async fn bind(run: &RunFolder, token: &str) -> io::Result<Self> {
         let (listener, place) = Self::somewhere(run).await?;
         let endpoint = Endpoint { place, token: token.to_owned() };
-        let aside = run.path().join(format!("{FILE}.new"));
-        let mut options = std::fs::OpenOptions::new();
-        options.create(true).write(true).truncate(true);
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let mut file = options.open(&aside)?;
-        io::Write::write_all(&mut file, &serde_json::to_vec(&endpoint)?)?;
-        drop(file);
-        std::fs::rename(&aside, run.path().join(FILE))?;
+        write_atomically(&run.path().join(FILE), &serde_json::to_vec(&endpoint)?)?;
         Ok(listener)
     }
 

@@ -1,15 +1,13 @@
-//! One engine for a whole run: a program around the host (`denobridge run -- terraform apply`) has the integrations, and the
-//! provider processes of the run have it ask them.
+//! Implements `denobridge run`, which shares one engine among all provider processes of a command.
 //!
 //! ```text
-//! denobridge run ── Wrapper: engine, report, stages ◄── lines of JSON over a socket ── Remote ◄── Engine ◄── Hooks
-//!      └─ terraform, pulumi ─ starts ─► provider processes ─────────────────────────────┘
+//! denobridge run ── Wrapper: engine, report, stages ◄── JSON lines over a socket ── Remote ◄── Engine ◄── Hooks
+//!      └─ terraform, pulumi ─ starts ─► provider processes ──────────────────────────┘
 //! ```
 //!
-//! A provider process knows values and makes the messages, each as far as an integration may see it. The wrapper knows the
-//! integrations and the run: it numbers events, makes one stage of those of all providers ([`operation`]), and tells addresses
-//! that Terraform says to it only ([`stream`]). Both read the same file, and make sure of that before anything is asked
-//! ([`wire::Terms`]).
+//! Each provider process builds a redacted event per view. The [`Wrapper`] owns the integrations, numbers the events, merges
+//! the providers' stages, and adds addresses from Terraform's JSON output ([`Stream`]). The handshake verifies that both
+//! sides loaded the same configuration.
 
 mod endpoint;
 mod operation;

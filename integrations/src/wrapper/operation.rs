@@ -1,11 +1,10 @@
-//! Stages of a whole run, made of what each provider process says of its own.
+//! Merges the stages of individual provider processes into run-wide stages.
 //!
-//! A provider process sees its own beginning and end. Integrations are asked once: at the start when the first provider gets there
-//! that they are asked about, and at the end when nothing of the stage can follow. Of a plan that is: something is about to be
-//! changed, Terraform has summed it up, Pulumi has let go of everybody who made the preview, or the command has ended.
+//! An integration receives one start event, when the first provider in its scope enters the stage, and one completion event.
+//! A plan completes when the first change starts, Terraform prints its summary, Pulumi closes all preview providers, or the
+//! command exits.
 //!
-//! A command may start several hosts, one after the other (a script that plans and applies). Each of them is an operation of its
-//! own.
+//! A script may start several hosts in sequence, for example to plan and then apply. Each host has its own stages.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,7 +21,7 @@ use super::wire::StageAsk;
 use crate::Hook;
 use crate::configuration::FailMode;
 use crate::engine::{Engine, Label, Outcome, Question, Who};
-use crate::protocol::{Counts, Host, HostKind, Operation as AskedFor, Phase, Run, Stage, StageEvent};
+use crate::protocol::{Counts, Host, HostKind, Operation, Phase, Run, Stage, StageEvent};
 use crate::saved_plan::SavedPlan;
 
 /// Names of integrations, or source addresses of providers.
@@ -46,15 +45,15 @@ impl Peer {
 }
 
 /// The stages of a run.
-pub(super) struct Operation {
+pub(super) struct RunStages {
     engine: Arc<Engine>,
-    /// What the user has asked for, as far as the command line says it.
-    asked_for: AskedFor,
+    /// The operation inferred from the command line.
+    asked_for: Operation,
     sequence: AtomicU64,
     hosts: Mutex<Hosts>,
-    /// Where goes what nobody else can be told.
+    /// Prints diagnostics that the host cannot receive.
     tell: Tell,
-    /// What Terraform says, where it can be read.
+    /// Terraform's JSON output, if available.
     stream: Option<Arc<Stream>>,
 }
 
@@ -65,13 +64,13 @@ struct Hosts {
     refused: bool,
 }
 
-/// What one host has come to.
+/// The progress of one host.
 struct OneHost {
-    /// The run and the host, as its first provider told them.
+    /// The run and host, as reported by the first provider.
     run: Run,
     host: Host,
     connections: BTreeSet<u64>,
-    /// Integrations that are asked about a provider that has taken part.
+    /// Integrations whose scope includes a provider that has connected.
     met: BTreeSet<Arc<str>>,
     initialized: Started,
     ready: Started,
@@ -94,13 +93,13 @@ impl OneHost {
     }
 }
 
-/// A moment that integrations are told of once, each when the first provider gets there that it is asked about.
+/// Tracks an event that each integration receives once, for the first provider in its scope.
 #[derive(Default)]
 struct Started {
-    /// Whether any provider has got there.
+    /// Whether any provider has reached the event.
     has_begun: bool,
     told: BTreeSet<Arc<str>>,
-    /// What was said by who refused: it holds for every provider.
+    /// A denial, which applies to every provider.
     refusal: Option<Diagnostics>,
 }
 
@@ -110,9 +109,9 @@ struct Walk {
     pass: u32,
     started: Started,
     counts: Counts,
-    /// Which providers are in it.
+    /// The providers that are in the stage.
     open: BTreeSet<(u64, Arc<str>)>,
-    /// Which have been through it.
+    /// The providers that have completed it.
     ended: BTreeSet<Arc<str>>,
     is_complete: bool,
     /// The plan file of this stage, which is more exact than `counts`.
@@ -133,49 +132,49 @@ impl Walk {
         }
     }
 
-    /// Whether a provider that begins to plan has done so before, and nobody is at it any more.
+    /// Whether this provider has already completed the stage and no provider is still in it.
     fn is_over_for(&self, stage: &StageAsk) -> bool {
         self.open.is_empty() && self.ended.contains(&stage.provider)
     }
 
-    /// Whether a provider begins with the next plan, which is one of its own: Terraform makes two to destroy.
-    fn is_followed_by(&self, asked_for: AskedFor, stage: &StageAsk) -> bool {
-        asked_for == AskedFor::Destroy
+    /// Whether this starts the second of the two plans in `terraform destroy`.
+    fn is_followed_by(&self, asked_for: Operation, stage: &StageAsk) -> bool {
+        asked_for == Operation::Destroy
             && stage.run.host == HostKind::Terraform
             && self.pass == 1
             && !self.is_complete
             && self.is_over_for(stage)
     }
 
-    /// Whether a provider begins with another plan of a command that may make any number of them, and apply each: `terraform test`.
+    /// Whether this starts another of the plan and apply cycles in `terraform test`.
     fn is_of_several(&self, stage: &StageAsk) -> bool {
         stage.is_test && (self.is_complete || self.is_over_for(stage))
     }
 
-    /// Whether a provider plans again what it has planned: so it looks when a host applies that does not say so, which Terraform
-    /// does. It may have another configuration of the same provider that comes late.
-    fn is_repeated_by(&self, asked_for: AskedFor, stage: &StageAsk) -> bool {
-        asked_for == AskedFor::Apply
+    /// Whether this is the apply of a host that, unlike Terraform, does not announce it. Under Terraform, a repeated plan
+    /// comes from another configuration of the same provider.
+    fn is_repeated_by(&self, asked_for: Operation, stage: &StageAsk) -> bool {
+        asked_for == Operation::Apply
             && stage.run.host == HostKind::Terraform
             && stage.host.name != "terraform"
             && self.is_over_for(stage)
     }
 }
 
-impl Operation {
-    /// Nothing has begun.
-    pub(super) fn new(engine: Arc<Engine>, asked_for: AskedFor, tell: Tell, stream: Option<Arc<Stream>>) -> Self {
+impl RunStages {
+    /// Creates a run with no open stages.
+    pub(super) fn new(engine: Arc<Engine>, asked_for: Operation, tell: Tell, stream: Option<Arc<Stream>>) -> Self {
         Self { engine, asked_for, sequence: AtomicU64::new(0), hosts: Mutex::default(), tell, stream }
     }
 
-    /// Makes an event of a provider one of the whole run.
+    /// Assigns the run-wide ID, sequence number and operation to an event.
     pub(super) fn adopt(&self, run: &mut Run) {
         run.id = Arc::clone(self.engine.run().id());
         run.seq = self.sequence.fetch_add(1, Ordering::Relaxed) + 1;
         run.operation = self.asked_for(run);
     }
 
-    /// A provider is at the beginning or the end of a stage.
+    /// Handles the start or end of a provider's stage.
     pub(super) async fn stage(&self, peer: &Peer, stage: StageAsk, log: &Arc<dyn LogSink>) -> Outcome {
         let mut hosts = self.hosts.lock().await;
         self.finish_others(&mut hosts, peer).await;
@@ -257,12 +256,12 @@ impl Operation {
         }
     }
 
-    /// What the host was asked to do.
-    fn asked_for(&self, run: &Run) -> AskedFor {
-        if self.asked_for == AskedFor::Unknown { run.operation } else { self.asked_for }
+    /// The operation that the host performs.
+    fn asked_for(&self, run: &Run) -> Operation {
+        if self.asked_for == Operation::Unknown { run.operation } else { self.asked_for }
     }
 
-    /// Tells integrations that are asked about this provider and have not been told yet.
+    /// Sends the event to this provider's integrations that have not received it yet.
     async fn start(
         &self,
         started: &mut Started,
@@ -280,7 +279,7 @@ impl Operation {
             .filter(|integration| integration.is_for(&stage.provider) && !started.told.contains(&integration.name))
             .map(|integration| Arc::clone(&integration.name))
             .collect();
-        // The report has it in any case.
+        // The first event always goes to the report.
         if std::mem::replace(&mut started.has_begun, true) && new.is_empty() {
             return Outcome::default();
         }
@@ -293,7 +292,7 @@ impl Operation {
         outcome
     }
 
-    /// Something is about to be changed: what was planned is complete.
+    /// Completes the plan stage before the first change.
     pub(super) async fn before_changes(&self, peer: &Peer) {
         let mut hosts = self.hosts.lock().await;
         let Hosts { by_process, refused } = &mut *hosts;
@@ -302,11 +301,11 @@ impl Operation {
         }
     }
 
-    /// Terraform has summed up what it plans.
+    /// Completes the plan stage after Terraform prints its summary.
     pub(super) async fn plan_is_told(&self) {
         let mut hosts = self.hosts.lock().await;
         let Hosts { by_process, refused } = &mut *hosts;
-        // What is read of is the output of one command.
+        // The stream covers a single command.
         if let Some(host) =
             by_process.values_mut().find(|host| host.plan.as_ref().is_some_and(|plan| !plan.is_complete))
         {
@@ -342,7 +341,7 @@ impl Operation {
         self.hosts.lock().await.refused = true;
     }
 
-    /// A provider process has ended.
+    /// Handles a provider's disconnection.
     pub(super) async fn closed(&self, peer: &Peer) {
         let mut hosts = self.hosts.lock().await;
         let Hosts { by_process, refused } = &mut *hosts;
@@ -356,13 +355,13 @@ impl Operation {
                 walk.ended.insert(key.1);
             }
         }
-        // Pulumi keeps all of them until its preview is done.
+        // Pulumi keeps all providers running until the preview ends.
         if host.run.host == HostKind::Pulumi && host.connections.is_empty() && host.apply.is_none() {
             self.complete_plan(host, refused).await;
         }
     }
 
-    /// The command has ended: so have all stages. Whether a hard integration has refused at the end of one.
+    /// Completes all stages after the command exits. Returns whether a hard integration rejected one.
     pub(super) async fn finish(&self) -> bool {
         let mut hosts = self.hosts.lock().await;
         let Hosts { by_process, refused } = &mut *hosts;
@@ -373,22 +372,23 @@ impl Operation {
         hosts.refused
     }
 
-    /// A hard integration that nothing was asked about guards nothing, which nobody may have meant.
+    /// Warns about hard integrations that matched no provider, which is probably a misconfiguration.
     fn tell_of_absent(&self, hosts: &Hosts) {
-        if self.asked_for == AskedFor::Unknown || hosts.refused {
+        if self.asked_for == Operation::Unknown || hosts.refused {
             return;
         }
         let is_met = |name: &Arc<str>| hosts.by_process.values().any(|host| host.met.contains(name));
         let all = self.engine.configuration().integrations.iter();
         for absent in all.filter(|one| one.fail_mode == FailMode::Hard && !is_met(&one.name)) {
             (self.tell)(&Diagnostic::warning(
-                format!("[{}] guards nothing: no provider that it is for took part in this run", absent.name),
-                "Its `scope` may name others, the command may clear its environment, or a provider is not wrapped.",
+                format!("[{}] was not enforced: no provider in its scope connected during this run", absent.name),
+                "hint: check the integration's `scope`, that the providers are wrapped, and that the command \
+                 does not clear environment variables",
             ));
         }
     }
 
-    /// Ends what earlier hosts of the command have left open.
+    /// Completes the open stages of the command's earlier hosts.
     async fn finish_others(&self, hosts: &mut Hosts, peer: &Peer) {
         let Hosts { by_process, refused } = hosts;
         if by_process.contains_key(&peer.host) {
@@ -405,7 +405,7 @@ impl Operation {
         }
     }
 
-    /// Ends whatever stages of a host are open.
+    /// Completes a host's open stages.
     async fn complete_stages(&self, host: &mut OneHost, refused: &mut bool) {
         self.complete_plan(host, refused).await;
         if let Some(walk) = host.apply.take() {
@@ -506,22 +506,22 @@ mod tests {
     #[test]
     fn a_configuration_that_comes_late_is_part_of_the_plan_where_the_host_says_that_it_applies() {
         let mut walk = Walk::new(1);
-        assert!(!walk.is_repeated_by(AskedFor::Apply, &stage("tofu")), "it is the first");
+        assert!(!walk.is_repeated_by(Operation::Apply, &stage("tofu")), "it is the first");
         walk.ended.insert("acme/store".into());
-        assert!(walk.is_repeated_by(AskedFor::Apply, &stage("tofu")));
-        assert!(!walk.is_repeated_by(AskedFor::Apply, &stage("terraform")));
-        assert!(!walk.is_repeated_by(AskedFor::Plan, &stage("tofu")));
+        assert!(walk.is_repeated_by(Operation::Apply, &stage("tofu")));
+        assert!(!walk.is_repeated_by(Operation::Apply, &stage("terraform")));
+        assert!(!walk.is_repeated_by(Operation::Plan, &stage("tofu")));
         walk.open.insert((1, "acme/other".into()));
-        assert!(!walk.is_repeated_by(AskedFor::Apply, &stage("tofu")), "somebody is still at it");
+        assert!(!walk.is_repeated_by(Operation::Apply, &stage("tofu")), "somebody is still at it");
     }
 
     #[test]
     fn only_a_destroy_has_a_second_plan_and_no_third() {
         let mut walk = Walk::new(1);
         walk.ended.insert("acme/store".into());
-        assert!(walk.is_followed_by(AskedFor::Destroy, &stage("terraform")));
-        assert!(!walk.is_followed_by(AskedFor::Apply, &stage("terraform")));
+        assert!(walk.is_followed_by(Operation::Destroy, &stage("terraform")));
+        assert!(!walk.is_followed_by(Operation::Apply, &stage("terraform")));
         walk.pass = 2;
-        assert!(!walk.is_followed_by(AskedFor::Destroy, &stage("terraform")));
+        assert!(!walk.is_followed_by(Operation::Destroy, &stage("terraform")));
     }
 }

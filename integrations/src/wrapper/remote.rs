@@ -1,21 +1,20 @@
-//! The side of a provider process: what there is to ask goes to the program around the run.
+//! The client that forwards a provider's hook calls to `denobridge run`.
 //!
-//! Nothing waits for one that is gone. It says every second that it is there, however long integrations take; when it has said
-//! nothing for a while, or its end of the connection is closed, nothing is answered any more, and hard integrations deny.
+//! The server sends a heartbeat every second, even while integrations are busy. If the heartbeats stop or the connection
+//! closes, all requests fail and hard integrations deny.
 
-use std::collections::HashMap;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use denobridge_core::call::LogSink;
+use denobridge_process::rpc::{Calls, Outbox};
 use serde::Serialize;
 use serde_json::Value as Json;
 use tokio::io::AsyncWriteExt as _;
-use tokio::sync::{OnceCell, mpsc, oneshot};
+use tokio::sync::OnceCell;
 use tokio::time::MissedTickBehavior;
 
-use super::endpoint::{Endpoint, Reader, Writer};
+use super::endpoint::{Endpoint, Reader};
 use super::wire::{
     Answer, Ask, BEAT, FORM, Hello, LONGEST, StageAsk, Terms, ToProvider, ToWrapper, line, secret_batches,
 };
@@ -26,51 +25,40 @@ use crate::protocol::{Counts, HostKind};
 use crate::redaction::{Known, View};
 use crate::run::{HostProcess, is_test};
 
-/// The environment variable that says how many seconds the program around a run may say nothing.
+/// The environment variable that sets the `denobridge run` connection and heartbeat timeout, in seconds.
 pub const PATIENCE: &str = "DENOBRIDGE_RUN_TIMEOUT";
 
-/// The program around the run, from a provider process.
+/// A provider's client for `denobridge run`.
 pub(crate) struct Remote {
     endpoint: Endpoint,
     configuration: Arc<Configuration>,
     known: Known,
-    /// What tells the host's process from others, where that is known.
+    /// The unique name of the host process, if known.
     process: Option<String>,
     kind: HostKind,
-    /// Whether the host was asked to test.
+    /// Whether the host runs `terraform test`.
     is_test: bool,
-    /// How long the program may say nothing.
+    /// The connection and heartbeat timeout.
     patience: Duration,
-    /// Connected when there is something to ask first, or why it is not.
+    /// The result of connecting on first use.
     connection: OnceCell<Result<Arc<Connection>, Arc<str>>>,
 }
 
 struct Connection {
-    /// Lines to be written; none is the end.
-    lines: mpsc::UnboundedSender<Option<Vec<u8>>>,
-    next: AtomicU64,
+    outbox: Outbox,
     /// The number of secrets sent. Locked until the request that depends on them is queued.
     secrets_sent: Mutex<usize>,
     known: Known,
     pending: Mutex<Pending>,
-    /// Where goes what is about no request.
+    /// The log for messages that belong to no request.
     log: OnceLock<Arc<dyn LogSink>>,
 }
 
-#[derive(Default)]
-struct Pending {
-    waiting: HashMap<u64, Waiting>,
-    /// Why nothing is answered any more.
-    gone: Option<Arc<str>>,
-}
-
-struct Waiting {
-    answer: oneshot::Sender<Answer>,
-    log: Option<Arc<dyn LogSink>>,
-}
+/// Pending requests, each with its log.
+type Pending = Calls<Answer, String, Option<Arc<dyn LogSink>>>;
 
 impl Remote {
-    /// Nothing is connected yet. `known` is asked for what is new in it.
+    /// Creates a client that connects on first use and forwards new secrets from `known`.
     pub(crate) fn new(
         endpoint: Endpoint,
         configuration: Arc<Configuration>,
@@ -82,7 +70,7 @@ impl Remote {
         Self { endpoint, configuration, known, process, kind, is_test, patience, connection: OnceCell::new() }
     }
 
-    /// Asks about an instance. The error says why nobody was asked.
+    /// Calls an instance hook. An error means that no integration was called.
     pub(crate) async fn ask<P: Serialize>(
         &self,
         question: &Question<'_>,
@@ -115,7 +103,7 @@ impl Remote {
         self.request(question.log, ask).await?.outcome()
     }
 
-    /// What is sent, once for each view, and who gets which of it.
+    /// Builds one payload per distinct view and assigns the recipients.
     fn messages<P: Serialize>(
         &self,
         question: &Question<'_>,
@@ -142,7 +130,7 @@ impl Remote {
         made
     }
 
-    /// Tells that a provider is at the beginning or the end of a stage, and what comes of it.
+    /// Reports the start or end of a provider's stage.
     pub(crate) async fn stage(&self, question: &Question<'_>, counts: Option<Counts>) -> Result<Outcome, String> {
         let stage = |id| {
             ToWrapper::Stage(Box::new(StageAsk {
@@ -166,12 +154,12 @@ impl Remote {
         let _ = self.request(None, |id| ToWrapper::SyncSecrets { id }).await;
     }
 
-    /// Waits until everything that is planned has been looked at.
+    /// Waits until integrations have checked the whole plan.
     pub(crate) async fn before_changes(&self) -> Result<(), String> {
         self.request(None, |id| ToWrapper::Changes { id }).await?.outcome().map(drop)
     }
 
-    /// Tells that the host was asked to stop. Pulumi tells its providers so at the end of every deployment, interrupted or not.
+    /// Forwards an interrupt. Pulumi's stop requests are ignored, because it sends one after every deployment.
     pub(crate) fn interrupt(&self) {
         if self.kind == HostKind::Terraform
             && let Some(Ok(connection)) = self.connection.get()
@@ -180,10 +168,10 @@ impl Remote {
         }
     }
 
-    /// Nothing further is asked.
+    /// Closes the connection.
     pub(crate) async fn close(&self) {
         if let Some(Ok(connection)) = self.connection.get() {
-            let _ = connection.lines.send(None);
+            connection.outbox.close();
         }
     }
 
@@ -197,37 +185,33 @@ impl Remote {
             connected
                 .unwrap_or_else(|_| {
                     Err(format!(
-                        "it did not answer within {} s; {PATIENCE} says how long it may take",
+                        "timed out after {}s\nhint: set {PATIENCE} to a larger number of seconds",
                         self.patience.as_secs()
                     ))
                 })
-                .map_err(|reason| {
-                    format!("the program around this run (`denobridge run`) cannot be reached: {reason}").into()
-                })
+                .map_err(|reason| format!("failed to connect to `denobridge run`: {reason}").into())
         });
         let connection = connected.await.as_ref().map_err(ToString::to_string)?;
         if let Some(log) = log {
             let _ = connection.log.set(Arc::clone(log));
         }
-        let id = connection.next.fetch_add(1, Ordering::Relaxed) + 1;
+        let (id, answered) = connection.pending().insert(log.cloned())?;
+        let _asked = Asked { connection, id };
         let text = line(&message(id));
         if text.len() > LONGEST {
             return Err(format!(
-                "it takes {} bytes, and a line to the program around this run may have {LONGEST}",
+                "the request to `denobridge run` is {} bytes, which exceeds the limit of {LONGEST}",
                 text.len()
             ));
         }
-        let (answer, answered) = oneshot::channel();
-        connection.expect(id, Waiting { answer, log: log.cloned() })?;
-        let _asked = Asked { connection, id };
         {
             let mut sent = connection.secrets_sent.lock().unwrap_or_else(PoisonError::into_inner);
             for secrets in secret_batches(&self.known, &mut sent) {
                 connection.send(&ToWrapper::Secrets(secrets));
             }
-            let _ = connection.lines.send(Some(text));
+            connection.outbox.send(text);
         }
-        answered.await.map_err(|_| connection.gone())
+        answered.await.map_err(|_| "no response from `denobridge run`")?
     }
 
     async fn connect(&self) -> Result<Arc<Connection>, String> {
@@ -248,20 +232,19 @@ impl Remote {
                     Ok(_) => {}
                     Err(error) => return Err(error.to_string()),
                 },
-                Ok(_) => return Err("it has ended".to_owned()),
+                Ok(_) => return Err("connection closed".to_owned()),
                 Err(error) => return Err(error.to_string()),
             }
         }
-        let (lines, to_write) = mpsc::unbounded_channel();
         let connection = Arc::new(Connection {
-            lines,
-            next: AtomicU64::new(0),
+            outbox: Outbox::default(),
             secrets_sent: Mutex::default(),
             known: self.known.clone(),
-            pending: Mutex::default(),
+            pending: Mutex::new(Calls::new(1)),
             log: OnceLock::new(),
         });
-        tokio::spawn(write(writer, to_write));
+        let writing = Arc::clone(&connection);
+        tokio::spawn(async move { writing.outbox.write(writer).await });
         tokio::spawn(read(Arc::clone(&connection), reader, framing, self.patience));
         Ok(connection)
     }
@@ -274,17 +257,17 @@ fn provider_of(question: &Question<'_>) -> Arc<str> {
     }
 }
 
-/// What is sent of an event, once for each view.
+/// An event's payloads, one per view.
 #[derive(Default)]
 struct Made {
     messages: Vec<Json>,
-    /// Which of them an integration gets.
+    /// The payload index for each integration.
     views: Vec<(Arc<str>, usize)>,
-    /// Which of them the report gets.
+    /// The payload index for the report.
     report: Option<usize>,
 }
 
-/// A request that somebody waits for.
+/// Cancels a pending request when dropped.
 struct Asked<'c> {
     connection: &'c Connection,
     id: u64,
@@ -292,7 +275,7 @@ struct Asked<'c> {
 
 impl Drop for Asked<'_> {
     fn drop(&mut self) {
-        if self.connection.pending().waiting.remove(&self.id).is_some() {
+        if self.connection.pending().remove(self.id) {
             self.connection.send(&ToWrapper::Cancel { id: self.id });
         }
     }
@@ -300,45 +283,25 @@ impl Drop for Asked<'_> {
 
 impl Connection {
     fn send(&self, message: &ToWrapper) {
-        // Whoever waits is told that it is gone.
-        let _ = self.lines.send(Some(line(message)));
+        // The reader reports a lost connection to pending requests.
+        self.outbox.send(line(message));
     }
 
     fn pending(&self) -> MutexGuard<'_, Pending> {
         self.pending.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn expect(&self, id: u64, waiting: Waiting) -> Result<(), String> {
-        let mut pending = self.pending();
-        match &pending.gone {
-            Some(reason) => Err(reason.to_string()),
-            None => {
-                pending.waiting.insert(id, waiting);
-                Ok(())
-            }
-        }
-    }
-
-    fn gone(&self) -> String {
-        self.pending().gone.as_ref().map_or_else(|| "it was not answered".to_owned(), ToString::to_string)
-    }
-
     fn end(&self, reason: &str) {
-        let mut pending = self.pending();
-        pending.gone = Some(format!("the program around this run (`denobridge run`) {reason}").into());
-        pending.waiting.clear();
+        self.pending().close(format!("lost the connection to `denobridge run`: {reason}"));
     }
 
     fn take(&self, message: ToProvider) {
         match message {
             ToProvider::Answer(answer) => {
-                if let Some(waiting) = self.pending().waiting.remove(&answer.id) {
-                    let _ = waiting.answer.send(answer);
-                }
+                self.pending().complete(answer.id, Ok(answer));
             }
             ToProvider::Log { id, level, module, message } => {
-                let of_request =
-                    id.and_then(|id| self.pending().waiting.get(&id).and_then(|waiting| waiting.log.clone()));
+                let of_request = id.and_then(|id| self.pending().get(id)?.clone());
                 if let Some(log) = of_request.as_ref().or_else(|| self.log.get()) {
                     log.log(level.into(), &module, &message, &[]);
                 }
@@ -349,16 +312,6 @@ impl Connection {
     }
 }
 
-async fn write(mut writer: Writer, mut lines: mpsc::UnboundedReceiver<Option<Vec<u8>>>) {
-    while let Some(Some(line)) = lines.recv().await {
-        // Who reads notices that it is gone.
-        if writer.write_all(&line).await.is_err() {
-            return;
-        }
-    }
-    let _ = writer.shutdown().await;
-}
-
 async fn read(connection: Arc<Connection>, mut reader: Reader, mut framing: Framing, patience: Duration) {
     let mut beats = tokio::time::interval(BEAT);
     beats.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -367,11 +320,11 @@ async fn read(connection: Arc<Connection>, mut reader: Reader, mut framing: Fram
         let piece = tokio::select! {
             piece = framing.next(&mut reader) => piece,
             _ = beats.tick() => {
-                // Counted and not measured, since both sides may have been suspended for as long as the user likes.
+                // Count ticks instead of elapsed time, because the user may have suspended both processes.
                 missed += 1;
                 if missed > patience.as_secs().max(1) {
                     let seconds = patience.as_secs();
-                    return connection.end(&format!("has said nothing for {seconds} s; {PATIENCE} says how long it may"));
+                    return connection.end(&format!("no heartbeat for {seconds}s\nhint: set {PATIENCE} to a larger number of seconds"));
                 }
                 continue;
             }
@@ -380,11 +333,11 @@ async fn read(connection: Arc<Connection>, mut reader: Reader, mut framing: Fram
         match piece {
             Ok(Piece::Line(text)) => match serde_json::from_slice(text) {
                 Ok(message) => connection.take(message),
-                Err(error) => return connection.end(&format!("says what cannot be understood: {error}")),
+                Err(error) => return connection.end(&format!("invalid message: {error}")),
             },
-            Ok(Piece::Cut(_)) => return connection.end(&format!("says more than {LONGEST} bytes at once")),
-            Ok(Piece::End) => return connection.end("has ended"),
-            Err(error) => return connection.end(&format!("cannot be heard any more: {error}")),
+            Ok(Piece::Cut(_)) => return connection.end(&format!("a message exceeds the limit of {LONGEST} bytes")),
+            Ok(Piece::End) => return connection.end("connection closed"),
+            Err(error) => return connection.end(&format!("read failed: {error}")),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The side of the program around a run: takes what provider processes ask, and has the engine ask it.
+//! The `denobridge run` server, which passes requests from provider processes to the engine.
 
 use std::collections::{BTreeMap, HashMap};
 use std::io;
@@ -15,7 +15,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinHandle, JoinSet};
 
 use super::endpoint::{Listener, Reader, Writer};
-use super::operation::{Operation, Peer};
+use super::operation::{Peer, RunStages};
 use super::review::Reviews;
 use super::stream::{Located, Stream};
 use super::wire::{
@@ -30,30 +30,30 @@ use crate::run::operation_of;
 use crate::saved_plan::PlanCommand;
 use crate::{Hook, Moment};
 
-/// How long the provider processes of a command that has ended have to end themselves.
+/// How long to wait for providers to disconnect after the command exits.
 const LEAVING: Duration = Duration::from_secs(2);
 
-/// Where goes what integrations say at the end of stages.
+/// A callback that prints diagnostics from the end of a stage.
 pub type Tell = Arc<dyn Fn(&Diagnostic) + Send + Sync>;
 
-/// What Terraform says, and how to read all that it has said by now.
+/// Terraform's parsed JSON output, and a callback that reads all pending output into it.
 pub type Source = (Arc<Stream>, Arc<dyn Fn() + Send + Sync>);
 
-/// What a program around a run needs.
+/// Options for a [`Wrapper`].
 pub struct WrapperOptions {
-    /// Its integrations.
+    /// The engine's options.
     pub engine: EngineOptions,
-    /// The command, without the program.
+    /// The command's arguments.
     pub arguments: Vec<String>,
-    /// A word that cannot be guessed.
+    /// An unguessable authentication token.
     pub token: String,
-    /// Where goes what nobody else can be told.
+    /// Prints diagnostics that the host cannot receive.
     pub tell: Tell,
-    /// What Terraform says, where it can be read.
+    /// Terraform's JSON output, if available.
     pub stream: Option<Source>,
 }
 
-/// The program around a run.
+/// The server that runs the integrations for a whole command.
 pub struct Wrapper {
     shared: Arc<Shared>,
     tasks: Vec<JoinHandle<()>>,
@@ -62,17 +62,17 @@ pub struct Wrapper {
 
 struct Shared {
     engine: Arc<Engine>,
-    operation: Arc<Operation>,
+    operation: Arc<RunStages>,
     reviews: Reviews,
     configuration: Configuration,
     terms: Terms,
     token: String,
     stream: Option<Source>,
     next: AtomicU64,
-    /// How to write to each provider process.
+    /// The outgoing queue of each provider process.
     connections: Mutex<BTreeMap<u64, Lines>>,
     count: watch::Sender<usize>,
-    /// Addresses that calls have taken, until they are over.
+    /// The addresses claimed by in-flight calls.
     taken: Mutex<Taken>,
 }
 
@@ -82,10 +82,10 @@ type Lines = mpsc::UnboundedSender<Vec<u8>>;
 type Taken = HashMap<(u64, Arc<str>, u64), Located>;
 
 impl Wrapper {
-    /// Listens in the folder of the run.
+    /// Starts listening in the run directory.
     ///
     /// # Errors
-    /// There is nowhere to listen.
+    /// The socket cannot be created.
     pub async fn start(options: WrapperOptions) -> io::Result<Self> {
         Self::start_with_report(options, ReportOptions::default()).await
     }
@@ -101,7 +101,7 @@ impl Wrapper {
         let engine = Engine::with_report(engine, report);
         let told = stream.as_ref().map(|(stream, _)| Arc::clone(stream));
         let operation =
-            Arc::new(Operation::new(Arc::clone(&engine), operation_of(&arguments), Arc::clone(&tell), told.clone()));
+            Arc::new(RunStages::new(Arc::clone(&engine), operation_of(&arguments), Arc::clone(&tell), told.clone()));
         let shared = Arc::new(Shared {
             reviews: Reviews::new(Arc::clone(&engine), Arc::clone(&operation), Arc::clone(&tell)),
             operation,
@@ -149,14 +149,14 @@ impl Wrapper {
         self.shared.reviews.after_command().await;
     }
 
-    /// The user has asked the command to stop.
+    /// Handles a user interrupt.
     pub fn interrupt(&self) {
         self.shared.reviews.interrupt();
         self.shared.engine.interrupt();
     }
 
-    /// The command has ended: ends all stages, the integrations and the report. Whether a hard integration has refused at the end
-    /// of a stage.
+    /// Completes all stages, shuts down the integrations and closes the report after the command exits. Returns whether a
+    /// hard integration rejected a stage.
     pub async fn finish(self) -> bool {
         let mut count = self.shared.count.subscribe();
         let _ = tokio::time::timeout(LEAVING, count.wait_for(|count| *count == 0)).await;
@@ -172,19 +172,19 @@ impl Wrapper {
 }
 
 async fn accept(shared: Arc<Shared>, listener: Listener) {
-    // Ends with this task, and every connection with it.
+    // Aborting this task closes every connection.
     let mut serving = JoinSet::new();
     loop {
         while serving.try_join_next().is_some() {}
         match listener.accept().await {
             Ok((reader, writer)) => drop(serving.spawn(serve(Arc::clone(&shared), reader, writer))),
-            // Too many open files, most likely: that passes.
+            // Probably a transient shortage of file descriptors.
             Err(_) => tokio::time::sleep(BEAT).await,
         }
     }
 }
 
-/// Serves one provider process until it is gone.
+/// Serves one provider process until it disconnects.
 async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
     let mut framing = Framing::new(LONGEST);
     let welcomed = tokio::time::timeout(HELLO_LIMIT, shared.welcome(&mut framing, &mut reader)).await;
@@ -203,9 +203,9 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
     shared.count.send_modify(|count| *count += 1);
     let mut writing = JoinSet::new();
     writing.spawn(write(writer, to_write));
-    // Dropped with everything that is being asked for a process that is gone.
+    // Instance hooks are cancelled when the provider disconnects.
     let (mut tasks, mut running) = (JoinSet::new(), HashMap::<u64, AbortHandle>::new());
-    // What is about the run and not only about this process comes to its end: a refusal would be lost with the process otherwise.
+    // Run-wide hooks always complete, so that a disconnection cannot discard a denial.
     let mut lasting = JoinSet::new();
     let mut secrets_sent = 0;
     while let Ok(Piece::Line(text)) = framing.next(&mut reader).await {
@@ -271,7 +271,7 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
     writing.shutdown().await;
 }
 
-/// An answer that a provider process waits for. It gets one in any case: also of a task that panics.
+/// A guard that sends a response even if the task panics.
 struct Owed {
     lines: Lines,
     id: u64,
@@ -291,9 +291,13 @@ impl Owed {
 
 impl Drop for Owed {
     fn drop(&mut self) {
-        // What was cancelled is waited for by nobody.
+        // A cancelled request needs no response.
         if !self.is_paid && std::thread::panicking() {
-            answer(&self.lines, self.id, Err("it has failed to ask; this is a fault of denobridge".to_owned()));
+            answer(
+                &self.lines,
+                self.id,
+                Err("`denobridge run` panicked while handling the request; this is a bug in denobridge".to_owned()),
+            );
         }
     }
 }
@@ -301,7 +305,7 @@ impl Drop for Owed {
 fn answer(lines: &Lines, id: u64, outcome: Result<Outcome, String>) {
     let answer = outcome
         .map_or_else(|fault| Answer { id, fault: Some(fault), ..Answer::default() }, |outcome| Answer::of(id, outcome));
-    // Who has asked may be gone.
+    // The client may have disconnected.
     let _ = lines.send(line(&ToProvider::Answer(answer)));
 }
 
@@ -324,29 +328,28 @@ async fn write(mut writer: Writer, mut lines: mpsc::UnboundedReceiver<Vec<u8>>) 
 }
 
 impl Shared {
-    /// Who connects, if it may.
+    /// Validates the handshake and identifies the client.
     async fn welcome(&self, framing: &mut Framing, reader: &mut Reader) -> Result<Peer, String> {
-        let Ok(Piece::Line(text)) = framing.next(reader).await else { return Err("nothing was said".to_owned()) };
+        let Ok(Piece::Line(text)) = framing.next(reader).await else { return Err("no handshake received".to_owned()) };
         let Ok(ToWrapper::Hello(hello)) = serde_json::from_slice(text) else {
             return Err(
-                "it is another version of this program: use the same for the command and for providers".to_owned()
+                "invalid handshake\nhint: use the same denobridge version for the command and its providers".to_owned()
             );
         };
         let Hello { form, token, process, terms } = hello;
         if form != FORM {
             return Err(format!(
-                "it speaks form {FORM} of the connection, and this provider form {form}: use the same version of this program for \
-                 the command and for providers"
+                "expected connection protocol version {FORM}, but the provider uses version {form}\n\
+                 hint: use the same denobridge version for the command and its providers"
             ));
         }
         if token != self.token {
-            return Err("the word is wrong".to_owned());
+            return Err("invalid authentication token".to_owned());
         }
         if terms != self.terms {
-            return Err(
-                "it has read another configuration of integrations than this provider: do not change the file during a run"
-                    .to_owned(),
-            );
+            return Err("the provider loaded a different integration configuration\n\
+                 hint: do not change the configuration file during a run"
+                .to_owned());
         }
         let connection = self.next.fetch_add(1, Ordering::Relaxed) + 1;
         Ok(Peer { connection, host: self.reviews.direct_host().unwrap_or_else(|| process.unwrap_or_default().into()) })
@@ -362,7 +365,7 @@ impl Shared {
         self.operation.stage(peer, stage, log).await
     }
 
-    /// Asks about an instance.
+    /// Calls an instance hook.
     async fn ask(&self, peer: &Peer, mut ask: Ask, log: &Arc<dyn LogSink>) -> Result<Outcome, String> {
         if self.reviews.supersedes(&ask) {
             return Ok(Outcome::default());
@@ -397,9 +400,10 @@ impl Shared {
         Ok(self.engine.ask(&question, message).await)
     }
 
-    /// Which message each view gets. The error says that one has none.
+    /// Pairs each view with its payload. Fails if one is missing.
     fn views<'a>(&'a self, question: &Question<'_>, ask: &'a Ask) -> Result<Vec<(View<'a>, &'a Json)>, String> {
-        let message = |at: usize| ask.messages.get(at).ok_or_else(|| "a message is missing".to_owned());
+        let message =
+            |at: usize| ask.messages.get(at).ok_or_else(|| "the request is missing an event payload".to_owned());
         let mut views = Vec::new();
         if let Some(view) = self.engine.report_view(question) {
             views.push((view, message(ask.report.unwrap_or(usize::MAX))?));
@@ -411,7 +415,7 @@ impl Shared {
         Ok(views)
     }
 
-    /// The address that Terraform has told of what is asked about.
+    /// Looks up the resource's address in Terraform's JSON output.
     async fn locate(&self, peer: &Peer, ask: &Ask) -> Option<Located> {
         let (stream, _) = self.stream.as_ref()?;
         let key = (peer.connection, Arc::clone(&ask.provider), ask.number);
@@ -423,7 +427,7 @@ impl Shared {
         self.read_all().await;
         let action = match ask.hook {
             Hook::PreReadDataSource | Hook::PostReadDataSource => Some("read"),
-            // Terraform says that it begins before these; a plan may be made again while something else has begun.
+            // Terraform announces these operations first. A repeated plan could overlap another resource's operation.
             Hook::PreApply | Hook::PostApply => ask.action.map(Action::word),
             _ => None,
         };
@@ -434,7 +438,7 @@ impl Shared {
         Some(located)
     }
 
-    /// Reads all that Terraform has said by now. That waits for whoever reads it from us.
+    /// Reads Terraform's pending output. Blocks while the consumer of this process's stdout is slow.
     async fn read_all(&self) {
         if let Some((_, read)) = &self.stream {
             let read = Arc::clone(read);
@@ -451,7 +455,7 @@ impl Shared {
     }
 }
 
-/// Makes a message of a provider process one of the whole run, with the address that Terraform has told.
+/// Adds the run-wide fields and the resource's address to a payload.
 fn amend(message: &mut Json, run: &Run, located: Option<&Located>) {
     if let Some(members) = message.get_mut("run").and_then(Json::as_object_mut) {
         members.insert("id".into(), (*run.id).into());
@@ -470,7 +474,7 @@ fn amend(message: &mut Json, run: &Run, located: Option<&Located>) {
     resource.insert("address_source".into(), serde_json::to_value(AddressSource::Stream).unwrap_or_default());
 }
 
-/// The log of one request, in the provider process that asks.
+/// Forwards a request's log messages to its provider process.
 struct RequestLog {
     lines: Lines,
     id: Option<u64>,
@@ -488,7 +492,7 @@ impl LogSink for RequestLog {
     }
 }
 
-/// What is about no request is in the log of the provider process that came last, since the host shows what those write.
+/// Sends general log messages to the newest provider process, whose log the host displays.
 struct NewestLog(std::sync::Weak<Shared>);
 
 impl LogSink for NewestLog {

@@ -1,8 +1,7 @@
-//! What Terraform says of a run on its standard output, with `-json`: the exact addresses of what it is doing.
+//! Extracts exact resource addresses from Terraform's `-json` output.
 //!
-//! A provider is told types, values and ids, and no address. Terraform writes that it begins with an object before it calls the
-//! provider, so what it has said by then is enough: by type and id, or, of what has no id yet, where only one object of that type
-//! is begun and not taken by another call. Where it could be one of several there is no address: nothing here is a guess.
+//! Providers receive no addresses, but Terraform prints a start event before each call. A call is matched by type and ID or,
+//! without an ID, to the only unclaimed operation of its type. An ambiguous call gets no address.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -13,7 +12,7 @@ use tokio::sync::Notify;
 
 use crate::protocol::{Action, PlannedChange};
 
-/// An address that Terraform has said.
+/// An address that Terraform reported.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Located {
     pub(super) address: Arc<str>,
@@ -21,7 +20,7 @@ pub struct Located {
     pub(super) module: Option<Arc<str>>,
 }
 
-/// Everything that was said so far.
+/// The output parsed so far.
 #[derive(Default)]
 pub struct Stream {
     told: Mutex<Told>,
@@ -30,9 +29,9 @@ pub struct Stream {
 
 #[derive(Default)]
 struct Told {
-    /// By type and id; none where two objects have the same.
+    /// Addresses by type and ID. Ambiguous entries are `None`.
     by_id: HashMap<(String, String), Option<Located>>,
-    /// What is begun and not done, by address and what is done with it, and whether a call has taken it.
+    /// Operations in progress, by address and action.
     begun: BTreeMap<(String, String), Begun>,
     planned: Vec<PlannedChange>,
     is_planned: bool,
@@ -44,7 +43,7 @@ struct Begun {
     is_taken: bool,
 }
 
-/// A line, as far as it matters here. Others are of no interest, and neither is what else is in it.
+/// The relevant fields of an output line.
 #[derive(Deserialize)]
 struct Line {
     #[serde(rename = "type")]
@@ -78,7 +77,7 @@ struct ResourceLine {
 }
 
 impl Stream {
-    /// Takes a line of the output. What is no line of that kind is passed over.
+    /// Parses one output line. Unrecognized lines are ignored.
     pub fn take(&self, line: &[u8]) {
         let Ok(line) = serde_json::from_slice::<Line>(line) else { return };
         let mut told = self.told();
@@ -95,21 +94,21 @@ impl Stream {
         }
     }
 
-    /// Waits for the next plan to be summed up.
+    /// Waits for the next plan summary.
     pub(super) async fn summarized(&self) {
         self.summarized.notified().await;
     }
 
-    /// What is planned, if it was summed up.
+    /// The planned changes, once the summary has been printed.
     pub(super) fn changes(&self) -> Option<Vec<PlannedChange>> {
         let told = self.told();
         told.is_planned.then(|| told.planned.clone())
     }
 
-    /// The address of what a call is about: by its type and id, or by what is done with it.
+    /// Finds a call's address by type and ID, or by type and action.
     pub(super) fn locate(&self, type_name: &str, id: Option<&str>, action: Option<&str>) -> Option<Located> {
         let mut told = self.told();
-        // An id of what is just being made says nothing of what had it before.
+        // A new resource may reuse another resource's ID.
         if let Some(id) = id.filter(|_| action != Some("create"))
             && let Some(located) = told.by_id.get(&(type_name.to_owned(), id.to_owned()))
         {
@@ -135,7 +134,7 @@ impl Stream {
 
 impl Told {
     fn has_id(&mut self, hook: &HookLine) {
-        // Another attribute may stand in for an id; a provider's id is the one of this name.
+        // Terraform may display another attribute as the ID. Providers only report `id`.
         if hook.id_key != "id" || hook.id_value.is_empty() {
             return;
         }

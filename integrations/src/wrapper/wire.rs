@@ -1,7 +1,7 @@
-//! What provider processes and the program around a run say to each other: one JSON object a line, in both directions.
+//! The protocol between provider processes and `denobridge run`: one JSON object per line.
 //!
-//! The first line is a [`Hello`], answered with [`ToProvider::Welcome`]. Requests have numbers, which answers repeat; they may be
-//! answered in any order.
+//! The client sends [`Hello`] and receives [`ToProvider::Welcome`]. Responses carry the request's ID and may arrive in any
+//! order.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,19 +18,19 @@ use crate::engine::Outcome;
 use crate::protocol::{Action, Counts, Host, Run};
 use crate::redaction::{Known, Secret};
 
-/// The form of these messages. Another program has another number, and neither understands the other.
+/// The protocol version, which must match on both sides.
 pub(super) const FORM: u32 = 3;
 
-/// The longest line in either direction, in bytes: an event of the longest line to an integration, in each of several views.
+/// The maximum line length in bytes, which fits several views of the largest event.
 pub(super) const LONGEST: usize = 128 << 20;
 
-/// How many secrets are told in a line.
+/// The maximum number of secrets per line.
 const SECRETS_A_LINE: usize = 500;
 
-/// How long who has connected may take to say who it is.
+/// The handshake timeout.
 pub(super) const HELLO_LIMIT: Duration = Duration::from_secs(10);
 
-/// How often the wrapper says that it is there.
+/// The heartbeat interval.
 pub(super) const BEAT: Duration = Duration::from_secs(1);
 
 /// From a provider process.
@@ -38,7 +38,7 @@ pub(super) const BEAT: Duration = Duration::from_secs(1);
 #[serde(rename_all = "snake_case")]
 pub(super) enum ToWrapper {
     Hello(Hello),
-    /// What must not be shown from now on.
+    /// New secrets to redact.
     Secrets(Vec<Secret>),
     /// Requests the secrets of the other processes. They arrive before the response.
     SyncSecrets {
@@ -46,15 +46,15 @@ pub(super) enum ToWrapper {
     },
     Ask(Box<Ask>),
     Stage(Box<StageAsk>),
-    /// Something is about to be changed: the plan is complete.
+    /// Completes the plan stage before the first change.
     Changes {
         id: u64,
     },
-    /// Nobody waits for the answer any more.
+    /// Cancels a request.
     Cancel {
         id: u64,
     },
-    /// The host was asked to stop.
+    /// The host was interrupted.
     Interrupt,
 }
 
@@ -63,7 +63,7 @@ pub(super) enum ToWrapper {
 #[serde(rename_all = "snake_case")]
 pub(super) enum ToProvider {
     Welcome,
-    /// Nothing can be asked, and why.
+    /// The handshake was rejected for this reason.
     Refused(String),
     /// A line for the log of a request, or of the process.
     Log {
@@ -75,21 +75,21 @@ pub(super) enum ToProvider {
     /// Secrets of the run that this process has not received yet.
     Secrets(Vec<Secret>),
     Answer(Answer),
-    /// Still there.
+    /// A heartbeat.
     Beat,
 }
 
-/// Who connects.
+/// The client's handshake.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Hello {
     pub(super) form: u32,
     pub(super) token: String,
-    /// Tells the host's process from others of the run; none where processes do not know their parents.
+    /// The unique name of the host process, on platforms that expose parent processes.
     pub(super) process: Option<String>,
     pub(super) terms: Terms,
 }
 
-/// A question about an instance.
+/// A call to an instance hook.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Ask {
     pub(super) id: u64,
@@ -98,25 +98,25 @@ pub(super) struct Ask {
     pub(super) host: Host,
     /// The provider's source address.
     pub(super) provider: Arc<str>,
-    /// Tells the request from every other of the provider.
+    /// The provider's request number.
     pub(super) number: u64,
     pub(super) type_name: Option<Arc<str>>,
-    /// The id that it has, whoever may see it.
+    /// The resource's ID, regardless of visibility settings.
     pub(super) resource_id: Option<String>,
     pub(super) action: Option<Action>,
     pub(super) label: String,
     /// The secrets that apply only to this request.
     pub(super) secrets: Vec<Secret>,
     pub(super) repeated: bool,
-    /// What is sent, once for each view.
+    /// The payloads, one per view.
     pub(super) messages: Vec<Json>,
-    /// Which of them an integration gets.
+    /// The payload index for each integration.
     pub(super) views: Vec<(Arc<str>, usize)>,
-    /// Which of them the report gets.
+    /// The payload index for the report.
     pub(super) report: Option<usize>,
 }
 
-/// A provider is at the beginning or the end of a stage.
+/// The start or end of a provider's stage.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct StageAsk {
     pub(super) id: u64,
@@ -124,19 +124,19 @@ pub(super) struct StageAsk {
     pub(super) run: Run,
     pub(super) host: Host,
     pub(super) provider: Arc<str>,
-    /// What it has counted (at the end).
+    /// The provider's totals, at the end of a stage.
     pub(super) counts: Option<Counts>,
-    /// Whether the host makes any number of plans, and applies each: `terraform test`.
+    /// Whether the host runs `terraform test`, which can plan and apply repeatedly.
     pub(super) is_test: bool,
 }
 
-/// What came of a request.
+/// The response to a request.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Answer {
     pub(super) id: u64,
     pub(super) denied: bool,
     pub(super) diagnostics: Vec<Said>,
-    /// Why nobody was asked.
+    /// The error that prevented calling the integrations.
     pub(super) fault: Option<String>,
 }
 
@@ -148,7 +148,7 @@ pub(super) struct Said {
     detail: String,
 }
 
-/// A level of a log.
+/// A log level.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Level {
@@ -159,8 +159,8 @@ pub(super) enum Level {
     Error,
 }
 
-/// Everything in the file that decides what an integration is told, and what comes of a refusal. Both sides have read it for
-/// themselves: if they have read different things, an integration could be told what it may not see.
+/// The settings that control visibility and enforcement. Both sides load the file separately, and a mismatch could expose
+/// hidden values to an integration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Terms {
     has_report: bool,
@@ -265,7 +265,7 @@ pub(super) fn secret_batches(known: &Known, cursor: &mut usize) -> Vec<Vec<Secre
 
 /// A message as a line.
 pub(super) fn line(message: &impl Serialize) -> Vec<u8> {
-    // None of these types has a map with keys that are not texts, the only thing that JSON cannot have.
+    // Cannot fail: all map keys are strings.
     let mut line = serde_json::to_vec(message).unwrap_or_default();
     line.push(b'\n');
     line

@@ -1,4 +1,4 @@
-//! `denobridge integrations check`: what a configuration says, and what its integrations answer.
+//! `denobridge integrations check`: validates a configuration and tests its integrations.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -18,29 +18,28 @@ use crate::identity::VERSION;
 use crate::integrations::ProcessLauncher;
 use denobridge_process::children::Watcher;
 
-/// Why nothing was asked.
+/// An error that occurs before any integration starts.
 #[derive(Debug, Error)]
 pub(super) enum CheckError {
     #[error("{0}")]
     Configuration(#[from] ConfigurationErrors),
     #[error("{0}")]
     Several(#[from] SeveralFiles),
-    #[error(
-        "there is no configuration of integrations here: name a file, or write integrations.toml (docs/integrations)"
-    )]
+    #[error("no integration configuration file found\nhint: pass the path to a file, or create integrations.toml")]
     Nothing,
     #[error(
-        "{file} was found and not named, so nothing is started because of it. To allow that, name it, here (`denobridge \
-         integrations check {file}`) or in {VARIABLE}, or set {GATE}=1; `--no-start` looks at it and starts nothing"
+        "found {file}, but automatically discovered files are not trusted to start programs\n\
+         hint: run `denobridge integrations check {file}`, set {VARIABLE} or {GATE}=1, or pass `--no-start` to \
+         only validate the file"
     )]
     Gated { file: String },
     #[error("{0}")]
     Events(#[from] EventsError),
-    #[error("there is no integration {name:?}; there are {known}")]
+    #[error("unknown integration {name:?}, expected one of: {known}")]
     UnknownName { name: String, known: String },
 }
 
-/// Whether all integrations have answered.
+/// Returns whether every integration responded.
 pub(super) async fn run(arguments: &Check) -> Result<bool, CheckError> {
     let file = match &arguments.file {
         Some(file) => file.clone(),
@@ -65,8 +64,7 @@ pub(super) async fn run(arguments: &Check) -> Result<bool, CheckError> {
     Ok(is_well)
 }
 
-/// The configuration that would be in force here. One that was found and not named is as little trusted as in a run; it may be
-/// looked at.
+/// Locates the configuration file. As in a run, a discovered file is untrusted, but it can still be validated.
 fn found(only_looks: bool) -> Result<PathBuf, CheckError> {
     let variable = |name: &str| std::env::var_os(name);
     let working_directory = std::env::current_dir().unwrap_or_default();
@@ -76,7 +74,7 @@ fn found(only_looks: bool) -> Result<PathBuf, CheckError> {
         Discovery::Nothing => Err(CheckError::Nothing),
         Discovery::File(file) => Ok(shorter(file)),
         Discovery::Gated(file) if only_looks => {
-            println!("Not in force: it is used when it is named in {VARIABLE}, or with {GATE}=1.");
+            println!("This file is not enabled. To enable it, set {VARIABLE} to its path, or set {GATE}=1.");
             Ok(shorter(file))
         }
         Discovery::Gated(file) => Err(CheckError::Gated { file: shorter(file).display().to_string() }),
@@ -93,8 +91,8 @@ fn chosen(configuration: &Configuration, only: &[String]) -> Result<Vec<Arc<Inte
     Ok(configuration.integrations.iter().filter(is_chosen).cloned().collect())
 }
 
-/// Starts one integration, asks it about all events that are for it, one after the other, and prints what it says. Whether it
-/// has always answered.
+/// Starts an integration, sends it each matching event in order, and prints the results. Returns whether every call got a
+/// response.
 async fn ask(integration: Arc<Integration>, events: &Events) -> bool {
     let Some(first) = events.all.first() else { return true };
     let log = Arc::new(StandardError);
@@ -103,7 +101,7 @@ async fn ask(integration: Arc<Integration>, events: &Events) -> bool {
     let is_well = match client.start().await {
         Ok(()) => ask_about(&client, events).await,
         Err(failure) => {
-            println!("  does not start: {failure}");
+            println!("  failed to start: {failure}");
             false
         }
     };
@@ -112,7 +110,7 @@ async fn ask(integration: Arc<Integration>, events: &Events) -> bool {
     is_well
 }
 
-/// Asks one that runs.
+/// Sends the events to a running integration.
 async fn ask_about(client: &Client, events: &Events) -> bool {
     if let Some(denial) = client.unenforceable().await {
         println!("  error: {}", process::lines(&denial).join("\n  "));
@@ -137,7 +135,7 @@ async fn ask_about(client: &Client, events: &Events) -> bool {
             Ok(result) => print!("{}", show::result(event, &result)),
             Err(failure) => {
                 is_well = false;
-                print!("{}", show::line(event, &format!("no answer: {failure}")));
+                print!("{}", show::line(event, &format!("error: {failure}")));
                 if failure.is_lasting() {
                     break;
                 }
@@ -145,12 +143,12 @@ async fn ask_about(client: &Client, events: &Events) -> bool {
         }
     }
     if asked == 0 {
-        println!("  started and initialized; not asked: {}", events.why_none(integration, fit));
+        println!("  initialized, but no hooks were called: {}", events.why_none(integration, fit));
     }
     is_well
 }
 
-/// What it is told first.
+/// Builds the `initialize` params.
 fn hello(integration: &Integration, first: &Event) -> Initialize {
     let run = first.about.run.clone();
     let kind = run.host;
@@ -168,7 +166,7 @@ fn hello(integration: &Integration, first: &Event) -> Initialize {
     }
 }
 
-/// What integrations write into the log, on standard error.
+/// Writes integration logs to stderr.
 struct StandardError;
 
 impl LogSink for StandardError {

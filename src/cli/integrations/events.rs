@@ -1,4 +1,4 @@
-//! Events to ask about: of the report of a run, or samples.
+//! Test events, from a run report or the built-in samples.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -10,26 +10,26 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 use thiserror::Error;
 
-/// What integrations are asked about.
+/// The events to send.
 #[derive(Debug)]
 pub(super) struct Events {
     pub(super) all: Vec<Event>,
-    /// Whether they are those of a run.
+    /// Whether the events come from a report.
     are_recorded: bool,
 }
 
-/// Something that integrations are asked about.
+/// One hook call.
 #[derive(Debug)]
 pub(super) struct Event {
     pub(super) hook: Hook,
-    /// As JSON, to be sent as it is.
+    /// The serialized params, sent unchanged.
     pub(super) params: Arc<str>,
     pub(super) about: About,
-    /// What it was called in the run, if that is known.
+    /// The event's label in the report, if any.
     label: Option<String>,
 }
 
-/// What is needed of an event to know who is asked, and to show it.
+/// The fields needed to filter and display an event.
 #[derive(Debug, Deserialize)]
 pub(super) struct About {
     pub(super) run: Run,
@@ -37,17 +37,17 @@ pub(super) struct About {
     pub(super) action: Option<Action>,
 }
 
-/// Why there are no events.
+/// An error while loading events.
 #[derive(Debug, Error)]
 pub(super) enum EventsError {
-    #[error("{}: cannot read it: {reason}", .path.display())]
+    #[error("failed to read {}: {reason}", .path.display())]
     Unreadable { path: PathBuf, reason: std::io::Error },
     #[error(
-        "{}:{line}: this is no line of a report: {what}. A report is the file RUN.jsonl that a run leaves where the \
-         configuration has a folder for reports", .path.display()
+        "{}:{line}: invalid report entry: {what}\n\
+         hint: pass a RUN.jsonl file from the configured `report` directory", .path.display()
     )]
     Line { path: PathBuf, line: usize, what: String },
-    #[error("{}: there are no events in it; the report of a run has them, where the configuration has a folder for reports", .0.display())]
+    #[error("{} contains no events\nhint: pass a RUN.jsonl file from the configured `report` directory", .0.display())]
     Empty(PathBuf),
 }
 
@@ -74,61 +74,60 @@ impl Events {
         Self { all: samples().into_iter().filter_map(event).collect(), are_recorded: false }
     }
 
-    /// Why an integration was asked about none of them, of which so many are about a provider that it is for.
+    /// Explains why an integration received no events. `fit` is the number of events in its scope.
     pub(super) fn why_none(&self, integration: &Integration, fit: usize) -> String {
         let what = if self.are_recorded { "event" } else { "sample" };
         if fit > 0 {
-            return format!("no {what} is of a hook, a type and an action that it asks for");
+            return format!("no {what} matches the integration's hooks and filters");
         }
-        // Stages of a whole run are of no provider, and for everybody.
+        // Run-wide stages have no provider and match every scope.
         let about = self.all.iter().filter_map(|event| event.about.run.provider.as_ref());
         let mut providers: Vec<&str> = about.map(|provider| &*provider.address).collect();
         providers.sort_unstable();
         providers.dedup();
         format!(
-            "no {what} fits, since it is for {}, and all are about {}",
+            "no {what} matches the integration's scope ({}); the {what}s are for {}",
             integration.providers.join(", "),
             providers.join(", ")
         )
     }
 }
 
-/// Reads a line of a report; there are others beside events: what integrations have answered. The error says what was
-/// expected and is not there.
+/// Parses a report line. Returns `None` for valid entries that are not events, such as responses.
 fn read_line(text: &[u8]) -> Result<Option<Event>, String> {
-    let line: Json = serde_json::from_slice(text)
-        .map_err(|error| format!("it is not JSON from its column {} on", error.column().max(1)))?;
+    let line: Json =
+        serde_json::from_slice(text).map_err(|error| format!("invalid JSON at column {}", error.column().max(1)))?;
     match line.get("kind").and_then(Json::as_str) {
         Some("event") => {}
-        // Others have a time, too, whatever a later version may call them.
+        // Every entry has a time, including kinds that later versions may add.
         Some(_) if line.get("time").is_some() => return Ok(None),
-        _ => return Err("it must be an object with `time` and `kind`, such as \"event\" or \"answer\"".to_owned()),
+        _ => return Err("expected an object with the fields `time` and `kind` (\"event\" or \"answer\")".to_owned()),
     }
     let name = line.get("hook").and_then(Json::as_str);
-    let name = name.ok_or("the event has no `hook`, which is a text such as \"pre_plan_resource\"")?;
-    let hook = Hook::parse(name).ok_or_else(|| format!("there is no hook {name:?} (docs/integrations/protocol.md)"))?;
+    let name = name.ok_or("expected `hook` to be a string such as \"pre_plan_resource\"")?;
+    let hook = Hook::parse(name).ok_or_else(|| format!("unknown hook {name:?} (see docs/integrations/protocol.md)"))?;
     let label = line.get("subject").and_then(Json::as_str).map(str::to_owned);
     let params = line.get("params").unwrap_or(&Json::Null);
     Event::of(hook, label, params).map(Some).map_err(|()| {
         format!(
-            "`params` of the event are not what is sent at {name}: {} (docs/integrations/protocol.schema.json)",
+            "invalid `params` for {name}: {} (see docs/reference/integration-protocol.schema.json)",
             if params.get("run").is_none() {
-                "there is no `run` in them"
+                "missing field `run`"
             } else {
-                "a member is missing, or another type"
+                "a field is missing or has the wrong type"
             }
         )
     })
 }
 
 impl Event {
-    /// None of what has not what every event has.
+    /// Fails if `params` lacks the fields common to all events.
     fn of(hook: Hook, label: Option<String>, params: &Json) -> Result<Self, ()> {
         let about = About::deserialize(params).map_err(drop)?;
         Ok(Self { hook, params: params.to_string().into(), about, label })
     }
 
-    /// What it is about, for people.
+    /// The display name of the event's resource.
     pub(super) fn subject(&self) -> String {
         match (&self.label, &self.about.resource) {
             (_, None) => String::new(),

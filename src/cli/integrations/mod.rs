@@ -1,4 +1,4 @@
-//! `denobridge integrations`: looking at integrations without a run of Terraform or Pulumi.
+//! `denobridge integrations`: tests integrations without running Terraform or Pulumi.
 
 mod check;
 mod events;
@@ -18,28 +18,28 @@ pub struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Read a configuration, and ask its integrations about events that were recorded, or about samples of all kinds.
+    /// Validate a configuration file and test its integrations with sample or recorded events.
     Check(Check),
 }
 
 /// Arguments of `denobridge integrations check`.
 #[derive(Debug, Args)]
 struct Check {
-    /// The configuration; without it, the one that would be in force here.
+    /// The integration configuration file. Defaults to DENOBRIDGE_INTEGRATIONS or the nearest discovered file.
     file: Option<PathBuf>,
-    /// The report of a run, whose events are asked again.
+    /// Replay the events from a run report (RUN.jsonl) instead of sending samples.
     #[arg(long, value_name = "FILE")]
     events: Option<PathBuf>,
-    /// Ask only the integration of this name; may be given several times.
+    /// Test only the named integration. May be provided multiple times.
     #[arg(long, value_name = "NAME")]
     only: Vec<String>,
-    /// Start nothing: only say what is wrong with the configuration.
+    /// Validate the configuration without starting any integration.
     #[arg(long, conflicts_with_all = ["events", "only"])]
     no_start: bool,
 }
 
-/// Runs the command. Fails when something is wrong with the configuration, or an integration does not answer; what it answers
-/// is its own business.
+/// Runs the command. Fails if the configuration is invalid or a call gets no valid response. A `fail` status is a valid
+/// response.
 pub async fn run(arguments: Arguments) -> ExitCode {
     let Command::Check(arguments) = arguments.command;
     match check::run(&arguments).await {

@@ -1,4 +1,4 @@
-//! What is printed about integrations and what they say.
+//! Formats the output of `denobridge integrations check`.
 
 use std::fmt::Write as _;
 
@@ -9,16 +9,16 @@ use denobridge_integrations::protocol::{HookResult, RequestedAction, Status};
 
 use super::events::Event;
 
-/// How many there are.
+/// Formats the number of integrations.
 pub(super) fn count(integrations: usize) -> String {
     format!("{integrations} integration{}", if integrations == 1 { "" } else { "s" })
 }
 
-/// What an integration is, as its file has it.
+/// Summarizes an integration's configuration.
 pub(super) fn integration(integration: &Integration) -> String {
     let program = match &integration.program {
         Program::Command(words) => words.join(" "),
-        Program::Script { script, permissions } => format!("{script} with the permissions {permissions}"),
+        Program::Script { script, permissions } => format!("{script} (permissions: {permissions})"),
     };
     let program = redact_urls(&program);
     let fail_mode = match integration.fail_mode {
@@ -31,21 +31,22 @@ pub(super) fn integration(integration: &Integration) -> String {
         Values::Full => "full",
     };
     let hooks = match &integration.hooks {
-        None => "all hooks that it asks for".to_owned(),
+        None => "all subscribed".to_owned(),
         Some(hooks) => hooks.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "),
     };
     let providers = match integration.providers.as_slice() {
-        [] => "all providers".to_owned(),
+        [] => "all".to_owned(),
         providers => providers.join(", "),
     };
     let timeout = integration.timeout;
     format!(
-        "{}: {program}\n  {fail_mode}, {timeout:?} for an answer, values {values}, at {hooks}, of {providers}\n",
+        "{}: {program}\n  fail_mode: {fail_mode}; timeout: {timeout:?}; values: {values}; hooks: {hooks}; \
+         providers: {providers}\n",
         integration.name
     )
 }
 
-/// What an integration has answered: a line, with further lines below it.
+/// Formats a result's status, followed by its messages and metadata.
 pub(super) fn result(event: &Event, result: &HookResult) -> String {
     let status = match result.status {
         Status::Pass => "pass",
@@ -53,7 +54,7 @@ pub(super) fn result(event: &Event, result: &HookResult) -> String {
         Status::Fail => "fail",
     };
     let halt = match result.action {
-        Some(RequestedAction::Halt) => ", and asks that the operation ends",
+        Some(RequestedAction::Halt) => " (halt requested)",
         None => "",
     };
     let mut text = line(event, &format!("{status}{halt}"));
@@ -66,7 +67,7 @@ pub(super) fn result(event: &Event, result: &HookResult) -> String {
     text
 }
 
-/// What an event came to.
+/// Formats an event and its outcome as one row.
 pub(super) fn line(event: &Event, outcome: &str) -> String {
     let subject = event.subject();
     format!("  {:<20} {subject:<24} {outcome}\n", event.hook.configured())

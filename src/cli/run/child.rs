@@ -1,4 +1,4 @@
-//! The command: its start, the signals that it gets, and its end.
+//! Runs the command and forwards signals to it.
 
 use std::io;
 use std::process::{Command, ExitStatus};
@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use super::pipe::Pipe;
 
-/// How long after a signal another of its kind is the same one. Nobody presses a key twice in that time.
+/// Identical signals within this interval are duplicates. It is shorter than two key presses.
 const AT_ONCE: Duration = Duration::from_millis(100);
 
-/// How a command has ended.
+/// The command's exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ended {
     /// With this exit code.
@@ -19,7 +19,7 @@ pub(super) enum Ended {
 }
 
 impl Ended {
-    /// The exit code as shells have it.
+    /// The exit code, following shell conventions.
     pub(super) fn code(self) -> u8 {
         match self {
             Self::With(code) => code,
@@ -32,15 +32,15 @@ impl Ended {
         if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
             return Self::By(signal);
         }
-        // What does not fit into a byte is a failure all the same.
+        // A code above 255 is still a failure.
         Self::With(status.code().map_or(1, |code| u8::try_from(code).unwrap_or(1)))
     }
 }
 
-/// Runs the command to its end. `interrupted` is called when this process is told to stop.
+/// Runs the command to completion. Calls `interrupted` when this process receives a signal.
 ///
 /// # Errors
-/// It cannot be started.
+/// The command cannot be started.
 pub(super) async fn run(
     mut command: Command,
     mut pipe: Option<Pipe>,
@@ -53,7 +53,7 @@ pub(super) async fn run(
     let is_alone = stand_alone(&mut command);
     let mut command = tokio::process::Command::from(command);
     let mut child = command.spawn()?;
-    // It holds the end of the pipe that is written to; when only the child has it, reading ends with the child.
+    // Close this process's write end of the pipe, so that the reader sees EOF when the child exits.
     drop(command);
     if let Some(pipe) = &pipe {
         pipe.copy()?;
@@ -74,14 +74,14 @@ pub(super) async fn run(
     Ok(Ended::of(status))
 }
 
-/// Whether a signal belongs to one that was just passed on: `timeout` sends one to this process, and another to all of its group.
+/// Detects a duplicate signal. `timeout` signals both this process and its process group.
 fn is_same(passed_on: Option<(Signal, Instant)>, signal: Signal) -> bool {
     passed_on.is_some_and(|(last, at)| last.number == signal.number && at.elapsed() < AT_ONCE)
 }
 
-/// Puts the command into a group of its own where no terminal is, and says whether it is in one. Who ends a job there often sends a
-/// signal to all of its group (`timeout` does), and what we pass on would be the second: at that Terraform gives up at once, and
-/// what it was about to store is lost. At a terminal it must stay in our group to read from it.
+/// Without a terminal, gives the command its own process group and returns `true`. Tools such as `timeout` signal the whole
+/// group, and a forwarded second signal would make Terraform exit without saving state. With a terminal, the command must
+/// stay in this group to read input.
 #[cfg(unix)]
 fn stand_alone(command: &mut Command) -> bool {
     let is_alone = std::fs::File::open("/dev/tty").is_err();
@@ -96,12 +96,12 @@ fn stand_alone(_: &mut Command) -> bool {
     false
 }
 
-/// A signal that this process got.
+/// A received signal.
 #[derive(Clone, Copy, Debug)]
 #[cfg_attr(not(unix), allow(dead_code))]
 struct Signal {
     number: i32,
-    /// Whether a key sends it, at a terminal: to everybody who works in it.
+    /// Whether a terminal sends this signal to the whole foreground group on a key press.
     is_of_a_key: bool,
 }
 
@@ -111,7 +111,7 @@ impl Signal {
         let child = child.and_then(|id| i32::try_from(id).ok()).and_then(rustix::process::Pid::from_raw);
         let signal = rustix::process::Signal::from_named_raw(self.number);
         let (Some(child), Some(signal)) = (child, signal) else { return };
-        // It may have ended at the same moment.
+        // The child may have just exited.
         let _ = match (self.is_of_a_key, is_alone) {
             (true, false) => Ok(()),
             (true, true) => rustix::process::kill_process_group(child, signal),
@@ -119,12 +119,12 @@ impl Signal {
         };
     }
 
-    /// A console tells everybody in it.
+    /// The console signals every attached process.
     #[cfg(not(unix))]
     fn pass_on(self, _: Option<u32>, _: bool) {}
 }
 
-/// The signals that are passed on; none of a kind that is ignored, since `nohup` and shells start so what is to outlive them.
+/// The signals to forward. Signals that `nohup` or a shell has set to ignored stay ignored.
 #[cfg(unix)]
 pub(super) struct Signals {
     interrupt: Option<tokio::signal::unix::Signal>,
@@ -154,18 +154,18 @@ impl Signals {
 
 /// Whether this process was started with a signal ignored.
 #[cfg(unix)]
-// `unsafe` for `sigaction`: no library asks what is done with a signal without changing it.
+// `sigaction` is unsafe, and no library reads a signal's disposition without changing it.
 #[allow(unsafe_code)]
 fn is_ignored(number: i32) -> bool {
     let mut now = std::mem::MaybeUninit::<libc::sigaction>::zeroed();
-    // SAFETY: without a new action it only writes the present one, as a whole, to where it is told. All bits zero are an action.
+    // SAFETY: with a null new action, `sigaction` only writes to `now`. A zeroed `sigaction` is valid.
     unsafe {
         libc::sigaction(number, std::ptr::null(), now.as_mut_ptr()) == 0
             && now.assume_init().sa_sigaction == libc::SIG_IGN
     }
 }
 
-/// The next signal of a kind; never one of a kind that is ignored.
+/// Waits for the next signal. Never completes if the signal is ignored.
 #[cfg(unix)]
 async fn received(signals: &mut Option<tokio::signal::unix::Signal>) {
     match signals {

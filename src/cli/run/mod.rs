@@ -1,5 +1,5 @@
-//! `denobridge run -- terraform apply`: a command with one set of integrations for all of it, instead of one for each provider
-//! process. The command has our standard streams, so that it asks and shows what it always does.
+//! `denobridge run -- terraform apply`: runs a command with one set of integrations shared by all its providers. The command
+//! inherits stdio, so prompts and output work as usual.
 
 mod child;
 mod pipe;
@@ -24,8 +24,7 @@ use child::{Ended, Signals};
 use pipe::Pipe;
 use search::SearchError;
 
-/// The exit code when nothing was started since the configuration is wrong: that of other programs that start one, such as `env`
-/// and `timeout`. A plan has others for changes and for errors.
+/// The exit code for a setup error, as in `env` and `timeout`. It is distinct from a plan's exit codes.
 pub(super) const NOT_STARTED: u8 = 125;
 
 /// The exit code of shells when a program cannot be run.
@@ -34,16 +33,16 @@ const NOT_RUN: u8 = 126;
 /// The exit code of shells when there is no such program.
 const NO_PROGRAM: u8 = 127;
 
-/// What a plan with `-detailed-exitcode` ends with that has changes, which is a success.
+/// The exit code of a successful `plan -detailed-exitcode` that has changes.
 const HAS_CHANGES: u8 = 2;
 
 /// Arguments of `denobridge run`.
 #[derive(Debug, Args)]
 pub struct Arguments {
-    /// The configuration of integrations; without it, the one that would be in force where the command works.
+    /// The integration configuration file. Defaults to DENOBRIDGE_INTEGRATIONS or the nearest discovered file.
     #[arg(long, value_name = "FILE")]
     integrations: Option<PathBuf>,
-    /// The command with its arguments, after `--`: terraform, tofu or pulumi, or a script that calls them.
+    /// The command to run, after `--`: terraform, tofu, pulumi, or a script that calls them.
     #[arg(required = true, last = true, value_name = "COMMAND")]
     command: Vec<OsString>,
 }
@@ -55,16 +54,16 @@ enum RunError {
     Search(#[from] SearchError),
     #[error("{0}")]
     Configuration(#[from] ConfigurationErrors),
-    #[error("the folder that the processes of a run share: {0}")]
+    #[error("failed to set up the run directory: {0}")]
     Folder(std::io::Error),
-    #[error("what the command says cannot be read: {0}")]
+    #[error("failed to capture the command's output: {0}")]
     Pipe(std::io::Error),
-    #[error("cannot run {}: {reason}", program.to_string_lossy())]
+    #[error("failed to run {}: {reason}", program.to_string_lossy())]
     Program { program: OsString, reason: std::io::Error },
 }
 
-/// Runs the command. The exit code is the command's; 128 and the signal's number if a signal has ended it; 1 if it has succeeded
-/// and a hard integration refuses what has come of it; 125 if it was not started.
+/// Runs the command and returns its exit code. Returns 128 plus the signal number if it was killed, 1 if it succeeded but a
+/// hard integration rejected the result, and 125 if it was not started.
 pub async fn run(arguments: Arguments) -> ExitCode {
     match wrapped(arguments).await {
         Ok(code) => ExitCode::from(code),
@@ -108,7 +107,7 @@ async fn in_folder(
     };
     let wrapper = Wrapper::start_with_report(options, report).await.map_err(RunError::Folder)?;
     let mut started = std::process::Command::new(program);
-    // Providers need not look for the file, nor be allowed to find it.
+    // Pass the file explicitly, so that providers do not depend on discovery.
     started.args(arguments).env(RUN_VARIABLE, folder.path()).env(VARIABLE, file);
     let ended = supervise(&wrapper, started, pipe).await;
     let is_refused = wrapper.finish().await;
@@ -143,26 +142,27 @@ async fn supervise(
     Ok(Some(ended))
 }
 
-/// The exit code of all of it.
+/// The final exit code.
 fn code(ended: Ended, is_refused: bool) -> u8 {
     let Ended::With(code) = ended else { return ended.code() };
     if is_refused && (code == 0 || code == HAS_CHANGES) {
         show(&format!(
-            "denobridge run: the command has ended with {code}; this is 1, since a hard integration says no (see above)"
+            "denobridge run: exiting with code 1 instead of {code} because a hard integration rejected the run \
+             (see above)"
         ));
         return 1;
     }
     code
 }
 
-/// Shows what integrations say at the end of a stage.
+/// Prints a diagnostic from the end of a stage.
 fn tell(said: &Diagnostic) {
     let word = if said.severity == Severity::Error { "error" } else { "warning" };
     let detail: String = said.detail.lines().map(|line| format!("\n  {line}")).collect();
     show(&format!("{word}: {}{detail}", said.summary));
 }
 
-/// Writes a line to standard error. That nobody can read it changes nothing of what integrations have decided.
+/// Writes a line to stderr. A write error must not affect policy enforcement.
 fn show(line: &str) {
     let _ = writeln!(std::io::stderr(), "{line}");
 }

@@ -1,8 +1,7 @@
-//! The standard output of a command that writes what it does as lines of JSON: copied on byte by byte as it comes, and read.
+//! Forwards a command's JSON output unchanged and parses it.
 //!
-//! What the command has written can be had at any moment, not only when it happens to be read: Terraform says that it begins with
-//! an object before it calls the provider, so whoever is asked about that call finds it in the pipe. That needs reading without
-//! waiting, so elsewhere than on Unix nothing is read, and standard output is the command's own.
+//! Terraform prints a start event before it calls a provider, so a hook can drain the pipe to find that event. This requires
+//! non-blocking reads and works only on Unix. Elsewhere, the command inherits stdout.
 
 use std::io;
 use std::process::Command;
@@ -23,10 +22,10 @@ mod unix {
 
     use super::*;
 
-    /// How much is read at once.
+    /// The size of the read buffer.
     const CHUNK: usize = 64 << 10;
 
-    /// Longer lines are passed on and not understood.
+    /// Longer lines are forwarded but not parsed.
     const LONGEST: usize = 16 << 20;
 
     /// The output of a command.
@@ -39,13 +38,13 @@ mod unix {
 
     #[derive(Default)]
     struct State {
-        /// A line of which the end has not come yet.
+        /// The current incomplete line.
         line: Vec<u8>,
         /// Whether the line is too long.
         is_lost: bool,
-        /// Whether nobody reads what we copy. The command goes on all the same: it may be in the middle of an apply.
+        /// Whether writing to stdout failed. The command continues, because it may be applying changes.
         is_unheard: bool,
-        /// Whether nothing comes any more.
+        /// Whether the pipe is closed.
         is_over: bool,
     }
 
@@ -58,25 +57,25 @@ mod unix {
             Ok(Some(Self { reader: Arc::new(reader), writer: Some(writer), stream, state }))
         }
 
-        /// What is read, and how to read all that there is by now.
+        /// The parsed output, and a callback that drains the pipe.
         pub(in super::super) fn source(&self) -> Source {
             let (reader, stream, state) = (Arc::clone(&self.reader), Arc::clone(&self.stream), Arc::clone(&self.state));
             (Arc::clone(&self.stream), Arc::new(move || read_all(&reader, &stream, &state)))
         }
 
-        /// Makes it the standard output of the command.
+        /// Connects the command's stdout to the pipe.
         pub(in super::super) fn given_to(&mut self, command: &mut Command) {
             if let Some(writer) = self.writer.take() {
                 command.stdout(writer);
             }
         }
 
-        /// Copies what the command writes as it comes, until it ends, on a thread of its own.
+        /// Spawns a thread that forwards output until EOF.
         pub(in super::super) fn copy(&self) -> io::Result<()> {
             let (reader, state, (_, read)) = (Arc::clone(&self.reader), Arc::clone(&self.state), self.source());
             let copy = move || {
                 while !state.lock().unwrap_or_else(PoisonError::into_inner).is_over {
-                    // Whatever it says, reading says it better.
+                    // The read that follows detects any error.
                     let _ = poll(&mut [PollFd::new(&*reader, PollFlags::IN)], None);
                     read();
                 }
@@ -85,7 +84,7 @@ mod unix {
         }
     }
 
-    /// Copies and reads what there is.
+    /// Forwards and parses the available output.
     fn read_all(mut reader: &PipeReader, stream: &Stream, state: &Mutex<State>) {
         let mut state = state.lock().unwrap_or_else(PoisonError::into_inner);
         let mut chunk = vec![0; CHUNK];
@@ -124,24 +123,24 @@ mod unix {
     }
 }
 
-/// Nothing is read.
+/// A stub for platforms without non-blocking pipes.
 #[cfg(not(unix))]
 pub(super) struct Pipe;
 
 #[cfg(not(unix))]
 impl Pipe {
-    /// There is none.
+    /// Always returns `None`.
     #[allow(clippy::unnecessary_wraps)]
     pub(super) fn new() -> io::Result<Option<Self>> {
         Ok(None)
     }
 
-    /// What is read.
+    /// An empty source.
     pub(super) fn source(&self) -> Source {
         (Arc::default(), Arc::new(|| {}))
     }
 
-    /// The output is the command's own.
+    /// Leaves stdout inherited.
     pub(super) fn given_to(&mut self, _: &mut Command) {}
 
     /// Nothing is copied.

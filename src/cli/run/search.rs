@@ -1,4 +1,4 @@
-//! Which configuration is in force where a command works.
+//! Locates the configuration file for a command's working directory.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -6,25 +6,29 @@ use std::path::{Path, PathBuf};
 use denobridge_integrations::configuration::{Discovery, GATE, Search, SeveralFiles, VARIABLE};
 use thiserror::Error;
 
-/// Why there is none.
+/// The reason no configuration file can be used.
 #[derive(Debug, Error)]
 pub(super) enum SearchError {
-    /// One was found that nobody named.
+    /// A file was discovered, but discovery is not enabled.
     #[error(
-        "{} is not used since nobody has named it: name it with --integrations or in {VARIABLE}, or set {GATE}=1 if files that \
-         are found may start programs",
+        "found {}, but automatically discovered files are not trusted to start programs\n\
+         hint: select the file with `--integrations` or {VARIABLE}, or set {GATE}=1 to trust discovered files",
         .0.display()
     )]
     Gated(PathBuf),
-    /// There is none anywhere.
+    /// No file was found.
     #[error(
-        "there is no configuration of integrations: {VARIABLE} names none, and there is no integrations.toml, .json or .hcl in {} or \
-         above it, or in your configuration directory. Name one with --integrations, or run the command itself if there is to be none",
+        "no integrations.toml, .json or .hcl file found in {}, its parent directories or the user configuration \
+         directory\n\
+         hint: select a file with `--integrations` or {VARIABLE}, or run the command without `denobridge run`",
         .0.display()
     )]
     Nothing(PathBuf),
-    /// It is said that there is none.
-    #[error("{VARIABLE} is empty, so there are no integrations: unset it, or run the command itself")]
+    /// The environment disables integrations.
+    #[error(
+        "integrations are disabled because {VARIABLE} is empty\n\
+     hint: unset the variable, or run the command without `denobridge run`"
+    )]
     SwitchedOff,
     #[error(transparent)]
     Several(#[from] SeveralFiles),
@@ -62,10 +66,10 @@ fn tool(words: &[String]) -> Option<String> {
     program.file_stem().map(|name| name.to_string_lossy().into_owned())
 }
 
-/// The folder that the command is told to work in: Terraform's `-chdir=DIR`, Pulumi's `-C DIR` and `--cwd DIR`.
+/// The directory from Terraform's `-chdir=DIR`, or Pulumi's `-C DIR` or `--cwd DIR`.
 fn directory_of(words: &[String]) -> Option<&str> {
     match tool(words)?.as_str() {
-        // Terraform takes it before its subcommand only.
+        // Terraform accepts the flag only before the subcommand.
         "terraform" | "tofu" => words
             .iter()
             .skip(1)
@@ -81,7 +85,7 @@ fn directory_of(words: &[String]) -> Option<&str> {
     }
 }
 
-/// Whether the command writes what it does as lines of JSON on its standard output: Terraform with `-json`.
+/// Whether the command streams JSON events to stdout, as Terraform does with `-json`.
 pub(super) fn writes_events(words: &[String]) -> bool {
     let has_json =
         || words.iter().any(|word| matches!(word.as_str(), "-json" | "--json" | "-json=true" | "--json=true"));

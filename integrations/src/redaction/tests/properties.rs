@@ -1,4 +1,4 @@
-//! No secret leaves, whatever the schema and the value.
+//! Property tests: no secret is sent, for any schema and value.
 
 use denobridge_core::mask;
 use denobridge_core::schema::{AttributeType, NestedObject};

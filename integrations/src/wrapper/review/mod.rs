@@ -14,7 +14,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use super::operation::{Operation, Peer};
+use super::operation::{Peer, RunStages};
 use super::server::Tell;
 use super::stream::Located;
 use super::wire::Ask;
@@ -34,7 +34,7 @@ const DIRECT_HOST: &str = "command";
 /// The saved plans of one run.
 pub(super) struct Reviews {
     engine: Arc<Engine>,
-    operation: Arc<Operation>,
+    operation: Arc<RunStages>,
     tell: Tell,
     /// The run's own command, if it uses a plan file.
     direct: OnceLock<PlanCommand>,
@@ -52,7 +52,7 @@ struct Scripted {
 }
 
 impl Reviews {
-    pub(super) fn new(engine: Arc<Engine>, operation: Arc<Operation>, tell: Tell) -> Self {
+    pub(super) fn new(engine: Arc<Engine>, operation: Arc<RunStages>, tell: Tell) -> Self {
         let (direct, scripted, applying, interruption) = Default::default();
         Self { engine, operation, tell, direct, scripted, applying, interruption }
     }

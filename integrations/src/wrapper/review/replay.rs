@@ -11,7 +11,7 @@ use crate::engine::{Engine, Label, Question, Who};
 use crate::protocol::{self, Event, Host, HostKind, InstanceEvent, Phase, Provider, Resource, Run, Stage};
 use crate::redaction::{self, Known, View};
 use crate::saved_plan::{Change, PlanCommand, SavedPlan, Usage};
-use crate::wrapper::operation::{Operation, Peer};
+use crate::wrapper::operation::{Peer, RunStages};
 use crate::wrapper::wire::StageAsk;
 
 /// How many resources are checked concurrently: Terraform's default parallelism.
@@ -19,7 +19,7 @@ const PARALLELISM: usize = 10;
 
 pub(super) struct Replay<'a> {
     engine: &'a Engine,
-    operation: &'a Operation,
+    operation: &'a RunStages,
     plan: &'a SavedPlan,
     run: Run,
     host: Host,
@@ -36,7 +36,7 @@ struct Params<'a> {
 impl<'a> Replay<'a> {
     pub(super) fn new(
         engine: &'a Engine,
-        operation: &'a Operation,
+        operation: &'a RunStages,
         command: &PlanCommand,
         plan: &'a SavedPlan,
     ) -> Self {

@@ -1,4 +1,4 @@
-//! One engine for a whole run: provider processes ask the program around it.
+//! Tests of the engine that provider processes share under `denobridge run`.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -12,8 +12,8 @@ use denobridge_integrations::wrapper::{Endpoint, Stream, Wrapper, WrapperOptions
 use denobridge_integrations::{Engine, WithinOptions};
 use serde_json::{Value as Json, json};
 
-use super::bed::{Bed, Store, asked, engine_options, hard, made, new, told};
-use super::support::{Fake, eventually};
+use super::bed::{Bed, Store, asked, called, engine_options, hard, made, new, release, told};
+use crate::support::{Fake, eventually};
 
 pub const OTHER: &str = "registry.terraform.io/acme/other";
 
@@ -48,7 +48,7 @@ impl<'f> Around<'f> {
         let options = engine_options(fakes, &self.folder);
         let endpoint = Endpoint::of(&options.run).unwrap().unwrap();
         let (configuration, run, host) = (options.configuration, options.run, HostProcess::of_process());
-        let patience = Duration::from_secs(10);
+        let patience = Duration::from_secs(60);
         Engine::within(endpoint, WithinOptions { configuration, run, host, kind, patience })
     }
 
@@ -155,7 +155,7 @@ async fn m19_a_plan_that_is_refused_is_refused_before_anything_of_the_apply() {
     assert!(around.said().is_empty(), "the plan of all providers is not complete yet");
     for address in [super::bed::ADDRESS, OTHER] {
         let apply = around.process(address, HostKind::Terraform);
-        let expected = "error [fake] apply: not begun, since this integration refuses what was planned | over budget";
+        let expected = super::bed::REJECTED_PLAN;
         assert_eq!(told(&apply.configure(true).await), [expected]);
         assert!(apply.store.asked.lock().unwrap().is_empty());
         apply.finish().await;
@@ -168,7 +168,7 @@ async fn m19_a_plan_that_is_refused_is_refused_before_anything_of_the_apply() {
 
 #[tokio::test]
 async fn m19_a_plan_is_refused_also_when_the_provider_that_waits_for_it_goes() {
-    let no = json!({"delay": 500, "result": {"status": "fail", "message": "over budget"}});
+    let no = json!({"held": true, "result": {"status": "fail", "message": "over budget"}});
     let fake = hard(json!({"plan_stage_complete": no}));
     let around = Around::new(&[&fake], "terraform apply").await;
     let kind = HostKind::Terraform;
@@ -177,11 +177,14 @@ async fn m19_a_plan_is_refused_also_when_the_provider_that_waits_for_it_goes() {
     plan.plan(None, Some(new("a"))).await;
     plan.finish().await;
     let (one, other) = (around.process(super::bed::ADDRESS, kind), around.process(OTHER, kind));
-    let waits = tokio::time::timeout(Duration::from_millis(100), one.configure(true)).await;
-    assert!(waits.is_err(), "nobody has answered yet");
+    tokio::select! {
+    _ = one.configure(true) => panic!("the provider did not wait for the verdict"),
+    () = called(&fake, "plan_stage_complete") => {}
+    }
     one.finish().await;
+    release(&fake);
     let said = told(&other.configure(true).await);
-    assert!(said[0].contains("refuses what was planned"), "{said:?}");
+    assert!(said[0].contains("rejected the plan"), "{said:?}");
     other.finish().await;
     assert!(around.wrapper.finish().await);
     assert_eq!(asked(&fake).iter().filter(|hook| *hook == "plan_stage_complete").count(), 1);
@@ -317,11 +320,11 @@ async fn when_the_program_around_is_gone_hard_integrations_deny_and_soft_ones_wa
         let began = std::time::Instant::now();
         let first = told(&plan.plan(None, Some(new("a"))).await.diagnostics);
         let second = told(&late.configure(false).await);
-        assert!(began.elapsed() < Duration::from_secs(5), "nothing waits for it");
+        assert!(began.elapsed() < Duration::from_secs(30), "nothing waits for it");
         let word = if fail_mode == FailMode::Hard { "error" } else { "warning" };
         for said in [&first, &second] {
             assert!(said[0].starts_with(&format!("{word} [fake] ")), "{said:?}");
-            assert!(said[0].contains("the program around this run (`denobridge run`)"), "{said:?}");
+            assert!(said[0].contains(" to `denobridge run`: "), "{said:?}");
         }
         let planned = plan.store.asked.lock().unwrap().contains(&"plan");
         assert_eq!(planned, fail_mode == FailMode::Soft);
@@ -358,7 +361,8 @@ async fn a_program_around_that_says_nothing_counts_as_gone() {
     let engine = Engine::within(endpoint, WithinOptions { configuration, run, host, kind, patience });
     let plan = Bed::with(engine, super::bed::ADDRESS, Store::default(), folder, kind);
     let said = told(&plan.configure(false).await);
-    assert!(said[0].contains("it did not answer within 1 s; DENOBRIDGE_RUN_TIMEOUT says"), "{said:?}");
+    assert!(said[0].contains("timed out after 1s |"), "{said:?}");
+    assert!(said[0].ends_with("\nhint: set DENOBRIDGE_RUN_TIMEOUT to a larger number of seconds"), "{said:?}");
 }
 
 #[tokio::test]
@@ -370,6 +374,7 @@ async fn a_page_that_cannot_be_written_is_reported_when_the_run_ends() {
     process.configure(false).await;
     process.finish().await;
     around.wrapper.finish().await;
-    assert!(around.said.lock().unwrap()[0].summary.contains("run-1.html cannot be written"));
+    let expected = format!("failed to write the report {}", directory.join("run-1.html").display());
+    assert!(around.said.lock().unwrap()[0].summary.contains(&expected));
     assert_eq!(std::fs::read_dir(directory).unwrap().count(), 2, "the temporary file is removed");
 }

@@ -1,13 +1,8 @@
-//! What integrations are asked about a provider, and what becomes of what they say, with real processes.
-// clippy does not see that helpers are part of tests.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
-#![cfg(unix)]
+//! Tests hook events and their effects with real integration processes.
 
 mod bed;
 mod fail_closed;
 mod secrets;
-#[path = "../support/mod.rs"]
-mod support;
 mod wrapper;
 
 use std::sync::Arc;
@@ -16,13 +11,14 @@ use denobridge_core::call::PulumiMethod;
 use denobridge_core::cty::Value;
 use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostics, DynamicValue, Provider};
+use denobridge_integrations::Hook;
 use denobridge_integrations::configuration::{FailMode, Program, Values};
 use denobridge_integrations::protocol::HostKind;
 use denobridge_integrations::run::RunFolder;
 use serde_json::{Value as Json, json};
 
-use bed::{Bed, Store, asked, hard, made, new, pulumi_call, pulumi_call_of, told, ty};
-use support::Fake;
+use crate::support::Fake;
+use bed::{Bed, Store, asked, called, hard, made, new, pulumi_call, pulumi_call_of, release, told, ty};
 
 #[tokio::test]
 async fn m15_m16_m17_m18_every_procedure_is_asked_about_before_and_after_with_what_it_does() {
@@ -119,7 +115,7 @@ async fn m20_m41_what_has_failed_is_told_with_what_the_provider_said_without_sec
     bed.apply(None, Some(new("a"))).await;
     bed.finish().await;
     let after = fake.received().into_iter().find(|line| line["method"] == "post_apply_resource").unwrap();
-    let expected = json!([{"severity": "error", "summary": "no room", "detail": "for (sensitive)", "attribute": ""}]);
+    let expected = json!([{"severity": "error", "summary": "disk full", "detail": "for (sensitive)", "attribute": ""}]);
     assert_eq!(after["params"]["diagnostics"], expected);
     let end = fake.received().into_iter().find(|line| line["method"] == "apply_stage_complete").unwrap();
     assert_eq!(end["params"]["summary"], "1 failed");
@@ -173,7 +169,7 @@ async fn m27_after_a_halt_nothing_further_begins_in_the_run() {
     bed.configure(true).await;
     bed.apply(None, Some(new("a"))).await;
     let halted = bed.apply(None, Some(new("b"))).await;
-    let expected = "error [fake] store_thing b: not begun, since this integration has halted the run | It said: stop";
+    let expected = "error [fake] store_thing b: skipped because this integration halted the run | Reason: stop";
     assert_eq!(told(&halted.diagnostics), [expected]);
     // Another provider of the same run, which has not heard of that integration.
     let neighbour = Bed::of(&[&other], Store::default(), Arc::clone(&bed.folder));
@@ -257,7 +253,7 @@ async fn a_refused_plan_binds_the_apply_of_the_same_run() {
     plan.plan(None, Some(new("a"))).await;
     plan.finish().await;
     let apply = Bed::of(&[&fake], Store::default(), Arc::clone(&plan.folder));
-    let expected = "error [fake] apply: not begun, since this integration refuses what was planned | over budget";
+    let expected = bed::REJECTED_PLAN;
     assert_eq!(told(&apply.configure(true).await), [expected]);
     assert!(apply.store.asked.lock().unwrap().is_empty());
     apply.finish().await;
@@ -332,17 +328,17 @@ async fn m10_m31_what_does_not_answer_is_a_warning_once_or_an_error_always() {
     let bed = Bed::new(&[&soft]);
     let first = told(&bed.plan(None, Some(new("a"))).await.diagnostics);
     assert!(
-        first.len() == 1 && first[0].starts_with("warning [fake] store_thing a: no answer to pre-plan:"),
+        first.len() == 1 && first[0].starts_with("warning [fake] store_thing a: pre-plan hook failed:"),
         "{first:?}"
     );
-    assert!(first[0].ends_with("goes on without it."), "{first:?}");
+    assert!(first[0].ends_with("continues because the integration's fail_mode is \"soft\"."), "{first:?}");
     assert_eq!(bed.plan(None, Some(new("b"))).await.diagnostics, Diagnostics::new());
     assert_eq!(*bed.store.asked.lock().unwrap(), ["plan", "plan"]);
     let bed = Bed::new(&[&hard]);
     for name in ["a", "b"] {
         let denied = told(&bed.plan(None, Some(new(name))).await.diagnostics);
         assert!(
-            denied[0].starts_with(&format!("error [fake] store_thing {name}: no answer to pre-plan:")),
+            denied[0].starts_with(&format!("error [fake] store_thing {name}: pre-plan hook failed:")),
             "{denied:?}"
         );
     }
@@ -354,12 +350,13 @@ async fn m31_a_silent_integration_is_a_warning_or_an_error_at_each_call() {
     let silent = json!({"pre_apply_resource": {"silent": true}, "post_apply_resource": {"silent": true}});
     for (mut fake, word) in [(Fake::new(silent.clone()), "warning"), (Fake::new(silent), "error")] {
         fake = fake.timeout(300);
+        fake.integration.hooks = Some([Hook::PreApply, Hook::PostApply].into());
         fake.integration.fail_mode = if word == "error" { FailMode::Hard } else { FailMode::Soft };
         let bed = Bed::new(&[&fake]);
         bed.configure(true).await;
         let told = told(&bed.apply(None, Some(new("a"))).await.diagnostics);
-        let expected = format!("{word} [fake] store_thing a: no answer to pre-apply: ");
-        assert!(told[0].starts_with(&expected) && told[0].contains("0.3 s"), "{told:?}");
+        let expected = format!("{word} [fake] store_thing a: pre-apply hook failed: ");
+        assert!(told[0].starts_with(&expected) && told[0].contains("0.3s"), "{told:?}");
         assert_eq!(bed.store.asked.lock().unwrap().contains(&"apply"), word == "warning");
         bed.finish().await;
     }
@@ -368,7 +365,8 @@ async fn m31_a_silent_integration_is_a_warning_or_an_error_at_each_call() {
 #[tokio::test]
 async fn m31_one_that_is_always_late_is_told_and_then_told_to_be_left_out_once() {
     let silent = json!({"pre_plan_resource": {"silent": true}, "post_plan_resource": {"silent": true}});
-    let fake = Fake::new(silent).timeout(300);
+    let mut fake = Fake::new(silent).timeout(300);
+    fake.integration.hooks = Some([Hook::PrePlan, Hook::PostPlan].into());
     let bed = Bed::new(&[&fake]);
     bed.configure(false).await;
     let mut said = Vec::new();
@@ -376,22 +374,27 @@ async fn m31_one_that_is_always_late_is_told_and_then_told_to_be_left_out_once()
         said.extend(told(&bed.plan(None, Some(new(name))).await.diagnostics));
     }
     // Before and after the first plan, and before the second.
-    let late = |line: &String| line.contains("_plan_resource` within 0.3 s");
+    let late = |line: &String| line.contains("_plan_resource` timed out after 0.3s");
     assert!(said.len() == 4 && said[..3].iter().all(late), "{said:?}");
-    assert!(said[3].contains("store_thing b") && said[3].contains("is not asked any more in this run"), "{said:?}");
+    assert!(said[3].contains("store_thing b") && said[3].contains("is disabled for the rest of this run"), "{said:?}");
     bed.finish().await;
 }
 
 #[tokio::test]
 async fn m30_integrations_take_as_long_as_the_slowest_of_them() {
-    let slow = json!({"pre_plan_resource": {"delay": 1000}});
+    let slow = json!({"pre_plan_resource": {"held": true}});
     let fakes = [Fake::new(slow.clone()), Fake::new(slow.clone()), Fake::new(slow)];
     let bed = Bed::new(&fakes.each_ref());
     bed.configure(false).await;
-    let began = std::time::Instant::now();
-    bed.plan(None, Some(new("a"))).await;
-    // One after the other they would take three seconds.
-    assert!(began.elapsed() < std::time::Duration::from_millis(2500), "{:?}", began.elapsed());
+    // Sequential calls would never reach the second integration.
+    let release_together = async {
+        for fake in &fakes {
+            called(fake, "pre_plan_resource").await;
+        }
+        fakes.iter().for_each(release);
+    };
+    let (response, ()) = tokio::join!(bed.plan(None, Some(new("a"))), release_together);
+    assert_eq!(response.diagnostics, Diagnostics::new());
     bed.finish().await;
 }
 
@@ -529,7 +532,7 @@ async fn m41_what_an_integration_with_full_values_says_has_no_known_secret() {
         proposed_new_state: new("a").into(),
         ..Default::default()
     };
-    let log = Arc::new(support::Log::default());
+    let log = Arc::new(crate::support::Log::default());
     let call = Call::new().with_log(Arc::clone(&log) as _);
     let answer = bed.provider.plan_resource_change(&call, request).await.unwrap();
     bed.finish().await;
@@ -554,7 +557,8 @@ async fn m42_who_sees_no_values_sees_no_id() {
 
 #[tokio::test]
 async fn m14_an_interrupt_waits_for_no_integration_longer_than_a_shutdown_may_take() {
-    let fake = hard(json!({"pre_apply_resource": {"silent": true}})).timeout(600_000);
+    let mut fake = hard(json!({"pre_apply_resource": {"silent": true}})).timeout(600_000);
+    fake.limits.grace = std::time::Duration::from_millis(300);
     let bed = Bed::new(&[&fake]);
     bed.configure(true).await;
     let interrupt = async {
@@ -564,8 +568,7 @@ async fn m14_an_interrupt_waits_for_no_integration_longer_than_a_shutdown_may_ta
         bed.provider.stop_provider(&Call::new(), StopProviderRequest {}).await.ok();
     };
     let (answer, ()) = tokio::join!(bed.apply(None, Some(new("a"))), interrupt);
-    let expected =
-        "error store_thing a: not begun, since the run was interrupted before all integrations had answered | ";
+    let expected = "error store_thing a: skipped because the run was interrupted before all integrations responded | ";
     assert_eq!(told(&answer.diagnostics), [expected]);
     assert_eq!(*bed.store.asked.lock().unwrap(), ["configure"]);
     bed.finish().await;

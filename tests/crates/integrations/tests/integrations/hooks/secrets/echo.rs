@@ -11,7 +11,7 @@ use denobridge_integrations::Integrated;
 use denobridge_integrations::redaction::SHORTEST;
 use futures::StreamExt as _;
 
-use crate::bed::Bed;
+use crate::hooks::bed::Bed;
 
 pub const TYPE: &str = "echo_thing";
 

@@ -1,10 +1,5 @@
-//! One integration as a real process: its life, and what becomes of its faults. Tests are named after the items of
+//! The lifecycle and failure handling of a real integration process. Tests are named after the items of
 //! `docs/integrations/CHECKLIST.md`.
-// clippy does not see that helpers are part of tests.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
-#![cfg(unix)]
-
-mod support;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +11,7 @@ use denobridge_integrations::process::{Failure, Limits};
 use denobridge_integrations::protocol::{Action, Filter, ShutdownReason, Status};
 use serde_json::{Value as Json, json};
 
-use support::{FAKE, Fake, eventually, lives};
+use crate::support::{FAKE, Fake, eventually, lives};
 
 fn params() -> Arc<str> {
     r#"{"resource":{"type":"time_static"}}"#.into()
@@ -52,10 +47,7 @@ async fn m09_it_is_asked_at_hooks_that_are_configured_subscribed_and_available()
     for hook in Hook::ALL {
         assert_eq!(client.wants(*hook, None, None).await, Ok(*hook == Hook::PrePlan), "{hook}");
     }
-    assert_eq!(
-        client.take_remarks(),
-        ["the integration subscribes to hooks that this program does not know: `pre-destroy`. It is not asked there"]
-    );
+    assert_eq!(client.take_remarks(), ["ignoring subscriptions to unknown hooks: `pre-destroy`"]);
     assert_eq!(client.take_remarks(), Vec::<String>::new());
     let without = Fake::new(json!({"initialize": {"result": result}}));
     assert_eq!(without.client().wants(Hook::PostPlan, None, None).await, Ok(true), "all that it subscribed to");
@@ -134,7 +126,7 @@ async fn m12_it_is_told_that_it_is_over_and_ends_with_what_it_has_started() {
     assert_eq!(fake.received().last().unwrap()["params"], json!({"reason": "interrupted"}));
     // It holds the streams open.
     eventually("what it has started is gone, too", || !lives(fake.processes()[0])).await;
-    assert!(fake.log.has("has ended (exit status: 0)"), "{:?}", fake.log.lines());
+    assert!(fake.log.has("exited (exit status: 0)"), "{:?}", fake.log.lines());
     assert_eq!(plan(&client).await, Err(Failure::ShutDown));
     client.shutdown(ShutdownReason::Complete).await;
     assert_eq!(fake.methods(), ["started", "initialize", "pre_plan_resource", "shutdown"]);
@@ -151,11 +143,14 @@ async fn m12_one_that_refuses_to_end_is_asked_and_then_killed() {
         let behaviour = words[1].clone();
         *words = ["sh", "-c", &format!("{trap}exec \"$0\" \"$1\""), FAKE, &behaviour].map(str::to_owned).into();
         fake.limits = limits.clone();
+        if how == "SIGTERM" {
+            fake.limits.termination = Duration::from_secs(30);
+        }
         let client = fake.client();
         plan(&client).await.unwrap();
         client.shutdown(ShutdownReason::Complete).await;
         assert!(!lives(fake.processes()[0]));
-        let expected = if how == "SIGTERM" { "(signal: 15 (SIGTERM))" } else { "did not end when it was asked to" };
+        let expected = if how == "SIGTERM" { "(signal: 15 (SIGTERM))" } else { "ignored SIGTERM" };
         assert!(fake.log.has(expected), "{:?}", fake.log.lines());
     }
 }
@@ -188,17 +183,16 @@ async fn m31_a_late_answer_is_discarded_and_the_next_call_gets_its_own() {
     let failure = plan(&client).await.unwrap_err();
     assert_eq!(
         failure.to_string(),
-        "the integration did not answer `pre_plan_resource` within 1 s. Its `timeout` says how long it may take"
+        "`pre_plan_resource` timed out after 1s\nhint: increase the integration's `timeout`"
     );
     assert_eq!(plan(&client).await, Ok(Status::Warn));
-    eventually("it answers late", || fake.log.has("answered call 2 when nobody waited for it any more")).await;
+    eventually("it answers late", || fake.log.has("ignoring late response to request 2")).await;
     assert_eq!(plan(&client).await, Ok(Status::Warn));
     let cancel = fake.received().into_iter().find(|line| line["method"] == "cancel").unwrap();
     assert_eq!(cancel, json!({"jsonrpc": "2.0", "method": "cancel", "params": {"id": 2}}));
 }
 
-/// A line that is no message before the answer to `initialize` is told as what it is, whether it comes before the call was
-/// written or behind it, and whatever comes after it.
+/// Stray output before the `initialize` response is reported whether it precedes or follows the request.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn m33_what_is_written_before_the_first_answer_is_told_as_what_it_is() {
     let answers = format!("echo ready; read a; echo '{READY}'; exec cat > /dev/null");
@@ -207,10 +201,9 @@ async fn m33_what_is_written_before_the_first_answer_is_told_as_what_it_is() {
     {
         for round in 0..10 {
             let mut fake = Fake::new(json!({})).timeout(300);
-            fake.limits.start = Duration::from_secs(5);
             fake.integration.program = Program::Command(["sh", "-c", script].map(str::to_owned).into());
             let failure = fake.client().start().await.unwrap_err().to_string();
-            assert!(failure.ends_with("what belongs to standard error: ready"), "{script} ({round}): {failure}");
+            assert!(failure.ends_with("(use stderr for logging): ready"), "{script} ({round}): {failure}");
         }
     }
 }
@@ -230,8 +223,8 @@ async fn m31_a_soft_integration_that_is_always_late_is_not_asked_any_more() {
     assert!(told.is_lasting());
     assert_eq!(
         told.to_string(),
-        "the integration is not asked any more in this run: the integration did not answer 2 calls in a row within 0.1 s \
-         each. Its `timeout` says how long it may take, its `give_up_after` how often it may take longer"
+        "the integration is disabled for the rest of this run: 2 consecutive calls timed out after 0.1s each\n\
+         hint: increase the integration's `timeout` or `give_up_after`"
     );
     assert_eq!(client.call(Hook::PreApply, &params()).await.unwrap_err(), told, "at no hook");
     let asked = fake.methods().iter().filter(|method| *method == "pre_plan_resource").count();
@@ -241,7 +234,7 @@ async fn m31_a_soft_integration_that_is_always_late_is_not_asked_any_more() {
     assert_eq!(fake.methods().last().unwrap(), "shutdown", "it is told that it is over, as any other");
     assert!(!lives(fake.processes()[0]));
 
-    // Whoever answers in between goes on, and so do hard ones and those of whom the file says so.
+    // An integration stays enabled if it responds in between, is hard, or sets `give_up_after = 0`.
     let now_and_then = json!({"pre_plan_resource": [{"silent": true}, {}, {"silent": true}, {}]});
     let mut patient = Fake::new(silent.clone()).timeout(100);
     patient.integration.give_up_after = 0;
@@ -263,14 +256,17 @@ async fn m31_a_soft_integration_that_is_always_late_is_not_asked_any_more() {
 async fn m31_a_call_that_its_caller_gives_up_is_cancelled() {
     let fake = Fake::new(json!({"pre_plan_resource": {"silent": true}}));
     let client = fake.client();
-    let call = tokio::time::timeout(Duration::from_millis(300), plan(&client)).await;
-    assert!(call.is_err());
+    tokio::select! {
+        result = plan(&client) => panic!("unexpected response: {result:?}"),
+        () = eventually("the request arrives", || fake.methods().len() == 3) => {}
+    }
     eventually("it is told", || fake.methods().contains(&"cancel".to_owned())).await;
 }
 
 #[tokio::test]
 async fn m31_one_that_does_not_read_holds_up_nobody_beyond_the_limit() {
     let mut fake = Fake::new(json!({"pre_plan_resource": {"stop_reading": true}})).timeout(200);
+    fake.limits.grace = Duration::from_millis(100);
     fake.integration.give_up_after = 0;
     let client = fake.client();
     let large: Arc<str> = format!("{{\"x\":\"{}\"}}", "x".repeat(1 << 20)).into();
@@ -351,14 +347,14 @@ async fn m33_one_that_writes_an_oversize_line_is_started_again() {
     fake.limits.line = 100_000;
     let client = fake.client();
     let failure = plan(&client).await.unwrap_err();
-    assert!(failure.to_string().contains("a line of more than 100000 bytes, which begins with xxx"), "{failure}");
+    assert!(failure.to_string().contains("line exceeds the limit of 100000 bytes: xxx"), "{failure}");
     assert_eq!(plan(&client).await, Ok(Status::Pass));
     assert_eq!(fake.processes().len(), 2);
     let long: Arc<str> = "x".repeat(100_000).into();
     let failure = client.call(Hook::PrePlan, &long).await.unwrap_err();
     assert_eq!(
         failure.to_string(),
-        "`pre_plan_resource` was not sent: it takes 100083 bytes, and a line may have 100000"
+        "failed to send `pre_plan_resource`: the request is 100083 bytes, but the limit is 100000"
     );
 }
 
@@ -368,7 +364,7 @@ async fn m33_one_that_floods_standard_output_is_ended() {
     let fake = Fake::new(json!({"pre_plan_resource": [{"flood": flood}, {}]}));
     let client = fake.client();
     assert!(matches!(plan(&client).await, Err(Failure::Protocol { .. })));
-    eventually("it is ended", || fake.log.has("was ended since it wrote too many lines that are no messages")).await;
+    eventually("it is ended", || fake.log.has("was killed because it sent too many invalid messages")).await;
     assert_eq!(plan(&client).await, Ok(Status::Pass));
     assert_eq!(fake.processes().len(), 2);
 }
@@ -417,9 +413,7 @@ async fn m34_a_hook_that_it_does_not_know_after_all_is_dropped() {
     assert_eq!(client.wants(Hook::PreApply, None, None).await, Ok(true));
     assert_eq!(
         client.take_remarks(),
-        [
-            "the integration subscribed to `pre-plan` and does not know `pre_plan_resource`. It is not asked there any more"
-        ]
+        ["skipping hook `pre-plan`: the integration subscribes to it but does not implement `pre_plan_resource`"]
     );
 }
 
@@ -442,8 +436,12 @@ async fn m35_two_thousand_calls_at_once_have_sixteen_places() {
 
 #[tokio::test]
 async fn m30_answers_may_come_in_any_order() {
-    let slow = json!({"delay": 1000, "result": {"status": "fail"}});
-    let fake = Fake::new(json!({"pre_plan_resource": slow, "pre_apply_resource": {"result": {"status": "warn"}}}));
+    // The first request only receives its response after a third request, which follows the second response.
+    let respond = |id, status| format!("echo '{}'", json!({"id": id, "result": {"status": status}}));
+    let (first, second, third) = (respond(2, "fail"), respond(3, "warn"), respond(4, "pass"));
+    let script = format!("read a; echo '{READY}'; read a; read a; {second}; read a; {first}; {third}; read a");
+    let mut fake = Fake::new(json!({}));
+    fake.integration.program = Program::Command(vec!["sh".into(), "-c".into(), script]);
     let client = fake.client();
     client.wants(Hook::PrePlan, None, None).await.unwrap();
     let order = std::sync::Mutex::new(Vec::new());
@@ -454,7 +452,11 @@ async fn m30_answers_may_come_in_any_order() {
             order.lock().unwrap().push(status);
         }
     };
-    futures::future::join(one(Hook::PrePlan), one(Hook::PreApply)).await;
+    futures::future::join(one(Hook::PrePlan), async {
+        one(Hook::PreApply).await;
+        plan(&client).await.unwrap();
+    })
+    .await;
     assert_eq!(*order.lock().unwrap(), [Status::Warn, Status::Fail]);
 }
 
@@ -502,7 +504,7 @@ async fn m33_random_lines_neither_stop_nor_break_anything() {
         fake.limits.grace = Duration::from_millis(100);
         let client = fake.client();
         for _ in 0..3 {
-            // Whatever comes of it, it comes.
+            // Any result is acceptable, as long as the call returns.
             let _ = plan(&client).await;
         }
         client.shutdown(ShutdownReason::Complete).await;
@@ -511,6 +513,18 @@ async fn m33_random_lines_neither_stop_nor_break_anything() {
 
 /// An answer to `initialize`.
 const READY: &str = r#"{"id":1,"result":{"name":"x","version":"1","subscribed_hooks":["pre-plan"]}}"#;
+
+#[tokio::test]
+async fn closing_stdin_or_stdout_kills_the_integration() {
+    for steps in [format!("exec <&-; echo '{READY}'"), format!("echo '{READY}'; read a; exec >&-")] {
+        let mut fake = Fake::new(json!({}));
+        fake.limits.restarts = 0;
+        fake.integration.program =
+            Program::Command(vec!["sh".into(), "-c".into(), format!("read a; {steps}; sleep 60")]);
+        let failure = plan(&fake.client()).await.unwrap_err().to_string();
+        assert!(failure.contains("was killed because it closed stdin or stdout"), "{failure}");
+    }
+}
 
 #[tokio::test]
 async fn unknown_members_are_ignored() {

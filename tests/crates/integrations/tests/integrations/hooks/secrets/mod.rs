@@ -9,9 +9,9 @@ use denobridge_integrations::configuration::Values;
 use denobridge_integrations::protocol::HostKind;
 use serde_json::{Value as Json, json};
 
-use crate::bed::{ADDRESS, Bed, new};
+use crate::hooks::bed::{ADDRESS, Bed, new};
+use crate::hooks::wrapper::{Around, OTHER};
 use crate::support::Fake;
-use crate::wrapper::{Around, OTHER};
 use echo::{Procedure, object};
 
 const KEY: &str = "-----BEGIN KEY-----\nMIIcanary0123456789\n-----END KEY-----\n";

@@ -5,7 +5,7 @@ use denobridge_integrations::configuration::Values;
 use serde_json::{Value as Json, json};
 
 use super::bed::{Bed, hard, made, new, told};
-use super::support::Fake;
+use crate::support::Fake;
 
 /// The behaviour of an integration that subscribes to `hooks` and does not implement `pre-apply`.
 fn subscribing(hooks: &[&str], filter: &Json) -> Json {

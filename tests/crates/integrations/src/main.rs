@@ -1,4 +1,4 @@
-//! For tests only: an integration that does as it is told, above all what an integration must not do.
+//! A scriptable integration for tests, which can also violate the protocol.
 //!
 //! ```sh
 //! fake-integration '{"on": {"pre_plan_resource": {"result": {"status": "fail", "message": "no"}}}}'
@@ -24,6 +24,7 @@
 //! | `die` | ends with this exit code |
 //! | `stop_reading` | `true`: does nothing more for ten minutes |
 //! | `silent` | `true`: gives no answer |
+//! | `held` | `true`: blocks until the file `release` exists in the working directory |
 //! | `delay` | waits so many milliseconds; goes on reading, so that answers come out of order |
 //! | `line` | writes this text in the place of an answer; `$id` stands for the call's id |
 //! | `id` | answers with this id (any JSON) instead of the call's |
@@ -133,6 +134,9 @@ fn act(message: Json, step: &Json) {
     }
     if message.get("id").is_none() || step["silent"] == true {
         return;
+    }
+    while step["held"] == true && !std::path::Path::new("release").exists() {
+        thread::sleep(Duration::from_millis(5));
     }
     MOST.fetch_max(IN_FLIGHT.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
     match number("delay") {

@@ -1,4 +1,4 @@
-//! A provider that keeps things in memory of nobody, and a host with integrations around it.
+//! A stub provider and a test host that wraps it with integrations.
 
 use std::sync::{Arc, Mutex};
 
@@ -15,7 +15,7 @@ use denobridge_integrations::run::{HostProcess, RunFolder};
 use denobridge_integrations::{Engine, EngineOptions, Hooks, HooksOptions, Integrated};
 use serde_json::Value as Json;
 
-use super::support::{Fake, TestLauncher};
+use crate::support::{Fake, TestLauncher};
 
 pub const ADDRESS: &str = "registry.terraform.io/acme/store";
 
@@ -132,7 +132,7 @@ impl Provider for Store {
     ) -> Result<ApplyResourceChangeResponse, CallError> {
         self.note("apply");
         if self.broken {
-            let diagnostics = Diagnostic::error("no room", "for hunter2-hunter2").into();
+            let diagnostics = Diagnostic::error("disk full", "for hunter2-hunter2").into();
             return Ok(ApplyResourceChangeResponse { diagnostics, ..Default::default() });
         }
         let planned = request.planned_state.decode(&ty()).unwrap();
@@ -164,11 +164,27 @@ pub fn engine_options(fakes: &[&Fake], folder: &tempfile::TempDir) -> EngineOpti
             report: Some(folder.path().join("report")),
         },
         launcher: Arc::new(TestLauncher),
-        limits: Limits { grace: std::time::Duration::from_millis(300), ..Limits::default() },
+        limits: fakes.first().map_or_else(Limits::default, |fake| fake.limits.clone()),
         version: "0.1.0".into(),
         run: RunFolder::at(folder.path().join("run"), "run-1").unwrap(),
     }
 }
+
+/// Waits until `fake` has received a call to `method`.
+pub async fn called(fake: &Fake, method: &str) {
+    let is_called =
+        || std::fs::read_to_string(fake.record()).is_ok_and(|text| text.contains(&format!(r#""method":"{method}""#)));
+    crate::support::eventually(method, is_called).await;
+}
+
+/// Lets a `held` fake respond.
+pub fn release(fake: &Fake) {
+    std::fs::write(fake.integration.directory.join("release"), "").unwrap();
+}
+
+/// The ConfigureProvider error after the fake integration rejects a plan.
+pub const REJECTED_PLAN: &str = "error [fake] apply: blocked because this integration rejected the plan | over budget\n\n\
+    If Terraform also reports \"Invalid provider configuration\", this error is the cause.";
 
 /// A host with a provider about which integrations are asked.
 pub struct Bed {

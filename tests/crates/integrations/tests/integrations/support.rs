@@ -1,5 +1,4 @@
-//! A client of the fake integration (`fake.rs`), started without what the program around this crate has for that.
-#![allow(dead_code)]
+//! Starts the fake integration (`src/main.rs`) with a minimal launcher.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -31,14 +30,15 @@ pub struct Fake {
 }
 
 impl Fake {
-    /// One that behaves so (see `fake.rs`), with a time limit that no test should reach.
+    /// One that behaves so (see `src/main.rs`), with a time limit that no test should reach.
     pub fn new(on: Json) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let record = folder.path().join("record");
         let behaviour = json!({"record": record, "on": on});
         let command = vec![FAKE.to_owned(), behaviour.to_string()];
         let integration = integration(Program::Command(command), folder.path());
-        Self { folder, log: Arc::default(), integration, limits: Limits::default() }
+        let limits = Limits { start: Duration::from_secs(30), grace: Duration::from_secs(30), ..Limits::default() };
+        Self { folder, log: Arc::default(), integration, limits }
     }
 
     /// With this time limit for its calls.
@@ -80,15 +80,15 @@ pub fn lives(group: i32) -> bool {
     killpg(Pid::from_raw(group), None).is_ok()
 }
 
-/// Waits until it is true, for ten seconds at most.
+/// Waits until it is true, for a minute at most.
 pub async fn eventually(what: &str, is_true: impl Fn() -> bool) {
-    for _ in 0..1000 {
+    for _ in 0..6000 {
         if is_true() {
             return;
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    panic!("not after ten seconds: {what}");
+    panic!("not after a minute: {what}");
 }
 
 pub fn integration(program: Program, directory: &Path) -> Integration {

@@ -12,9 +12,9 @@ use serde_json::json;
 
 use super::echo::{self, Procedure, object};
 use super::outputs;
-use crate::bed::{ADDRESS, Bed, asked};
+use crate::hooks::bed::{ADDRESS, Bed, asked};
+use crate::hooks::wrapper::Around;
 use crate::support::Fake;
-use crate::wrapper::Around;
 
 /// The first character of every secret. Nothing else contains it, so even a one-byte leak is detected.
 const CANARY: char = '^';

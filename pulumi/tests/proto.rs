@@ -2,8 +2,7 @@
 // Helpers of tests may stop at the first wrong thing, as tests may.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-#[path = "../../proto/testdata/facts.rs"]
-mod facts;
+use denobridge_test_fixtures::facts;
 
 #[test]
 fn pulumi_protocol_matches_the_record() {

@@ -2,12 +2,12 @@
 // Helpers of tests may stop at the first wrong thing, as tests may.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-#[path = "../../proto/testdata/facts.rs"]
-mod facts;
 #[path = "../src/proto/shared.rs"]
 mod shared;
 
 use std::collections::BTreeSet;
+
+use denobridge_test_fixtures::facts;
 
 const FILES: [&str; 1] = ["tfplugin6/tfplugin6.proto"];
 

@@ -1,4 +1,4 @@
-//! What the Go bridge said on other occasions.
+//! Comparisons with the Go bridge's golden files.
 
 use denobridge_sdk_gen::unparameterized;
 use serde_json::Value;

@@ -9,7 +9,7 @@ use denobridge_sdk_gen::{
 };
 use serde_json::json;
 
-use crate::odd_names::{component, options, provider};
+use denobridge_test_fixtures::odd_names::{component, options, provider};
 
 fn settings(schema: &ProviderSchema) -> Arc<ObjectNames> {
     Arc::clone(&generate_bridged(schema, &options()).expect("a package").names.provider)

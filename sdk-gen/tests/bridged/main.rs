@@ -1,4 +1,4 @@
-//! Foreign providers: what the Go dynamic bridge made of real ones is compared with what we make.
+//! Compares packages for real providers with those of the Go dynamic bridge.
 
 // Helpers of tests panic on recordings that cannot be read; the lint lets only the tests themselves do so.
 #![allow(clippy::expect_used, clippy::panic)]
@@ -6,8 +6,5 @@
 mod difference;
 mod goldens;
 mod identifiers;
-mod odd_names;
 mod pairs;
-mod recorded;
 mod repairs;
-mod wire;

@@ -5,7 +5,7 @@ use denobridge_sdk_gen::{Repair, Repairs};
 use serde_json::Value;
 
 use crate::difference::differences;
-use crate::recorded::{PROVIDERS, package, recorded};
+use denobridge_test_fixtures::recorded::{PROVIDERS, package, recorded};
 
 fn expected(name: &str) -> Value {
     serde_json::from_slice(&recorded(name, "pulumi-schema.json")).expect("a recorded schema")

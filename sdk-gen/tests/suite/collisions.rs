@@ -1,4 +1,4 @@
-//! What is refused, and in which words.
+//! Errors for invalid and colliding names.
 
 use std::sync::Arc;
 
@@ -24,32 +24,47 @@ fn named(name: &str, pulumi: Option<&str>, script: Option<&str>) -> Attribute {
 #[test]
 fn two_attributes_with_one_name() {
     let schema = acme(vec![optional("sha_256", Type::String), optional("sha256", Type::String)], vec![]);
-    insta::assert_snapshot!(refusal(&schema), @r#"resource acme_thing: "sha256" and "sha_256" would both be called "sha256" in Pulumi programs; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(&schema), @r#"
+    resource acme_thing: "sha256" and "sha_256" both map to the name "sha256" in Pulumi programs
+    hint: rename one of them
+    "#);
 }
 
 #[test]
 fn names_that_differ_in_case_only() {
     let schema = acme(vec![optional("foo_bar", Type::String), optional("foobar", Type::String)], vec![]);
-    insta::assert_snapshot!(refusal(&schema), @r#"resource acme_thing: "foo_bar" and "foobar" would both be called "foobar" in Pulumi programs; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(&schema), @r#"
+    resource acme_thing: "foo_bar" and "foobar" both map to the name "foobar" in Pulumi programs
+    hint: rename one of them
+    "#);
 }
 
 #[test]
 fn two_script_names() {
     let schema = acme(vec![named("first", None, Some("same")), named("second", None, Some("same"))], vec![]);
-    insta::assert_snapshot!(refusal(&schema), @r#"resource acme_thing: "first" and "second" would both be called "same" in scripts; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(&schema), @r#"
+    resource acme_thing: "first" and "second" both map to the name "same" in scripts
+    hint: rename one of them
+    "#);
 }
 
 #[test]
 fn an_attribute_and_a_block() {
     let schema = acme(vec![optional("rule", Type::String)], vec![block("rule", Nesting::List, vec![])]);
-    insta::assert_snapshot!(refusal(&schema), @r#"resource acme_thing: "rule" and "rule" would both be called "rule" in Terraform; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(&schema), @r#"
+    resource acme_thing: "rule" and "rule" both map to the name "rule" in Terraform
+    hint: rename one of them
+    "#);
 }
 
 #[test]
 fn deep_inside() {
     let inner = Type::object([("a_b", Type::String), ("a__b", Type::String)]);
     let schema = acme(vec![], vec![block("rule", Nesting::List, vec![optional("items", Type::list(inner))])]);
-    insta::assert_snapshot!(refusal(&schema), @r#"resource acme_thing, rule.items.*: "a__b" and "a_b" would both be called "aB" in Pulumi programs; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(&schema), @r#"
+    resource acme_thing, rule.items.*: "a__b" and "a_b" both map to the name "aB" in Pulumi programs
+    hint: rename one of them
+    "#);
 }
 
 #[test]
@@ -64,41 +79,62 @@ fn a_name_of_its_own_resolves_a_collision() {
 
 #[test]
 fn reserved_names_asked_for() {
-    insta::assert_snapshot!(refusal(&acme(vec![named("a", Some("urn"), None)], vec![])), @r#"resource acme_thing: "a" cannot be called "urn" in Pulumi programs, the name is reserved; choose another"#);
+    insta::assert_snapshot!(refusal(&acme(vec![named("a", Some("urn"), None)], vec![])), @r#"
+    resource acme_thing: "a" maps to "urn", which is a reserved name in Pulumi
+    hint: choose another name
+    "#);
     let nested = Attribute::nested("outer", Nesting::Single, vec![named("a", Some("pulumi"), None)]);
-    insta::assert_snapshot!(refusal(&acme(vec![nested], vec![])), @r#"resource acme_thing, outer: "a" cannot be called "pulumi" in Pulumi programs, the name is reserved; choose another"#);
+    insta::assert_snapshot!(refusal(&acme(vec![nested], vec![])), @r#"
+    resource acme_thing, outer: "a" maps to "pulumi", which is a reserved name in Pulumi
+    hint: choose another name
+    "#);
 }
 
 #[test]
 fn a_renamed_reserved_name_can_collide_too() {
     let schema = acme(vec![optional("urn", Type::String), optional("urn_value", Type::String)], vec![]);
-    insta::assert_snapshot!(refusal(&schema), @r#"resource acme_thing: "urn" and "urn_value" would both be called "urnValue" in Pulumi programs; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(&schema), @r#"
+    resource acme_thing: "urn" and "urn_value" both map to the name "urnValue" in Pulumi programs
+    hint: rename one of them
+    "#);
 }
 
 #[test]
 fn names_that_pulumi_does_not_allow() {
-    insta::assert_snapshot!(refusal(&acme(vec![optional("_1", Type::String)], vec![])), @r#"resource acme_thing: "_1" cannot be called "_1" in Pulumi programs: it needs at least one ASCII letter; choose another name"#);
-    insta::assert_snapshot!(refusal(&acme(vec![optional("__meta", Type::String)], vec![])), @r#"resource acme_thing: "__meta" cannot be called "__meta" in Pulumi programs: names that start with two underscores hold the engine's and the provider's own records; choose another name"#);
-    insta::assert_snapshot!(refusal(&acme(vec![named("a", Some("a b"), None)], vec![])), @r#"resource acme_thing: "a" cannot be called "a b" in Pulumi programs: it contains a space or a character that cannot be printed; choose another name"#);
+    insta::assert_snapshot!(refusal(&acme(vec![optional("_1", Type::String)], vec![])), @r#"
+    resource acme_thing: invalid Pulumi name "_1" for "_1": names must contain at least one ASCII letter
+    hint: choose another name
+    "#);
+    insta::assert_snapshot!(refusal(&acme(vec![optional("__meta", Type::String)], vec![])), @r#"
+    resource acme_thing: invalid Pulumi name "__meta" for "__meta": names that start with two underscores are reserved for engine and provider metadata
+    hint: choose another name
+    "#);
+    insta::assert_snapshot!(refusal(&acme(vec![named("a", Some("a b"), None)], vec![])), @r#"
+    resource acme_thing: invalid Pulumi name "a b" for "a": names must not contain whitespace or control characters
+    hint: choose another name
+    "#);
 }
 
 #[test]
 fn resources_whose_tokens_differ_in_case_only() {
     let resources = ["acme_web_server", "acme_webserver"].map(|name| (name.into(), schema(vec![], vec![]))).into();
     let schema = ProviderSchema { resources, ..ProviderSchema::default() };
-    insta::assert_snapshot!(refusal(&schema), @r#"the resource acme_web_server and the resource acme_webserver would both have the Pulumi token "acme:index:Webserver"; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(&schema), @r#"
+    the resource acme_web_server and the resource acme_webserver both map to the Pulumi token "acme:index:Webserver"
+    hint: rename one of them
+    "#);
 }
 
 #[test]
 fn invalid_resource_names() {
     let cases = [
-        ("acme_3des", r#"cannot be called "3des" in Pulumi: it has to start with an ASCII letter"#),
-        ("acme_größe", r#"cannot be called "Größe" in Pulumi: only ASCII letters, digits and underscores are allowed"#),
+        ("acme_3des", r#""3des" for resource "acme_3des": names must start with an ASCII letter"#),
+        ("acme_größe", r#""Größe" for resource "acme_größe": only ASCII letters, digits and underscores are allowed"#),
     ];
     for (name, expected) in cases {
         let schema =
             ProviderSchema { resources: [(name.into(), schema(vec![], vec![]))].into(), ..ProviderSchema::default() };
-        let expected = format!("the resource {name:?} {expected}; give it a name in the package options");
+        let expected = format!("invalid Pulumi name {expected}\nhint: set another name in the package options");
         assert_eq!(refusal(&schema), expected);
         let mut options = acme_options();
         options.component_names.insert((ComponentKind::Resource, name.to_owned()), "Other".to_owned());
@@ -117,7 +153,10 @@ fn types_of_two_resources_with_one_token() {
         .into(),
         ..ProviderSchema::default()
     };
-    insta::assert_snapshot!(refusal(&schema), @r#"resource acme_foo, bar_baz and resource acme_foo_bar, baz would both have the Pulumi token "acme:index:FooBarBaz"; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(&schema), @r#"
+    resource acme_foo, bar_baz and resource acme_foo_bar, baz both map to the Pulumi token "acme:index:FooBarBaz"
+    hint: rename one of them
+    "#);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Components that are not resources: what they are in a package, and what they are called.
+//! Schemas and names of components other than resources.
 
 use std::sync::Arc;
 
@@ -164,14 +164,20 @@ fn arguments_go_by_position_where_languages_can_say_so() {
 fn a_data_source_and_a_function_with_one_name() {
     let mut provider = every_kind();
     provider.functions.insert("get_zone".into(), signature(vec![], Type::String));
-    insta::assert_snapshot!(refusal(&provider), @r#"the data source acme_zone and the function get_zone would both have the Pulumi token "acme:index:getZone"; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(&provider), @r#"
+    the data source acme_zone and the function get_zone both map to the Pulumi token "acme:index:getZone"
+    hint: rename one of them
+    "#);
 }
 
 #[test]
 fn an_action_and_a_resource_with_one_name() {
     let mut provider = every_kind();
     provider.resources.insert("acme_restart_action".into(), schema(vec![], vec![]));
-    insta::assert_snapshot!(refusal(&provider), @r#"the resource acme_restart_action and the action acme_restart would both have the Pulumi token "acme:index:RestartAction"; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(&provider), @r#"
+    the resource acme_restart_action and the action acme_restart both map to the Pulumi token "acme:index:RestartAction"
+    hint: rename one of them
+    "#);
 }
 
 #[test]
@@ -179,5 +185,8 @@ fn two_parameters_with_one_name() {
     let mut provider = every_kind();
     let twice = signature(vec![parameter("a_b", Type::String), parameter("ab", Type::String)], Type::String);
     provider.functions.insert("twice".into(), twice);
-    insta::assert_snapshot!(refusal(&provider), @r#"function twice: "a_b" and "ab" would both be called "ab" in Pulumi programs; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(&provider), @r#"
+    function twice: "a_b" and "ab" both map to the name "ab" in Pulumi programs
+    hint: rename one of them
+    "#);
 }

@@ -8,8 +8,8 @@ use denobridge_core::schema::{Annotations, Attribute, Description, FunctionSigna
 use denobridge_sdk_gen::{ComponentKind, Package, generate};
 use serde_json::Value;
 
-use crate::golden;
 use crate::support::{acme, acme_options, optional, schema};
+use denobridge_test_fixtures::golden;
 
 fn golden_packages() -> Vec<Package> {
     let named = golden::WORDS.into_iter().filter(|word| *word != "pulumi").map(golden::named);
@@ -208,8 +208,14 @@ fn components_that_sdks_have_already_are_renamed() {
 #[test]
 fn components_called_like_a_class_of_another_are_refused() {
     let refusal = |schema| generate(&schema, &acme_options()).unwrap_err().to_string();
-    insta::assert_snapshot!(refusal(components(&["bucket", "bucket_args"], &[])), @r#"the resource acme_bucket and the resource acme_bucket_args would both have the class "BucketArgs" in generated SDKs; give one of them a name of its own"#);
-    insta::assert_snapshot!(refusal(components(&["parse_result"], &["parse"])), @r#"the resource acme_parse_result and the function parse would both have the class "ParseResult" in generated SDKs; give one of them a name of its own"#);
+    insta::assert_snapshot!(refusal(components(&["bucket", "bucket_args"], &[])), @r#"
+    the resource acme_bucket and the resource acme_bucket_args both map to the class "BucketArgs" in generated SDKs
+    hint: rename one of them
+    "#);
+    insta::assert_snapshot!(refusal(components(&["parse_result"], &["parse"])), @r#"
+    the resource acme_parse_result and the function parse both map to the class "ParseResult" in generated SDKs
+    hint: rename one of them
+    "#);
 }
 
 #[test]
@@ -218,5 +224,5 @@ fn packages_that_a_language_cannot_call_by_their_name() {
     assert_eq!(language("urn")["csharp"]["namespaces"]["urn"], "UrnPackage");
     assert_eq!(language("import")["go"]["importBasePath"], "example.com/pulumi-import/sdk/go/importpackage");
     assert_eq!(language("self")["csharp"].get("namespaces"), None);
-    insta::assert_snapshot!(golden::named("pulumi").unwrap_err(), @r#"a Pulumi package cannot be called "pulumi": the name is reserved"#);
+    insta::assert_snapshot!(golden::named("pulumi").unwrap_err(), @r#"invalid Pulumi package name "pulumi": the name is reserved"#);
 }

@@ -1,4 +1,4 @@
-//! The tables, both ways.
+//! Name table lookups in both directions.
 
 use std::sync::Arc;
 
@@ -182,12 +182,12 @@ fn a_terraform_path_ends_where_pulumi_has_no_form_for_it() {
 fn pulumi_paths_that_lead_nowhere() {
     let names = nested();
     let refusal = |path: &str| names.to_terraform(&path.parse().unwrap()).unwrap_err().to_string();
-    insta::assert_snapshot!(refusal("my_rule"), @r#"there is no property "my_rule" at the top level"#);
-    insta::assert_snapshot!(refusal("myRule[0].ports"), @r#"there is no property "ports" at `myRule[0]`"#);
-    insta::assert_snapshot!(refusal("myRule.byName"), @"`myRule` is an array, which has no part byName");
-    insta::assert_snapshot!(refusal("myRule[*].byName"), @"the path goes through a `*` at `myRule`");
-    insta::assert_snapshot!(refusal("myRule[0].byName.a.portNumber[\"b c\"]"), @r#"`myRule[0].byName.a.portNumber` is a number, which has no part ["b c"]"#);
-    insta::assert_snapshot!(refusal("[0]"), @"the top level is an object, which has no part [0]");
+    insta::assert_snapshot!(refusal("my_rule"), @r#"unknown property "my_rule" at the top level"#);
+    insta::assert_snapshot!(refusal("myRule[0].ports"), @r#"unknown property "ports" at `myRule[0]`"#);
+    insta::assert_snapshot!(refusal("myRule.byName"), @"cannot access byName: `myRule` is an array");
+    insta::assert_snapshot!(refusal("myRule[*].byName"), @"unexpected wildcard `*` at `myRule`");
+    insta::assert_snapshot!(refusal("myRule[0].byName.a.portNumber[\"b c\"]"), @r#"cannot access ["b c"]: `myRule[0].byName.a.portNumber` is a number"#);
+    insta::assert_snapshot!(refusal("[0]"), @"cannot access [0]: the top level is an object");
 }
 
 /// Names as Terraform allows them, without leading underscores.

@@ -1,4 +1,4 @@
-//! The package schema that comes out.
+//! Tests of generated package schemas.
 
 use std::sync::Arc;
 
@@ -183,9 +183,9 @@ fn enum_values_must_fit_the_attribute() {
             annotated(optional("level", Type::Number), Annotations { enum_values: values, ..Annotations::default() });
         generate(&acme(vec![attribute], vec![]), &acme_options()).unwrap_err().to_string()
     };
-    insta::assert_snapshot!(with_values(vec![Value::number(1), Value::string("2")]), @"resource acme_thing, level: the allowed values are not usable: value 2 is not a number");
-    insta::assert_snapshot!(with_values(vec![Value::null(Type::Number)]), @"resource acme_thing, level: the allowed values are not usable: value 1 is null or unknown");
-    insta::assert_snapshot!(with_values(vec![Value::number(7), Value::number(7)]), @"resource acme_thing, level: the allowed values are not usable: value 2 is given twice");
+    insta::assert_snapshot!(with_values(vec![Value::number(1), Value::string("2")]), @"resource acme_thing, level: invalid enum: value 2 is not a number");
+    insta::assert_snapshot!(with_values(vec![Value::null(Type::Number)]), @"resource acme_thing, level: invalid enum: value 1 is null or unknown");
+    insta::assert_snapshot!(with_values(vec![Value::number(7), Value::number(7)]), @"resource acme_thing, level: invalid enum: value 2 is a duplicate");
 }
 
 #[test]

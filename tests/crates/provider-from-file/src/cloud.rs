@@ -1,5 +1,4 @@
-//! What is outside of the provider: a folder that holds a file for each object and counter, so that the steps of a case can
-//! look at objects, change them and take them away.
+//! The simulated cloud: a directory with one file per object and counter, which a case can read, edit or delete.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -14,10 +13,10 @@ use serde_json::Value as Json;
 use crate::format::Condition;
 use crate::schema::parse_value;
 
-/// The folder, and how often each operation of this process was called.
+/// The directory, and this process's call count for each operation.
 #[derive(Default)]
 pub struct Cloud {
-    /// Without a folder nothing is kept, and objects are what states say.
+    /// Without a directory nothing is stored, and reads return the prior state.
     folder: Option<PathBuf>,
     counters: Mutex<BTreeMap<String, usize>>,
     calls: Mutex<BTreeMap<String, usize>>,
@@ -29,7 +28,7 @@ impl Cloud {
         Self { folder, ..Self::default() }
     }
 
-    /// Whether objects are kept.
+    /// Whether objects are stored.
     pub fn keeps(&self) -> bool {
         self.folder.is_some()
     }
@@ -47,7 +46,7 @@ impl Cloud {
         }
     }
 
-    /// Keeps an object.
+    /// Stores an object.
     ///
     /// # Errors
     /// Its file cannot be written.

@@ -1,4 +1,4 @@
-//! What goes wrong outside of any answer.
+//! Injects process and transport faults.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -13,24 +13,24 @@ use denobridge_terraform::WireStatus;
 use crate::cloud::Cloud;
 use crate::format::{Fault, FaultSpec};
 
-/// The faults of the file, around the provider.
+/// A layer that injects the configured faults.
 pub struct Faulty {
-    /// The provider inside.
+    /// The wrapped provider.
     pub inner: Arc<dyn Provider>,
-    /// What goes wrong and when.
+    /// The configured faults.
     pub faults: Arc<Faults>,
 }
 
-/// What goes wrong and when.
+/// The configured faults.
 pub struct Faults {
-    /// In order; the first one whose condition is met happens.
+    /// The first fault whose condition matches is injected.
     pub specs: Vec<FaultSpec>,
-    /// Where conditions look.
+    /// The cloud in which conditions are evaluated.
     pub cloud: Arc<Cloud>,
 }
 
 impl Faults {
-    /// The fault of this call, of those that `which` takes.
+    /// The fault for this call, among those that `which` accepts.
     fn of(&self, procedure: &str, operation: &str, which: impl Fn(&Fault) -> bool) -> Option<&Fault> {
         let call = self.cloud.call(&format!("{operation} {procedure}"));
         let nothing = Value::null(Type::Dynamic);
@@ -40,7 +40,7 @@ impl Faults {
         self.specs.iter().find(found).map(|spec| &spec.then)
     }
 
-    /// The status of gRPC to send in place of an answer to a procedure, whichever protocol spells its name.
+    /// The gRPC status to return for a procedure, given its name in either protocol.
     pub fn status(&self, procedure: &str) -> Option<WireStatus> {
         let procedure = match procedure {
             "GetSchema" => "GetProviderSchema",
@@ -58,7 +58,7 @@ impl Faults {
     }
 }
 
-/// Ends the process as a Go program that panics does.
+/// Exits like a Go program that panics.
 pub fn panic(text: &str) -> ! {
     eprintln!(
         "panic: {text}\n\ngoroutine 1 [running]:\nmain.crash()\n\tprovider/main.go:42 +0x1d\nmain.main()\n\tprovider/main.go:7 +0x25"
@@ -90,11 +90,11 @@ impl Around for Faulty {
     }
 }
 
-/// A layer that answers with nothing where the file says so.
+/// A layer that returns empty responses where configured.
 pub struct Empty {
-    /// The provider inside.
+    /// The wrapped provider.
     pub inner: Arc<dyn Provider>,
-    /// What goes wrong and when.
+    /// The configured faults.
     pub faults: Arc<Faults>,
 }
 

@@ -1,11 +1,11 @@
-//! For tests only: a Terraform provider whose schema and replies come from a JSON file. `tests/providers/README.md` says
-//! what can be in the file; [`format`] is its form.
+//! A test provider for Terraform whose schema and responses come from a JSON file. See `tests/providers/README.md` and the
+//! `format` module.
 //!
 //! Environment:
 //!
-//! - `FROM_FILE_PROVIDER`: the file; by itself `provider.json` beside the program, under the name that it was called by.
-//! - `FROM_FILE_PROTOCOL`: 5 or 6, in place of what the file says.
-//! - `FROM_FILE_CLOUD`: the folder in which objects and counters are; without it none are kept.
+//! - `FROM_FILE_PROVIDER`: the file; defaults to `provider.json` beside the program, under the name that it was called by.
+//! - `FROM_FILE_PROTOCOL`: 5 or 6, overriding the file.
+//! - `FROM_FILE_CLOUD`: the folder for objects and counters; without it none are stored.
 //! - `FROM_FILE_REQUESTS`: the file that gets a line of JSON for every request.
 
 mod cloud;

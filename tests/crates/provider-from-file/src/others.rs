@@ -20,7 +20,7 @@ use crate::replies::{changed, fault, given, remember, said};
 use crate::rules::Scope;
 use crate::schema;
 
-/// What a configuration becomes when everything that it leaves out is filled in.
+/// Fills in the attributes that a configuration omits.
 struct Filled {
     spec: Arc<BlockSpec>,
     schema: Schema,
@@ -36,7 +36,7 @@ impl Filled {
     fn value(&self, cloud: &Cloud, reply: Option<&Reply>, config: &Value, private: &PrivateData) -> Result<Value> {
         let scope = Scope { cloud, private, root: config.clone() };
         let mut value = config.clone();
-        // What may be computed and is not configured is as good as unknown.
+        // Treat computed attributes that are not configured as unknown.
         for attribute in self.schema.block.attributes.iter().filter(|attribute| attribute.computed) {
             if value.attribute(&attribute.name).is_some_and(Value::is_null) {
                 value = value.with_attribute(attribute.name.clone(), Value::unknown(attribute.implied_type()));
@@ -59,7 +59,7 @@ impl DataSource {
     /// The data source that `spec` describes.
     ///
     /// # Errors
-    /// Its schema makes no sense.
+    /// The schema is invalid.
     pub fn new(spec: DataSourceSpec, cloud: Arc<Cloud>) -> Result<Self> {
         Ok(Self { filled: Filled::new(spec.schema)?, validate: spec.validate, read: spec.read, cloud })
     }
@@ -102,7 +102,7 @@ impl EphemeralResource {
     /// The ephemeral resource that `spec` describes.
     ///
     /// # Errors
-    /// Its schema makes no sense.
+    /// The schema is invalid.
     pub fn new(spec: EphemeralResourceSpec, cloud: Arc<Cloud>) -> Result<Self> {
         let renew_after = spec.renew_after_ms.map(Duration::from_millis);
         let EphemeralResourceSpec { schema, open, renew, close, .. } = spec;
@@ -151,7 +151,7 @@ impl ErasedEphemeralResource for EphemeralResource {
 /// A function of the file.
 ///
 /// # Errors
-/// Its signature makes no sense.
+/// The signature is invalid.
 pub fn function(name: &str, spec: FunctionSpec, cloud: Arc<Cloud>) -> Result<Box<dyn ErasedFunction>> {
     let parameters: Result<Vec<_>> = spec.parameters.iter().map(parameter).collect();
     let signature = FunctionSignature {

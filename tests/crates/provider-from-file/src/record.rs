@@ -1,7 +1,7 @@
-//! A layer that writes down every request as a line of JSON, so that what two hosts asked can be compared.
+//! A layer that logs each request as a JSON line, to compare the requests of two hosts.
 //!
-//! Values are shown as their types say: unknown is `{"$": "unknown"}`, what was not sent at all `{"$": "absent"}`, what
-//! cannot be read `{"$": "unreadable: …"}`, a dynamic value `{"$type": …, "value": …}`, long text only its length.
+//! Unknown values are `{"$": "unknown"}`, omitted ones `{"$": "absent"}`, undecodable ones `{"$": "unreadable: …"}` and
+//! dynamic ones `{"$type": …, "value": …}`. Long strings are logged by length.
 
 use std::fs::File;
 use std::io::Write as _;
@@ -15,22 +15,22 @@ use denobridge_core::schema::{ProviderSchema, Schema};
 use denobridge_core::{Call, CallError, DynamicValue, Provider};
 use serde_json::{Map, Value as Json, json};
 
-/// Longest text that is written down as it is, in bytes.
+/// The maximum length of a string that is logged in full, in bytes.
 const LONGEST_TEXT: usize = 1000;
 
 /// The layer.
 pub struct Recorded {
-    /// The provider inside.
+    /// The wrapped provider.
     pub inner: Arc<dyn Provider>,
-    /// What it serves: values are read by it.
+    /// The schema for decoding values.
     pub schema: Arc<ProviderSchema>,
-    /// Where lines go.
+    /// The log destination.
     pub file: Option<Mutex<File>>,
-    /// End the process when a value was not sent.
+    /// Exit if a request omits a value.
     pub crash_on_absent_values: bool,
 }
 
-/// One request in the making.
+/// A log entry under construction.
 struct Entry(Map<String, Json>);
 
 impl Recorded {
@@ -46,7 +46,7 @@ impl Recorded {
         }
         let Some(file) = &self.file else { return };
         let line = Json::Object(entry.0).to_string() + "\n";
-        // A case that misses a line fails by itself.
+        // A missing line fails the case anyway.
         let _ = file.lock().unwrap_or_else(PoisonError::into_inner).write_all(line.as_bytes());
     }
 }

@@ -1,4 +1,4 @@
-//! Which reply an operation gives, and what of it every operation does in the same way.
+//! Response selection and handling shared by all operations.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ pub fn chosen<'r>(cloud: &Cloud, operation: &str, replies: &'r [Reply], object: 
     replies.iter().find(|reply| cloud.meets(&reply.when, call, object))
 }
 
-/// The reply, after the time that it takes.
+/// Returns the matching response after its delay.
 pub async fn given<'r>(cloud: &Cloud, operation: &str, replies: &'r [Reply], object: &Value) -> Option<&'r Reply> {
     let reply = chosen(cloud, operation, replies, object)?;
     if reply.delay_ms > 0 {
@@ -26,7 +26,7 @@ pub async fn given<'r>(cloud: &Cloud, operation: &str, replies: &'r [Reply], obj
     Some(reply)
 }
 
-/// What a reply says.
+/// The diagnostics of a response.
 pub fn said(reply: Option<&Reply>) -> Diagnostics {
     reply.map(|reply| reply.diagnostics.iter().map(diagnostic).collect()).unwrap_or_default()
 }
@@ -43,10 +43,10 @@ fn diagnostic(spec: &DiagnosticSpec) -> Diagnostic {
     }
 }
 
-/// Sets private data as a reply says.
+/// Sets the private data of a response.
 ///
 /// # Errors
-/// A key is the framework's.
+/// A key is reserved by the framework.
 pub fn remember(reply: Option<&Reply>, private: &mut PrivateData) -> Result<()> {
     for (key, value) in reply.into_iter().flat_map(|reply| &reply.private) {
         private.set(key, value)?;
@@ -57,7 +57,7 @@ pub fn remember(reply: Option<&Reply>, private: &mut PrivateData) -> Result<()> 
 /// The state with the attributes that a reply sets.
 ///
 /// # Errors
-/// A rule does not work.
+/// A rule fails.
 pub fn changed(reply: Option<&Reply>, scope: &Scope<'_>, ty: &Type, mut state: Value) -> Result<Value> {
     for (name, rule) in reply.into_iter().flat_map(|reply| &reply.set) {
         let Some(ty) = ty.as_object().and_then(|object| object.attributes.get(name.as_str())) else {
@@ -69,7 +69,7 @@ pub fn changed(reply: Option<&Reply>, scope: &Scope<'_>, ty: &Type, mut state: V
     Ok(state)
 }
 
-/// A fault of the file, as a diagnostic.
+/// Converts an error in the provider file to a diagnostic.
 pub fn fault(error: &anyhow::Error) -> Diagnostic {
     Diagnostic::error("The provider's file is wrong", format!("{error:#}."))
 }

@@ -1,5 +1,5 @@
-//! A managed resource. Its objects are what was planned, with computed attributes as their rules say, and are kept in the
-//! cloud; replies of the file come first.
+//! A managed resource that stores the planned object in the cloud, with attributes computed by their rules. Configured
+//! responses take precedence.
 
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ impl Resource {
     /// The resource that `spec` describes.
     ///
     /// # Errors
-    /// Its schema makes no sense.
+    /// The schema is invalid.
     pub fn new(spec: Arc<ResourceSpec>, cloud: Arc<Cloud>) -> Result<Self> {
         let schema = schema::schema(spec.version, &spec.schema)?;
         let identity = schema::identity(&spec.identity)?;
@@ -42,7 +42,7 @@ impl Resource {
         Scope { cloud: &self.cloud, private, root: root.clone() }
     }
 
-    /// What the object is called; `None` where nothing tells.
+    /// The object's key, if it has one.
     fn key(&self, object: &Value) -> Result<Option<String>> {
         let text = match &self.spec.key {
             _ if self.spec.stateless => return Ok(None),
@@ -54,10 +54,10 @@ impl Resource {
         self.scope(&private, object).text(text, object).map(Some)
     }
 
-    /// The object as it is after it was made or changed.
+    /// The object after a create or update.
     fn made(&self, reply: Option<&Reply>, planned: &Value, config: &Value, private: &mut PrivateData) -> Result<Value> {
         remember(reply, private)?;
-        // Rules may refer to what is not in the plan, such as write-only attributes.
+        // Rules may refer to values outside the plan, such as write-only attributes.
         let scope = self.scope(private, config);
         let state = scope.completed(&self.spec.schema, &self.schema.block, planned)?;
         let state = changed(reply, &scope, &self.ty, state)?;
@@ -241,7 +241,7 @@ impl ErasedResource for Resource {
     }
 }
 
-/// One step of the way from an older version of the stored form.
+/// A state upgrade from one version to the next.
 fn upgraded(from: i64, spec: &UpgradeSpec, stored: Json) -> Result<Json, Diagnostics> {
     let wrong =
         |detail: String| Diagnostics::from(Diagnostic::error("The stored state is not as it was written", detail));

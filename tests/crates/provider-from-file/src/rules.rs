@@ -1,4 +1,4 @@
-//! Where values come from.
+//! Evaluates value rules.
 
 use anyhow::{Context as _, Result, bail};
 use denobridge_core::cty::{PathStep, Type, Value, ValueKind, convert};
@@ -10,7 +10,7 @@ use crate::cloud::Cloud;
 use crate::format::{AttributeSpec, BlockSpec, Rule};
 use crate::schema::parse_value;
 
-/// What rules refer to.
+/// The data that rules can refer to.
 pub struct Scope<'s> {
     /// Counters.
     pub cloud: &'s Cloud,
@@ -21,10 +21,10 @@ pub struct Scope<'s> {
 }
 
 impl Scope<'_> {
-    /// The value that a rule comes to, as type `ty`, for an attribute of `object`.
+    /// Evaluates a rule as type `ty` for an attribute of `object`.
     ///
     /// # Errors
-    /// The rule refers to what is not there, or its value is of another type.
+    /// The rule refers to a missing value or produces the wrong type.
     pub fn value(&self, rule: &Rule, ty: &Type, object: &Value) -> Result<Value> {
         let found = match rule {
             Rule::Constant(json) => return parse_value(json, ty),
@@ -41,10 +41,10 @@ impl Scope<'_> {
         convert::convert(&found, ty).with_context(|| format!("a value is not {ty}"))
     }
 
-    /// Text with the values of attributes in it.
+    /// Interpolates attributes into a template.
     ///
     /// # Errors
-    /// An attribute is not there, or is no text, number or bool.
+    /// An attribute is missing or is not a string, number or boolean.
     pub fn text(&self, text: &str, object: &Value) -> Result<String> {
         let mut done = String::new();
         let mut rest = text;
@@ -58,16 +58,16 @@ impl Scope<'_> {
         Ok(done + rest)
     }
 
-    /// The attribute of that name, of the object or else of the whole.
+    /// Looks up an attribute in the object, then in the root object.
     fn attribute<'v>(&'v self, name: &str, object: &'v Value) -> Result<&'v Value> {
         let found = object.attribute(name).or_else(|| self.root.attribute(name));
         found.with_context(|| format!("a rule refers to {name:?}, which is not there"))
     }
 
-    /// The object with every unknown attribute set as its rule says.
+    /// Computes every unknown attribute from its rule.
     ///
     /// # Errors
-    /// A rule does not work; the attribute is named.
+    /// A rule fails. The error names the attribute.
     pub fn completed(&self, spec: &BlockSpec, block: &Block, object: &Value) -> Result<Value> {
         if object.as_entries().is_none() {
             return Ok(object.clone());
@@ -109,7 +109,7 @@ impl Scope<'_> {
     }
 }
 
-/// The value with every object in it changed.
+/// Transforms every object in a value.
 fn each(nesting: Nesting, value: &Value, change: &dyn Fn(&Value) -> Result<Value>) -> Result<Value> {
     Ok(match (nesting, value.kind()) {
         (_, ValueKind::Null(_) | ValueKind::Unknown(..)) => value.clone(),
@@ -133,7 +133,7 @@ fn changed(items: &[Value], change: &dyn Fn(&Value) -> Result<Value>) -> Result<
     items.iter().map(change).collect()
 }
 
-/// A path as the framework has it.
+/// Converts to a framework path.
 pub fn path(steps: &[crate::format::Step]) -> denobridge_core::cty::Path {
     use crate::format::Step;
     steps

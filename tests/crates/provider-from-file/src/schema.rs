@@ -1,4 +1,4 @@
-//! Schemas as the framework wants them, from what the file says.
+//! Converts the file's schemas to framework schemas.
 
 use anyhow::{Context as _, Result, bail, ensure};
 use denobridge_core::cty::{Type, Value, convert, json, type_json};
@@ -13,20 +13,20 @@ use crate::format::{AttributeSpec, BlockSpec, IdentityPart, NestedBlockSpec, Nes
 /// The schema of a component.
 ///
 /// # Errors
-/// A type, a default or an attribute makes no sense; which one is named.
+/// A type, default or attribute is invalid. The error names it.
 pub fn schema(version: i64, spec: &BlockSpec) -> Result<Schema> {
     Ok(SchemaDefinition { version, root: block(spec)? }.build())
 }
 
-/// A type as the file writes it.
+/// Parses a type.
 ///
 /// # Errors
-/// It is not one.
+/// A type is invalid.
 pub fn parse_type(json: &Json) -> Result<Type> {
     type_json::decode(json.to_string().as_bytes()).with_context(|| format!("{json} is no type"))
 }
 
-/// A value of that type; of a dynamic one, whatever the JSON implies.
+/// Parses a value. A dynamic type is inferred from the JSON.
 ///
 /// # Errors
 /// The JSON is not a value of the type.
@@ -38,10 +38,10 @@ pub fn parse_value(value: &Json, ty: &Type) -> Result<Value> {
     json::from_json(value, ty).with_context(|| format!("{value} is not {ty}"))
 }
 
-/// The schema of an identity; none where it has no parts.
+/// The identity schema, if it has attributes.
 ///
 /// # Errors
-/// A type makes no sense.
+/// A type is invalid.
 pub fn identity(parts: &std::collections::BTreeMap<String, IdentityPart>) -> Result<Option<IdentitySchema>> {
     let mut attributes = Vec::new();
     for (name, part) in parts {
@@ -114,7 +114,7 @@ fn markdown(text: &str) -> Description {
     Description { text: text.to_owned(), kind: DescriptionKind::Markdown }
 }
 
-/// How several objects are held.
+/// The nesting mode.
 pub fn nesting(spec: NestingSpec) -> Nesting {
     match spec {
         NestingSpec::Single => Nesting::Single,

@@ -53,7 +53,10 @@ fn what_does_not_belong_there_is_told_with_its_place() {
     assert!(problem(wrong).starts_with("unknown field `typ`, expected one of `type`, "), "{}", problem(wrong));
     assert!(problem(wrong).contains("at line 2 column 61"), "{}", problem(wrong));
     let wrong = r#"{"resources": {"x_a": {"schema": {"attributes": {"a": {"type": "strin"}}}}}}"#;
-    assert_eq!(problem(wrong), "x_a: attribute a: \"strin\" is no type: not a type: no type is named \"strin\"");
+    assert_eq!(
+        problem(wrong),
+        "x_a: attribute a: \"strin\" is no type: invalid type: unknown primitive type \"strin\""
+    );
     let wrong = r#"{"resources": {"x_a": {"schema": {"attributes": {"a": {"type": "string", "value": "null"}}}}}}"#;
     assert_eq!(problem(wrong), "x_a: attribute a: it has a `value`, so it must be `computed`");
 }
@@ -124,7 +127,7 @@ async fn an_object_lives_in_the_cloud() {
     let made = host.apply(&Json::Null, &config, planned.clone()).await;
     let state = json!({"calls": 1, "disk": [{"a": "1", "made": "1/n"}], "id": "a-n", "known": "n", "name": "n"});
     assert_eq!(host.json(&made.new_state), state);
-    // What is unique cannot be made twice.
+    // Creating a duplicate key fails.
     let again = host.apply(&Json::Null, &config, planned).await;
     assert_eq!(again.diagnostics.errors().next().unwrap().summary, "The object exists already");
 

@@ -14,17 +14,17 @@ use tonic::Status;
 use crate::schema::{identity_type_of, type_of};
 use crate::{Client, Plugin};
 
-/// What to ask a provider about. Of a kind that is left out, its procedures are called with empty requests. Values are in
-/// Terraform's JSON form; attributes that are left out are null.
+/// The components to call. An omitted kind gets empty requests. Values use Terraform's JSON format; omitted attributes are
+/// null.
 #[derive(Clone, Debug, Default)]
 pub struct Script {
     /// The provider's configuration.
     pub provider: Json,
     /// A resource type, and a configuration of it.
     pub resource: Option<(&'static str, Json)>,
-    /// What an object of that type is imported by.
+    /// The import ID.
     pub import_id: &'static str,
-    /// A type whose objects the resource takes over, and the state of one.
+    /// The source type and state for a move.
     pub moved: Option<(&'static str, Json)>,
     /// A data source, and a configuration of it.
     pub data_source: Option<(&'static str, Json)>,
@@ -40,18 +40,18 @@ pub struct Script {
     pub function: Option<(&'static str, Vec<Value>)>,
 }
 
-/// What came of one call.
+/// The result of one call.
 #[derive(Clone, Debug, Default)]
 pub struct Answer {
-    /// The answer, as a debugger shows it; of a stream all of its messages.
+    /// The debug representation of the response, or of all messages in a stream.
     pub text: String,
-    /// What a person reads of it: diagnostics, progress, a function's error.
+    /// The user-visible text: diagnostics, progress and function errors.
     pub said: Vec<String>,
     /// Whether any of that is an error.
     pub failed: bool,
 }
 
-/// The answers by the protocol's name of the procedure. Of a procedure that is called more than once, the last.
+/// The last response of each procedure, by name.
 pub type Answers = BTreeMap<&'static str, Result<Answer, Status>>;
 
 impl Answer {
@@ -62,7 +62,7 @@ impl Answer {
     }
 }
 
-/// Calls every procedure; what is made on the way is deleted again.
+/// Calls every procedure and deletes the objects that it creates.
 pub async fn every_procedure(plugin: &Plugin, script: &Script) -> Answers {
     let mut walk = Walk {
         client: plugin.provider().await,
@@ -88,7 +88,7 @@ struct Walk {
     answers: Answers,
 }
 
-/// Makes a call that is answered once, notes the answer and gives it back.
+/// Makes a unary call, records the response and returns it.
 macro_rules! ask {
     ($walk:ident, $name:literal, $procedure:ident $request:tt) => {{
         let request = pb::$procedure::Request $request;
@@ -106,7 +106,7 @@ macro_rules! ask {
     }};
 }
 
-/// A component's name and a configuration of it, of its schema's type; an empty name and nothing where the kind is left out.
+/// A component's name and typed configuration. Both are empty if the kind is omitted.
 fn configured(
     schemas: &BTreeMap<String, pb::Schema>,
     given: &Option<(&'static str, Json)>,
@@ -118,14 +118,14 @@ fn configured(
     ((*name).to_owned(), ty, config)
 }
 
-/// The value with all its attributes, in the form in which Terraform sends values.
+/// Encodes a value with all its attributes, as Terraform does.
 fn encoded(value: &Json, ty: &Type) -> Option<pb::DynamicValue> {
     let value = json::from_json(&complete(value, ty), ty).unwrap();
     let msgpack = DynamicValue::from(value).to_msgpack(ty).unwrap();
     Some(pb::DynamicValue { msgpack, json: Bytes::new() })
 }
 
-/// The object with null for what is left out, and no blocks where there are none.
+/// Fills in omitted attributes with null and omitted blocks with empty values.
 fn complete(value: &Json, ty: &Type) -> Json {
     match (value, ty) {
         (Json::Object(given), Type::Object(object)) => {
@@ -243,7 +243,7 @@ impl Walk {
         self.destroy(&type_name, &ty, state, private, identity).await;
     }
 
-    /// Plans and makes the deletion; under names of its own among the answers.
+    /// Plans and applies the deletion, and records the responses under separate names.
     async fn destroy(
         &mut self,
         type_name: &str,

@@ -1,5 +1,5 @@
-//! A host made of go-plugin and terraform-plugin-go (`terraform/tests/go-client`), which shares no code with us: it calls
-//! every procedure of one of the providers that it knows and prints the answers.
+//! Runs `go-client/`, an independent host built on go-plugin and terraform-plugin-go. It calls every procedure of a known
+//! provider and prints the responses.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -12,7 +12,7 @@ use tokio::sync::Mutex;
 
 use crate::soon;
 
-/// Longest time for compiling the host, whose modules may have to be downloaded.
+/// The build timeout, which allows for module downloads.
 const BUILD_LIMIT: Duration = Duration::from_secs(600);
 
 /// Builds the host as `program`, unless this process has done so already.
@@ -27,7 +27,7 @@ async fn build(program: &Path) {
         .args(["build", "-mod=readonly", "-o"])
         .arg(program)
         .arg(".")
-        .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../terraform/tests/go-client"))
+        .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/go-client"))
         .kill_on_drop(true);
     let output = tokio::time::timeout(BUILD_LIMIT, build.output()).await.expect("the build takes too long");
     let output = output.expect("go must be on PATH for these tests");
@@ -35,8 +35,7 @@ async fn build(program: &Path) {
     built.insert(program.to_owned());
 }
 
-/// What the host was answered, by procedure. It is built as `program` and runs in `folder`; its arguments are told by its
-/// `-help`.
+/// Builds the host as `program`, runs it in `folder` and returns the responses by procedure. Its `-help` lists the arguments.
 pub async fn answers(program: &Path, arguments: &[&str], folder: &Path) -> Json {
     build(program).await;
     let mut run = Command::new(program);
@@ -46,7 +45,7 @@ pub async fn answers(program: &Path, arguments: &[&str], folder: &Path) -> Json 
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
-/// The procedures whose answers are not the expected ones.
+/// The procedures with unexpected responses.
 pub fn differences(actual: &Json, expected: &Json) -> Vec<String> {
     let (actual, expected) = (actual.as_object().unwrap(), expected.as_object().unwrap());
     let names: BTreeSet<&String> = actual.keys().chain(expected.keys()).collect();

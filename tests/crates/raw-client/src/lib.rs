@@ -1,7 +1,7 @@
-//! The host's side of go-plugin, as small as it can be: starts a plugin with mutual TLS and makes raw calls of its
-//! procedures. [`every_procedure`] makes all of them.
+//! A minimal go-plugin host for tests. It starts a plugin with mutual TLS and makes raw gRPC calls; [`every_procedure`] makes
+//! all of them. This crate also contains the test providers and the tests of the Terraform protocol server.
 //!
-//! For tests only: whatever goes wrong is a panic.
+//! Every failure panics.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 #![cfg(unix)]
 
@@ -36,14 +36,14 @@ use tonic::transport::{Channel, Endpoint};
 
 pub use calls::{Answer, Answers, Script, every_procedure};
 
-/// What Terraform sets.
+/// The magic cookie that Terraform sets.
 pub const COOKIE: (&str, &str) =
     ("TF_PLUGIN_MAGIC_COOKIE", "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2");
 
-/// Longest time that anything here may take.
-pub const LIMIT: Duration = Duration::from_secs(20);
+/// The timeout of each operation.
+pub const LIMIT: Duration = Duration::from_secs(30);
 
-/// `work`, or a failed test.
+/// Awaits `work`, and panics on timeout.
 pub async fn soon<T>(what: &str, work: impl Future<Output = T>) -> T {
     tokio::time::timeout(LIMIT, work).await.unwrap_or_else(|_| panic!("{what}: not within {LIMIT:?}"))
 }
@@ -56,14 +56,14 @@ impl Default for ClientCertificate {
 
 /// A certificate of the kind that go-plugin hosts make: P-521, self-signed, a certificate authority and a leaf at once.
 pub struct ClientCertificate {
-    /// As the plugin is given it.
+    /// The certificate as passed to the plugin.
     pub pem: String,
     certificate: CertificateDer<'static>,
     key: Vec<u8>,
 }
 
 impl ClientCertificate {
-    /// Another one each time.
+    /// Generates a new certificate.
     pub fn new() -> Self {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P521_SHA512).unwrap();
         let mut params = CertificateParams::new(["localhost".to_owned()]).unwrap();
@@ -72,7 +72,7 @@ impl ClientCertificate {
         Self { pem: certificate.pem(), certificate: certificate.der().clone(), key: key.serialize_der() }
     }
 
-    /// A client that trusts `server` and shows this certificate.
+    /// A client that trusts `server` and presents this certificate.
     fn config(&self, server: CertificateDer<'static>) -> ClientConfig {
         let key = PrivatePkcs8KeyDer::from(self.key.clone()).into();
         trusting(server).with_client_auth_cert(vec![self.certificate.clone()], key).unwrap()
@@ -107,7 +107,7 @@ impl Plugin {
         Self::start_with(program, &[]).await
     }
 
-    /// Starts a plugin with more in its environment.
+    /// Starts a plugin with additional environment variables.
     pub async fn start_with(program: &str, variables: &[(&str, &str)]) -> Self {
         let certificate = ClientCertificate::new();
         let mut variables = variables.to_vec();
@@ -124,7 +124,7 @@ impl Plugin {
 
     async fn launch(program: &str, variables: &[(&str, &str)]) -> Self {
         let mut command = Command::new(program);
-        // One that stands before another plugin has started that one, and is not asked to end it.
+        // A proxy starts a child plugin, which must be killed with it.
         #[cfg(unix)]
         command.process_group(0);
         let mut child = command
@@ -194,12 +194,12 @@ impl Plugin {
         line
     }
 
-    /// Everything the plugin wrote to standard error until it ended.
+    /// The plugin's complete stderr output.
     pub async fn stderr_to_end(self) -> String {
         self.output_to_end().await.1
     }
 
-    /// Everything the plugin wrote until it ended: to standard output after the handshake, and to standard error.
+    /// The plugin's complete stdout (after the handshake) and stderr output.
     pub async fn output_to_end(mut self) -> (String, String) {
         drop(self.child.start_kill());
         let (mut stdout, mut stderr) = (String::new(), String::new());
@@ -211,7 +211,7 @@ impl Plugin {
 
 impl Drop for Plugin {
     fn drop(&mut self) {
-        // The process itself is killed in any case, and is the only one where there are no groups.
+        // The process itself is always killed, including on platforms without process groups.
         #[cfg(unix)]
         if let Some(group) = self.child.id().and_then(|id| rustix::process::Pid::from_raw(i32::try_from(id).ok()?)) {
             let _ = rustix::process::kill_process_group(group, rustix::process::Signal::KILL);

@@ -1,4 +1,4 @@
-//! The types of values, out of a schema as it came over the wire.
+//! Derives value types from a protocol schema.
 
 use denobridge_core::cty::{Type, type_json};
 use denobridge_terraform::proto::tfplugin6::schema::nested_block::NestingMode as BlockNesting;

@@ -1,4 +1,4 @@
-//! A certificate authority of a test, and servers' certificates.
+//! A test certificate authority and server certificates.
 
 use std::sync::Arc;
 
@@ -6,13 +6,13 @@ use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, 
 use rustls::ServerConfig;
 use rustls_pki_types::PrivatePkcs8KeyDer;
 
-/// Who vouches for the servers of a test.
+/// Signs the certificates of test servers.
 pub struct Authority {
     issuer: Issuer<'static, KeyPair>,
     pem: String,
 }
 
-/// The names that servers have: where they are, and one that only a proxy finds.
+/// The server names: the real ones, and one that only a proxy resolves.
 const NAMES: [&str; 3] = ["localhost", "127.0.0.1", "registry.example"];
 
 impl Default for Authority {
@@ -23,7 +23,7 @@ impl Default for Authority {
 
 #[expect(clippy::unwrap_used, reason = "a test that cannot make certificates cannot run")]
 impl Authority {
-    /// A new authority that nobody knows.
+    /// Generates a new, untrusted authority.
     #[must_use]
     pub fn new() -> Self {
         let mut params = CertificateParams::new([]).unwrap();

@@ -1,4 +1,4 @@
-//! Keys that authors of providers sign with: good ones, and those with something wrong.
+//! Valid and invalid provider signing keys.
 
 use pgp::composed::{
     ArmorOptions, DetachedSignature, KeyType, SecretKeyParamsBuilder, SignedPublicKey, SignedSecretKey,
@@ -30,19 +30,19 @@ impl Default for SigningKey {
 
 #[expect(clippy::unwrap_used, reason = "a test that cannot make keys cannot run")]
 impl SigningKey {
-    /// A good one.
+    /// A valid key.
     #[must_use]
     pub fn new() -> Self {
         Self::made(true, false)
     }
 
-    /// One whose subkey signs.
+    /// A key that signs with a subkey.
     #[must_use]
     pub fn with_subkey() -> Self {
         Self::made(false, true)
     }
 
-    /// One that is for certifying other keys only, and signs all the same.
+    /// A certification-only key that signs anyway.
     #[must_use]
     pub fn not_for_signing() -> Self {
         let mut flags = KeyFlags::default();
@@ -50,7 +50,7 @@ impl SigningKey {
         Self::made(true, false).saying(vec![SubpacketData::KeyFlags(flags)])
     }
 
-    /// One that ended a day after it was made, years ago.
+    /// An expired key.
     #[must_use]
     pub fn expired() -> Self {
         let mut flags = KeyFlags::default();
@@ -59,7 +59,7 @@ impl SigningKey {
         Self::made(true, false).saying(vec![SubpacketData::KeyFlags(flags), end])
     }
 
-    /// One that its owner has revoked.
+    /// A revoked key.
     #[must_use]
     pub fn revoked() -> Self {
         let mut key = Self::new();
@@ -70,13 +70,13 @@ impl SigningKey {
         key
     }
 
-    /// One with RSA, which most authors use.
+    /// An RSA key, as most publishers use.
     #[must_use]
     pub fn rsa() -> Self {
         Self::of_kind(KeyType::Rsa(2048), true, false)
     }
 
-    /// The same one, which signs by way of SHA-1. Only RSA keys can.
+    /// Signs with SHA-1. Requires an RSA key.
     #[must_use]
     pub fn signing_by_sha1(mut self) -> Self {
         self.hash = HashAlgorithm::Sha1;
@@ -106,7 +106,7 @@ impl SigningKey {
         Self { secret, public, with_subkey, hash: HashAlgorithm::Sha256 }
     }
 
-    /// What the key says about itself, instead of what it said.
+    /// Replaces the key's self-signature.
     fn saying(mut self, what: Vec<SubpacketData>) -> Self {
         let primary = &self.secret.primary_key;
         let id = self.public.details.users[0].id.clone();
@@ -117,13 +117,13 @@ impl SigningKey {
         self
     }
 
-    /// The public key, armored, as registries announce it.
+    /// The ASCII-armored public key, as registries publish it.
     #[must_use]
     pub fn public(&self) -> String {
         self.public.to_armored_string(ArmorOptions::default()).unwrap()
     }
 
-    /// Its identifier, as people write it.
+    /// The key ID in display format.
     #[must_use]
     pub fn id(&self) -> String {
         match self.with_subkey {

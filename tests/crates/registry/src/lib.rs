@@ -1,4 +1,4 @@
-//! For tests only: a provider registry, a network mirror, and what goes wrong with them, on the loopback interface.
+//! A loopback provider registry and network mirror for tests, with fault injection.
 //!
 //! ```no_run
 //! # async fn example() {
@@ -12,10 +12,9 @@
 //! # }
 //! ```
 //!
-//! Keys and certificates are made when they are needed; nothing secret is in the repository.
+//! Keys and certificates are generated on demand, so the repository contains no secrets.
 
 mod authority;
-mod executable;
 mod keys;
 mod package;
 mod proxy;
@@ -23,7 +22,7 @@ mod registry;
 mod server;
 
 pub use authority::Authority;
-pub use executable::write_executable;
+pub use denobridge_test_support::write_executable;
 pub use keys::SigningKey;
 pub use package::{Package, platform};
 pub use proxy::Proxy;

@@ -31,7 +31,7 @@ pub fn platform() -> String {
 
 #[expect(clippy::unwrap_used, reason = "a test that cannot make archives cannot run")]
 impl Package {
-    /// A provider whose executable is a script that says its version.
+    /// A provider whose executable is a script that prints its version.
     ///
     /// # Panics
     /// The name is not `NAMESPACE/TYPE`.
@@ -49,7 +49,7 @@ impl Package {
         .executable(format!("#!/bin/sh\necho {version}\n").as_bytes())
     }
 
-    /// The same with another executable, for example a provider that was built.
+    /// Replaces the executable.
     #[must_use]
     pub fn executable(mut self, content: &[u8]) -> Self {
         let name = format!("terraform-provider-{}_v{}", self.provider_type, self.version);
@@ -57,7 +57,7 @@ impl Package {
         self.file(&name, content)
     }
 
-    /// The same with the executable of a file.
+    /// Reads the executable from a file.
     ///
     /// # Panics
     /// The file cannot be read.
@@ -67,28 +67,28 @@ impl Package {
         self.executable(&content)
     }
 
-    /// The same with a further file.
+    /// Adds a file.
     #[must_use]
     pub fn file(mut self, name: &str, content: &[u8]) -> Self {
         self.files.push((name.to_owned(), content.to_vec()));
         self
     }
 
-    /// The same without any file.
+    /// Removes all files.
     #[must_use]
     pub fn without_files(mut self) -> Self {
         self.files.clear();
         self
     }
 
-    /// The same for other platforms. The archives are the same but for their names.
+    /// Sets the platforms. Their archives differ only in name.
     #[must_use]
     pub fn for_platforms(mut self, platforms: &[&str]) -> Self {
         self.platforms = platforms.iter().map(|platform| (*platform).to_owned()).collect();
         self
     }
 
-    /// The same with other versions of the plugin protocol.
+    /// Sets the plugin protocol versions.
     #[must_use]
     pub fn speaking(mut self, protocols: &[&str]) -> Self {
         self.protocols = protocols.iter().map(|protocol| (*protocol).to_owned()).collect();

@@ -1,4 +1,4 @@
-//! A proxy that leads every name to one server.
+//! A proxy that routes every host name to one server.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -9,13 +9,13 @@ use tokio::net::{TcpListener, TcpStream};
 
 use crate::server::splice;
 
-/// The version of SOCKS that is spoken, which is the first byte of everything.
+/// The SOCKS version, which is the first byte of each message.
 const SOCKS_5: u8 = 5;
 
-/// The kind of address that is a name.
+/// The SOCKS address type for domain names.
 const SOCKS_NAME: u8 = 3;
 
-/// A proxy on a port of its own, until it is dropped.
+/// A proxy that runs until dropped.
 pub struct Proxy {
     port: u16,
     asked: Arc<Mutex<Vec<String>>>,
@@ -24,7 +24,7 @@ pub struct Proxy {
 
 #[expect(clippy::unwrap_used, reason = "a test that cannot listen cannot run")]
 impl Proxy {
-    /// Listens, and leads everybody to a port. It speaks HTTP and SOCKS 5: the first byte tells which.
+    /// Forwards all connections to a port. The first byte selects HTTP or SOCKS 5.
     ///
     /// # Panics
     /// It cannot listen.
@@ -48,7 +48,7 @@ impl Proxy {
         format!("127.0.0.1:{}", self.port)
     }
 
-    /// The names and ports that were asked for.
+    /// The requested hosts and ports.
     #[must_use]
     pub fn asked(&self) -> Vec<String> {
         self.asked.lock().unwrap_or_else(PoisonError::into_inner).clone()
@@ -61,14 +61,14 @@ impl Drop for Proxy {
     }
 }
 
-/// Reads where to, says that it is reached, and hands bytes on from then on.
+/// Reads the destination, confirms the connection and relays the traffic.
 async fn connect(mut stream: TcpStream, to: SocketAddr, asked: Arc<Mutex<Vec<String>>>) {
     let mut first = [0];
     let greeted = match stream.peek(&mut first).await {
         Ok(_) if first == [SOCKS_5] => socks(&mut stream).await,
         _ => http(&mut stream).await,
     };
-    // Who does not say where to is not led there.
+    // Drop connections without a destination.
     let Ok(host) = greeted else { return };
     asked.lock().unwrap_or_else(PoisonError::into_inner).push(host);
     splice(stream, to).await;
@@ -89,7 +89,7 @@ async fn socks(stream: &mut TcpStream) -> io::Result<String> {
     let mut greeting = [0; 2];
     stream.read_exact(&mut greeting).await?;
     stream.read_exact(&mut vec![0; usize::from(greeting[1])]).await?;
-    // Nobody has to say who he is.
+    // No authentication is required.
     stream.write_all(&[SOCKS_5, 0]).await?;
     let mut request = [0; 4];
     stream.read_exact(&mut request).await?;
@@ -97,7 +97,7 @@ async fn socks(stream: &mut TcpStream) -> io::Result<String> {
     let mut name = vec![0; usize::from(stream.read_u8().await?)];
     stream.read_exact(&mut name).await?;
     let port = stream.read_u16().await?;
-    // It is reached, from an address that says nothing.
+    // Report success with a placeholder address.
     stream.write_all(&[SOCKS_5, 0, 0, 1, 0, 0, 0, 0, 0, 0]).await?;
     Ok(format!("{}:{port}", String::from_utf8_lossy(&name)))
 }

@@ -1,4 +1,4 @@
-//! A registry that also is a network mirror: everything that was published is under both protocols.
+//! Serves published providers through both the registry and the network mirror protocols.
 //!
 //! ```text
 //! /.well-known/terraform.json
@@ -19,9 +19,9 @@ use crate::keys::SigningKey;
 use crate::package::Package;
 use crate::server::{Reply, Request, Server};
 
-/// A registry, until it is dropped.
+/// A registry that runs until dropped.
 pub struct Registry {
-    /// The server, for faults and for what was asked.
+    /// The server, for injecting faults and inspecting requests.
     pub server: Server,
     published: Arc<Mutex<BTreeMap<String, Version>>>,
     files: Arc<Mutex<BTreeMap<String, Vec<u8>>>>,
@@ -54,21 +54,21 @@ impl Registry {
         self.server.host()
     }
 
-    /// The address to configure as a network mirror.
+    /// The network mirror URL.
     #[must_use]
     pub fn mirror(&self) -> String {
         format!("{}/mirror/", self.server.url())
     }
 
-    /// Publishes a version. The first key signs, and all are announced; without any there is no signature.
+    /// Publishes a version with all keys listed, signed by the first. Without keys it is unsigned.
     pub fn publish(&self, package: &Package, keys: &[&SigningKey]) {
         self.publish_signed(package, keys.first().copied(), keys);
     }
 
-    /// Publishes a version that is signed with one key, and announces others.
+    /// Publishes a version that is signed with one key but lists others.
     pub fn publish_signed(&self, package: &Package, signer: Option<&SigningKey>, announced: &[&SigningKey]) {
         let archive = package.archive();
-        let archive_sum = hex(&archive);
+        let archive_sum = sha256(&archive);
         let mut list = String::new();
         let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         for platform in &package.platforms {
@@ -87,12 +87,12 @@ impl Registry {
         self.published.lock().unwrap_or_else(PoisonError::into_inner).insert(key, version);
     }
 
-    /// Replaces a file by its name, behind the back of whoever announced it.
+    /// Replaces a file without updating its metadata.
     pub fn replace(&self, name: &str, content: &[u8]) {
         self.files.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned(), content.to_vec());
     }
 
-    /// How often an archive was downloaded, or asked for.
+    /// The number of archive requests.
     #[must_use]
     pub fn downloads(&self) -> usize {
         self.server.asked().iter().filter(|request| request.path.ends_with(".zip")).count()
@@ -103,11 +103,8 @@ fn list_name(package: &Package) -> String {
     format!("terraform-provider-{}_{}_SHA256SUMS", package.provider_type, package.version)
 }
 
-fn hex(bytes: &[u8]) -> String {
-    Sha256::digest(bytes).iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+fn sha256(bytes: &[u8]) -> String {
+    hex::encode(Sha256::digest(bytes))
 }
 
 fn answer(request: &Request, published: &BTreeMap<String, Version>, files: &BTreeMap<String, Vec<u8>>) -> Reply {
@@ -171,7 +168,7 @@ fn metadata(version: &Version, system: &str, architecture: &str) -> Option<Value
     }))
 }
 
-/// A mirror's addresses are relative to the document.
+/// Mirror URLs are relative to the document.
 fn archives(version: &Version) -> Value {
     let archive = |platform: &String| {
         let url = format!("../../../../files/{}", version.package.archive_name(platform));

@@ -1,4 +1,4 @@
-//! A small HTTPS server that writes down what it was asked, and can be told to misbehave.
+//! A small HTTPS server that records requests and injects faults.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -10,16 +10,16 @@ use tokio_rustls::TlsAcceptor;
 
 use crate::authority::Authority;
 
-/// What came in.
+/// A request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
-    /// With the query.
+    /// The path and query.
     pub path: String,
     /// The whole header.
     pub authorization: Option<String>,
 }
 
-/// What goes out.
+/// A response.
 #[derive(Clone, Debug)]
 pub struct Reply {
     /// The status code.
@@ -31,7 +31,7 @@ pub struct Reply {
 }
 
 impl Reply {
-    /// A status and nothing else.
+    /// A response with an empty body.
     #[must_use]
     pub fn status(status: u16) -> Self {
         Self { status, headers: Vec::new(), body: Vec::new() }
@@ -43,13 +43,13 @@ impl Reply {
         Self::bytes(value.to_string().into_bytes()).header("Content-Type", "application/json")
     }
 
-    /// Bytes of no particular kind.
+    /// A binary response.
     #[must_use]
     pub fn bytes(body: Vec<u8>) -> Self {
         Self { status: 200, headers: Vec::new(), body }
     }
 
-    /// The same with a header.
+    /// Adds a header.
     #[must_use]
     pub fn header(mut self, name: &str, value: &str) -> Self {
         self.headers.push((name.to_owned(), value.to_owned()));
@@ -60,13 +60,13 @@ impl Reply {
 /// How a server misbehaves.
 #[derive(Clone, Debug)]
 pub enum Fault {
-    /// It answers this instead.
+    /// Returns this response instead.
     Instead(Reply),
     /// It sends half the body and closes the connection.
     Half,
-    /// It takes its time.
+    /// Delays the response.
     Slow(Duration),
-    /// It answers with this for so many times, and then as it should.
+    /// Returns this response a number of times, then recovers.
     Times(usize, Reply),
 }
 
@@ -75,18 +75,18 @@ type Answer = dyn Fn(&Request) -> Reply + Send + Sync;
 #[derive(Default)]
 struct Shared {
     asked: Mutex<Vec<Request>>,
-    /// By a part of the path; the last one that fits counts.
+    /// Faults by path substring. The last match wins.
     faults: Mutex<Vec<(String, Fault)>>,
 }
 
-/// A server on a port of its own, until it is dropped.
+/// A server that runs until dropped.
 pub struct Server {
     address: SocketAddr,
     shared: Arc<Shared>,
     task: tokio::task::JoinHandle<()>,
 }
 
-/// A test that fails while it holds something has told enough.
+/// Ignores poisoning, because the panicking test has already failed.
 fn held<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -108,7 +108,7 @@ impl Server {
                 let (acceptor, kept, answer) = (acceptor.clone(), Arc::clone(&kept), Arc::clone(&answer));
                 tokio::spawn(async move {
                     if let Ok(stream) = acceptor.accept(stream).await {
-                        // Who hangs up is no concern of the server.
+                        // Ignore disconnects.
                         let _ = serve(stream, &kept, &*answer).await;
                     }
                 });
@@ -135,18 +135,18 @@ impl Server {
         format!("https://{}", self.host())
     }
 
-    /// What was asked so far.
+    /// The requests received so far.
     #[must_use]
     pub fn asked(&self) -> Vec<Request> {
         held(&self.shared.asked).clone()
     }
 
-    /// Misbehaves from now on where a path has this in it.
+    /// Injects a fault for paths that contain a substring.
     pub fn fault(&self, path_part: &str, fault: Fault) {
         held(&self.shared.faults).push((path_part.to_owned(), fault));
     }
 
-    /// Behaves again.
+    /// Clears all faults.
     pub fn recover(&self) {
         held(&self.shared.faults).clear();
     }
@@ -207,10 +207,10 @@ async fn read(stream: &mut (impl AsyncBufRead + Unpin)) -> std::io::Result<Reque
     }
 }
 
-/// Hands bytes on in both directions until one side is done.
+/// Relays bytes in both directions until one side closes.
 pub(crate) async fn splice(mut one: TcpStream, address: SocketAddr) {
     if let Ok(mut other) = TcpStream::connect(address).await {
-        // Who hangs up is no concern of who hands on.
+        // Ignore disconnects.
         let _ = tokio::io::copy_bidirectional(&mut one, &mut other).await;
     }
 }

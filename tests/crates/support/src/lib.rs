@@ -1,6 +1,18 @@
-//! Helpers shared by the tests of all crates.
+//! Helpers shared by the tests of all crates: tool lookup and file setup. This crate depends on no production crate.
 
+mod executable;
+mod files;
+
+use std::env;
 use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+
+pub use executable::write_executable;
+pub use files::{copy, link};
+
+/// The tools whose version is not pinned, so that an installation on PATH is acceptable.
+const UNPINNED: [&str; 2] = ["deno", "pulumi"];
 
 /// The root of the repository.
 #[must_use]
@@ -9,8 +21,30 @@ pub fn project() -> &'static Path {
     manifest.ancestors().nth(3).unwrap_or(manifest)
 }
 
+/// Finds a tool: in the environment `variable`, then in `DENOBRIDGE_TEST_TOOLS_BIN`, then in `.tools/bin`. Deno and Pulumi
+/// may also be on PATH.
+///
+/// # Errors
+/// The tool is not installed.
+pub fn tool(name: &str, variable: &str) -> Result<PathBuf> {
+    if let Some(path) = env::var_os(variable) {
+        return Ok(PathBuf::from(path));
+    }
+    let folders = env::var_os("DENOBRIDGE_TEST_TOOLS_BIN").map(PathBuf::from).into_iter();
+    folders
+        .chain([project().join(".tools/bin")])
+        .map(|folder| folder.join(name))
+        .chain(UNPINNED.contains(&name).then(|| name.into()))
+        .find_map(|candidate| which::which(candidate).ok())
+        .with_context(|| format!("`{name}` is not installed\nhint: run `cargo xtask tools`, or set {variable}"))
+}
+
 /// The Deno executable that tests run.
+///
+/// # Panics
+/// Deno is not installed.
 #[must_use]
+#[expect(clippy::panic, reason = "a missing tool fails the test")]
 pub fn deno() -> PathBuf {
-    std::env::var_os("DENOBRIDGE_TEST_DENO").map_or_else(|| project().join(".tools/bin/deno"), PathBuf::from)
+    tool("deno", "DENOBRIDGE_TEST_DENO").unwrap_or_else(|error| panic!("{error}"))
 }

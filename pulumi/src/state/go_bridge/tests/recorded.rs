@@ -1,13 +1,11 @@
-//! States that the Go bridge has written: they read, and are written again as they were.
+//! State written by the Go bridge must round-trip unchanged.
 
 use denobridge_core::cty::Type;
 use denobridge_core::schema::Attribute;
+use denobridge_test_fixtures::recorded::recorded;
+use denobridge_test_fixtures::wire;
 
 use super::*;
-
-// The schemas that the stacks were made with are recorded for the tests of packages.
-#[path = "../../../../../sdk-gen/tests/bridged/wire.rs"]
-mod wire;
 
 /// What is stored after reading and writing.
 fn written_again(outputs: &PropertyMap, names: &ObjectNames) -> PropertyMap {
@@ -32,9 +30,9 @@ fn check_stack(reply: &[u8], provider: &str, resources: &str) -> usize {
 
 #[test]
 fn stacks_are_written_again_as_they_were() {
-    let time = include_bytes!("../../../../../sdk-gen/tests/bridged/data/time/provider-schema.pb");
+    let time = &recorded("time", "provider-schema.pb");
     assert_eq!(check_stack(time, "time", include_str!("data/time.json")), 5);
-    let random = include_bytes!("../../../../../sdk-gen/tests/bridged/data/random/provider-schema.pb");
+    let random = &recorded("random", "provider-schema.pb");
     assert_eq!(check_stack(random, "random", include_str!("data/random.json")), 8);
 }
 

@@ -1,6 +1,6 @@
-//! The format of the file: what the provider consists of. `tests/providers/README.md` shows it by example.
+//! The format of the provider file. `tests/providers/README.md` has examples.
 //!
-//! What does not belong into the file is an error that names its line.
+//! Unknown fields are errors, reported with their line.
 
 mod replies;
 mod schema;
@@ -16,16 +16,16 @@ pub use schema::{AttributeSpec, BlockSpec, NestedBlockSpec, NestingSpec};
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ProviderFile {
-    /// The version of the plugin protocol that it speaks: 5 or 6.
+    /// The plugin protocol version: 5 or 6.
     #[serde(default = "six")]
     pub protocol: u8,
-    /// What its configuration looks like.
+    /// The configuration schema.
     #[serde(default)]
     pub config: BlockSpec,
-    /// What it says to its configuration when it is checked. Only `when` and `diagnostics` mean something.
+    /// Responses to configuration validation. Only `when` and `diagnostics` apply.
     #[serde(default)]
     pub validate: Vec<Reply>,
-    /// What it says to its configuration when it is configured. Only `when` and `diagnostics` mean something.
+    /// Responses to `ConfigureProvider`. Only `when` and `diagnostics` apply.
     #[serde(default)]
     pub configure: Vec<Reply>,
     /// Managed resources by type name.
@@ -40,11 +40,10 @@ pub struct ProviderFile {
     /// Ephemeral resources by type name.
     #[serde(default)]
     pub ephemeral_resources: BTreeMap<String, EphemeralResourceSpec>,
-    /// What goes wrong outside of any answer.
+    /// Process and transport faults.
     #[serde(default)]
     pub faults: Vec<FaultSpec>,
-    /// End the process when a value that the protocol always has was not sent at all, as providers do that decode without
-    /// looking.
+    /// Exit if a request omits a mandatory value, like providers that decode without checking.
     #[serde(default)]
     pub crash_on_absent_values: bool,
 }
@@ -57,73 +56,73 @@ fn six() -> u8 {
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ResourceSpec {
-    /// Version of the stored form.
+    /// The schema version.
     #[serde(default)]
     pub version: i64,
-    /// Serve it that many times more, as `NAME_2` and so on: schemas can be made as large as needed.
+    /// The number of additional copies, named `NAME_2` and so on, for testing large schemas.
     #[serde(default)]
     pub copies: usize,
     /// Attributes and blocks.
     #[serde(default)]
     pub schema: BlockSpec,
-    /// What an object is called in the cloud and when it is imported, such as `{region}/{name}`; by itself `{id}`, if it has
-    /// such an attribute. Two objects of one key cannot exist.
+    /// The template for an object's unique key and import ID, such as `{region}/{name}`. Defaults to `{id}` if that attribute
+    /// exists.
     pub key: Option<String>,
-    /// Objects are not kept in the cloud: they are what their states say.
+    /// Do not store objects in the cloud; reads return the prior state.
     #[serde(default)]
     pub stateless: bool,
     /// The object's identity, by attribute.
     #[serde(default)]
     pub identity: BTreeMap<String, IdentityPart>,
-    /// What is said to a configuration.
+    /// Responses to validation.
     #[serde(default)]
     pub validate: Vec<Reply>,
-    /// What is planned beyond what the schema says.
+    /// Changes to the plan that the schema implies.
     #[serde(default)]
     pub plan: Vec<Reply>,
-    /// What becomes of a creation.
+    /// Responses to create.
     #[serde(default)]
     pub create: Vec<Reply>,
-    /// What is found when the object is looked at.
+    /// Responses to read.
     #[serde(default)]
     pub read: Vec<Reply>,
-    /// What becomes of an update.
+    /// Responses to update.
     #[serde(default)]
     pub update: Vec<Reply>,
-    /// What becomes of a deletion.
+    /// Responses to delete.
     #[serde(default)]
     pub delete: Vec<Reply>,
-    /// What becomes of an import.
+    /// Responses to import.
     #[serde(default)]
     pub import: Vec<Reply>,
-    /// Steps from older versions of the stored form, by the version that they start from.
+    /// State upgrades, by source version.
     #[serde(default)]
     pub upgrades: BTreeMap<i64, UpgradeSpec>,
 }
 
-/// A part of an identity.
+/// An identity attribute.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct IdentityPart {
     /// Its type, as Terraform writes types in JSON.
     #[serde(rename = "type")]
     pub ty: serde_json::Value,
-    /// An import can do without it.
+    /// Whether it is optional for import.
     #[serde(default)]
     pub optional: bool,
 }
 
-/// A step from one version of the stored form to the next.
+/// A state upgrade from one version to the next.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct UpgradeSpec {
-    /// What must be stored: anything else is an error that shows both, so that a state which was made up again from other
-    /// sources is noticed.
+    /// The expected stored state. A mismatch is an error that shows both, which detects state reconstructed from other
+    /// sources.
     pub expect: Option<serde_json::Value>,
-    /// New names, by the old ones.
+    /// Maps old attribute names to new ones.
     #[serde(default)]
     pub rename: BTreeMap<String, String>,
-    /// Attributes that there are no longer.
+    /// Attributes to remove.
     #[serde(default)]
     pub remove: Vec<String>,
     /// Attributes that are set.
@@ -138,10 +137,10 @@ pub struct DataSourceSpec {
     /// Attributes and blocks.
     #[serde(default)]
     pub schema: BlockSpec,
-    /// What is said to a configuration.
+    /// Responses to validation.
     #[serde(default)]
     pub validate: Vec<Reply>,
-    /// What is found.
+    /// Responses to read.
     #[serde(default)]
     pub read: Vec<Reply>,
 }
@@ -153,15 +152,15 @@ pub struct EphemeralResourceSpec {
     /// Attributes and blocks.
     #[serde(default)]
     pub schema: BlockSpec,
-    /// Milliseconds until it wants to be renewed; by itself never.
+    /// Milliseconds until renewal. Defaults to never.
     pub renew_after_ms: Option<u64>,
-    /// What becomes of opening it.
+    /// Responses to open.
     #[serde(default)]
     pub open: Vec<Reply>,
-    /// What becomes of renewing it.
+    /// Responses to renew.
     #[serde(default)]
     pub renew: Vec<Reply>,
-    /// What becomes of closing it.
+    /// Responses to close.
     #[serde(default)]
     pub close: Vec<Reply>,
 }
@@ -173,16 +172,16 @@ pub struct FunctionSpec {
     /// Its parameters in order.
     #[serde(default)]
     pub parameters: Vec<ParameterSpec>,
-    /// What takes all further arguments.
+    /// The variadic parameter.
     pub variadic: Option<ParameterSpec>,
     /// The type of its result, as Terraform writes types in JSON.
     pub returns: serde_json::Value,
-    /// What it does.
+    /// The description.
     #[serde(default)]
     pub description: String,
     /// The result; parameters can be referred to by name, and all of them are the list `arguments`.
     pub result: Rule,
-    /// When it fails instead.
+    /// The conditions under which it fails.
     #[serde(default)]
     pub errors: Vec<FunctionReply>,
 }
@@ -202,7 +201,7 @@ pub struct ParameterSpec {
     /// Whether unknown values may be passed.
     #[serde(default)]
     pub allow_unknown: bool,
-    /// What it is.
+    /// The description.
     #[serde(default)]
     pub description: String,
 }

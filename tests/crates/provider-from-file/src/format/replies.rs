@@ -1,32 +1,31 @@
-//! What the provider says and does, in the file.
+//! The configured responses and faults.
 
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-/// Where a value comes from.
+/// The source of a value.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Rule {
-    /// It is always this.
+    /// A constant.
     Constant(Json),
-    /// It is the value of another attribute of the same object, or else of the resource.
+    /// Another attribute of the same object, or else of the resource.
     Copy(String),
-    /// It is text with the values of other attributes in it: `thing-{name}`.
+    /// A template that interpolates attributes: `thing-{name}`.
     Text(String),
-    /// It is how often the counter of that name has been asked, from 1. Counters live in the cloud; the name may have
-    /// values of other attributes in it.
+    /// The next value of a named counter in the cloud, starting at 1. The name may interpolate attributes.
     Counter(String),
-    /// It is what the object's private data have under that key.
+    /// An entry in the object's private data.
     Private(String),
-    /// It is a text of that many bytes.
+    /// A string of this many bytes.
     Bytes(usize),
-    /// It is null.
+    /// Null.
     Null,
 }
 
-/// When a reply or a fault counts. All that is given must be true.
+/// The condition of a response or fault. All specified fields must match.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Condition {
@@ -34,39 +33,39 @@ pub struct Condition {
     pub file: Option<String>,
     /// There is no file of that name in the cloud's folder.
     pub no_file: Option<String>,
-    /// It is this call of the operation in the process, counted from 1.
+    /// The operation's call number in this process, starting at 1.
     pub call: Option<usize>,
     /// Attributes (of the configuration; where there is none, of the state) that have these values.
     #[serde(default)]
     pub attributes: BTreeMap<String, Json>,
 }
 
-/// A reply of an operation. The first one whose condition is met is given; if there is none, the operation does its work.
+/// A configured response. The first match is used; without one, the operation runs normally.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Reply {
-    /// When it is given; by itself always.
+    /// The condition. Defaults to always.
     #[serde(default)]
     pub when: Condition,
-    /// Attributes of the resulting state that differ from what they would be.
+    /// Attributes to override in the resulting state.
     #[serde(default)]
     pub set: BTreeMap<String, Rule>,
-    /// What is said. Errors leave what `state` and `set` say in place: both are answered.
+    /// The diagnostics. The state is returned even with errors.
     #[serde(default)]
     pub diagnostics: Vec<DiagnosticSpec>,
-    /// There is no object: it is gone, was not made, or cannot be found.
+    /// Return no object: it was deleted, not created or not found.
     #[serde(default)]
     pub gone: bool,
-    /// Of an update: the object is as before.
+    /// For updates: leave the object unchanged.
     #[serde(default)]
     pub unchanged: bool,
     /// Private data that are set.
     #[serde(default)]
     pub private: BTreeMap<String, Json>,
-    /// Of a plan: what forces a replacement.
+    /// For plans: the attributes that force replacement.
     #[serde(default)]
     pub replace: Vec<Vec<Step>>,
-    /// Milliseconds that pass before.
+    /// The delay in milliseconds.
     #[serde(default)]
     pub delay_ms: u64,
 }
@@ -75,25 +74,25 @@ pub struct Reply {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DiagnosticSpec {
-    /// How bad it is.
+    /// The severity.
     pub severity: SeveritySpec,
-    /// One line.
+    /// The summary.
     pub summary: String,
-    /// What happened.
+    /// The detail.
     #[serde(default)]
     pub detail: String,
-    /// What it is about.
+    /// The attribute path.
     #[serde(default)]
     pub path: Vec<Step>,
 }
 
-/// How bad a diagnostic is.
+/// The severity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SeveritySpec {
-    /// It did not work.
+    /// An error.
     Error,
-    /// It may be wrong.
+    /// A warning.
     Warning,
 }
 
@@ -109,53 +108,53 @@ pub enum Step {
     Key(String),
 }
 
-/// When a function fails, and how.
+/// A configured function error.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FunctionReply {
-    /// When; `attributes` are parameters.
+    /// The condition. `attributes` refers to parameters.
     #[serde(default)]
     pub when: Condition,
-    /// What it says.
+    /// The error message.
     pub text: String,
-    /// The argument that it is about, counted from 0.
+    /// The zero-based index of the invalid argument.
     pub argument: Option<i64>,
 }
 
-/// What goes wrong outside of any answer, and when.
+/// A process or transport fault and its condition.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FaultSpec {
     /// The procedure as protocol 6 spells it, such as `ReadResource`.
     pub procedure: String,
-    /// When. Attributes cannot be told here.
+    /// The condition. `attributes` is not supported here.
     #[serde(default)]
     pub when: Condition,
-    /// What.
+    /// The kind of fault.
     pub then: Fault,
 }
 
-/// What goes wrong.
+/// The kind of fault.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Fault {
-    /// The process ends as a Go program does that panics with this text.
+    /// Exit like a Go program that panics with this message.
     Panic(String),
-    /// The process ends with this code.
+    /// Exit with this code.
     Exit(i32),
-    /// There never is an answer.
+    /// Never respond.
     Hang,
-    /// A status of gRPC in place of an answer.
+    /// Return a gRPC error status.
     Status {
         /// The status, such as 13 for Internal.
         code: i32,
-        /// Its text.
+        /// The error message.
         message: String,
     },
-    /// An answer with nothing in it.
+    /// Return an empty response.
     Empty,
-    /// Lines on standard error, and then the ordinary answer.
+    /// Write lines to stderr, then respond normally.
     Stderr(String),
-    /// The ordinary answer after that many milliseconds.
+    /// Respond normally after this many milliseconds.
     DelayMs(u64),
 }

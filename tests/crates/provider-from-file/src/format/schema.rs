@@ -17,10 +17,10 @@ pub struct BlockSpec {
     /// Nested blocks by name.
     #[serde(default)]
     pub blocks: BTreeMap<String, NestedBlockSpec>,
-    /// What it is for.
+    /// The description.
     #[serde(default)]
     pub description: String,
-    /// What to use instead, for what is deprecated.
+    /// The deprecation message.
     pub deprecated: Option<String>,
 }
 
@@ -31,7 +31,7 @@ pub struct AttributeSpec {
     /// Its type as Terraform writes types in JSON, such as `"string"` or `["list", ["object", {"a": "number"}]]`.
     #[serde(rename = "type")]
     pub ty: Option<Json>,
-    /// Attributes of its own, in place of a type. Only protocol 6 has them.
+    /// Nested attributes, instead of a type. Requires protocol 6.
     pub nested: Option<NestedAttributes>,
     /// The configuration must set it.
     #[serde(default)]
@@ -48,7 +48,7 @@ pub struct AttributeSpec {
     /// Its value is given to the provider and stored nowhere.
     #[serde(default)]
     pub write_only: bool,
-    /// What is planned when the configuration says nothing.
+    /// The default value.
     pub default: Option<Json>,
     /// A change replaces the object.
     #[serde(default)]
@@ -56,23 +56,23 @@ pub struct AttributeSpec {
     /// Once known, it stays known in plans.
     #[serde(default)]
     pub keep: bool,
-    /// What it is for.
+    /// The description.
     #[serde(default)]
     pub description: String,
-    /// What to use instead, if it is deprecated.
+    /// The deprecation message.
     pub deprecated: Option<String>,
-    /// What it becomes when it is applied and the configuration leaves it out; by itself null.
+    /// The value computed during apply if the attribute is not configured. Defaults to null.
     pub value: Option<Rule>,
-    /// `value` is known when the change is planned already. Only attributes of the resource itself can be.
+    /// Compute `value` during planning. Only for top-level attributes.
     #[serde(default)]
     pub planned: bool,
 }
 
-/// Attributes of an attribute.
+/// Nested attributes.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NestedAttributes {
-    /// How objects of them are held; never `group`.
+    /// The nesting mode; never `group`.
     pub nesting: NestingSpec,
     /// The attributes by name.
     pub attributes: BTreeMap<String, AttributeSpec>,
@@ -82,20 +82,20 @@ pub struct NestedAttributes {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NestedBlockSpec {
-    /// How blocks of this name are held.
+    /// The nesting mode.
     pub nesting: NestingSpec,
-    /// What is in each.
+    /// The schema of each block.
     #[serde(default)]
     pub schema: BlockSpec,
-    /// Fewest blocks; 0: no bound.
+    /// The minimum number of blocks, or 0 for no limit.
     #[serde(default)]
     pub min_items: u64,
-    /// Most blocks; 0: no bound.
+    /// The maximum number of blocks, or 0 for no limit.
     #[serde(default)]
     pub max_items: u64,
 }
 
-/// How several objects are held.
+/// The nesting mode.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum NestingSpec {

@@ -8,3 +8,4 @@ mod procedures;
 mod secrets;
 mod support;
 mod tap;
+mod tiny;

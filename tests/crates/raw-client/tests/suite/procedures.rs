@@ -47,5 +47,8 @@ async fn f4_requests_about_nothing_are_answered() {
         assert_eq!(answer.failed, about_nothing, "{name}: {answer:#?}");
     }
     let said = said(&answers);
-    assert!(said.contains("ReadStateBytes: Invalid request: The request names no state store type."), "{said}");
+    assert!(
+        said.contains("ReadStateBytes: Invalid request: The request does not specify the state store type."),
+        "{said}"
+    );
 }

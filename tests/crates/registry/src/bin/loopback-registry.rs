@@ -1,11 +1,11 @@
-//! A registry for tests that are scripts, and for trying things by hand.
+//! A loopback registry for shell tests and manual testing.
 //!
 //! ```sh
 //! loopback-registry FOLDER NAMESPACE/TYPE VERSION EXECUTABLE [NAMESPACE/TYPE VERSION EXECUTABLE]… &
 //! ```
 //!
-//! Publishes the providers, signed, for this platform. When `FOLDER/host` is there it is ready: the file holds
-//! `localhost:PORT`, and `FOLDER/ca.pem` is for `SSL_CERT_FILE`. Ends when its standard input does.
+//! Publishes signed providers for this platform. Once ready, it writes `localhost:PORT` to `FOLDER/host`. Use `FOLDER/ca.pem`
+//! as `SSL_CERT_FILE`. Exits when stdin closes.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
@@ -32,7 +32,7 @@ async fn main() -> io::Result<()> {
     Ok(())
 }
 
-/// Whole, or not there.
+/// Write atomically.
 fn put(path: &Path, text: &str) -> io::Result<()> {
     let aside = path.with_extension("new");
     fs::write(&aside, text)?;

@@ -1,8 +1,8 @@
-//! A plugin that says back what it was asked, whatever that is: for tests of who stands between it and a host.
+//! A plugin that echoes every request, for testing the gRPC proxy.
 //!
-//! An answer is a message with one field that no protocol has, in which there is all of the request: its path, its headers but
-//! for those of HTTP (to the name of the client, each hop adds its own), and its body. `Fail` in a path gets a status with details, `Crash` the end of the process. Who sends
-//! `x-answer-in` gets messages that are compressed: with `gzip`, or in a way that is called so and is none.
+//! A response has one field that no protocol defines. It contains the request's path, body and non-HTTP headers (each hop
+//! extends the user agent). `Fail` in the path returns a status with details, and `Crash` exits. The `x-answer-in` header
+//! requests compressed messages: real `gzip`, or an encoding that is only declared.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 use std::convert::Infallible;
@@ -27,7 +27,7 @@ async fn main() {
     let folder = std::env::temp_dir().join(format!("echo-{}", std::process::id()));
     std::fs::create_dir_all(&folder).unwrap();
     let socket = folder.join("socket");
-    // Of one that was killed, whose number this process has now.
+    // Left by a killed process with the same ID.
     let _ = std::fs::remove_file(&socket);
     let listener = UnixListener::bind(&socket).unwrap();
     let protocol = std::env::var("ECHO_PROTOCOL").unwrap_or_else(|_| "6".to_owned());
@@ -42,7 +42,7 @@ async fn main() {
     let _ = std::fs::remove_dir_all(folder);
 }
 
-/// Set once `Shutdown` was answered.
+/// Set after the response to `Shutdown`.
 async fn ended() -> bool {
     tokio::time::sleep(std::time::Duration::from_millis(10)).await;
     ENDING.load(std::sync::atomic::Ordering::Relaxed)
@@ -115,7 +115,7 @@ async fn answer(request: http::Request<Body>) -> http::Response<Body> {
     head.body(Body::new(body)).unwrap()
 }
 
-/// Field 1000, which is text or a message of a length.
+/// Encodes field 1000 as a length-delimited value.
 fn unknown_field(bytes: &[u8]) -> Vec<u8> {
     let mut field = Vec::new();
     prost::encoding::encode_key(1000, prost::encoding::WireType::LengthDelimited, &mut field);

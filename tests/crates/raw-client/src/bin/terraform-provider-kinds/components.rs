@@ -13,7 +13,7 @@ use denobridge_framework::{ConfigureContext, Context, PrivateData};
 
 use super::schema;
 
-/// What is made, and secret.
+/// The generated secret.
 const MADE: &str = "c4nary-made";
 
 pub(super) fn text_of(value: Option<&Value>) -> &str {
@@ -24,18 +24,18 @@ pub(super) fn does(value: &Value) -> &str {
     text_of(value.attribute("does"))
 }
 
-/// The configuration with what is computed filled in.
+/// The configuration with computed attributes filled in.
 pub(super) fn done(config: Value) -> Value {
     config.with_attribute("id", Value::string("1")).with_attribute("key", Value::string(MADE))
 }
 
-/// All that must not be seen of a value, as an author without care would write it into a message.
+/// Formats the secrets in a value, as a careless provider might in a message.
 fn secrets_of(value: &Value) -> String {
     let parts = value.as_entries().into_iter().flatten();
     parts.map(|(name, value)| format!(" {name}={}", value.as_str().unwrap_or_default())).collect()
 }
 
-/// What every component does before its work: it logs, and panics or fails if it is told to.
+/// Runs before each operation: logs, then panics or fails if configured to.
 pub(super) fn obey(context: &Context, value: &Value) -> Diagnostics {
     let secrets = secrets_of(value);
     context.call().log(LogLevel::Trace, "kinds", &format!("working with{secrets}"));

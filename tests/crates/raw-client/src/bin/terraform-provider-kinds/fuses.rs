@@ -1,4 +1,4 @@
-//! A layer that panics in the first call of every procedure, outside of what the framework guards.
+//! A layer that panics on the first call of each procedure, outside the framework's panic handler.
 
 use std::collections::BTreeSet;
 use std::future::Future;

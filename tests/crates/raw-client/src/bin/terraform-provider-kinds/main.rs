@@ -1,5 +1,5 @@
-//! A provider made with the framework that has a component of every kind, each of which does what its configuration's `does`
-//! says: panic, fail, wait to be stopped, or its work. Whatever they say and log has secrets in it, which nobody may see.
+//! A framework provider with a component of every kind. The `does` attribute selects whether a component panics, fails, waits
+//! for cancellation or succeeds. All diagnostics and logs contain secrets that must be redacted.
 //!
 //! With `KINDS_FUSES` set, every procedure's first call panics before the framework sees it.
 #![allow(clippy::panic)] // It is there to panic.

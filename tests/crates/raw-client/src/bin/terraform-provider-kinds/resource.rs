@@ -21,7 +21,7 @@ pub(super) fn object(secret: Option<Value>, id: Value) -> Value {
     Value::object([("does", null()), ("secret", secret), ("id", id), ("key", null()), ("password", null())])
 }
 
-/// The object with its word among the private data, where a deletion and a read find it.
+/// Stores `does` in the private data, for delete and read.
 fn made(planned: Value) -> Value {
     done(planned)
 }

@@ -14,7 +14,7 @@ use denobridge_framework::erased::ErasedStateStore;
 use super::components::{does, obey};
 use super::schema;
 
-/// Keeps states in memory; obeys the word of its configuration with each request.
+/// Stores states in memory and applies the configured `does` to each request.
 #[derive(Default)]
 pub(super) struct Store {
     config: Mutex<Option<Value>>,

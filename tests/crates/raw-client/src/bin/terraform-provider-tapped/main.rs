@@ -1,4 +1,4 @@
-//! A tap before the provider that `TAP_PROGRAM` names, with the observer that `TAP_OBSERVER` asks for.
+//! A gRPC proxy for the provider in `TAP_PROGRAM`, with the observer that `TAP_OBSERVER` selects.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 use std::process::ExitCode;
@@ -31,14 +31,14 @@ async fn main() -> ExitCode {
     }
 }
 
-/// What an observer makes of what it sees.
+/// The observer's behaviour.
 #[derive(Clone, Copy, PartialEq)]
 enum Manner {
     /// Nothing.
     Quiet,
-    /// A warning with every answer.
+    /// Add a warning to every response.
     Loud,
-    /// An error in place of every answer.
+    /// Replace every response with an error.
     Refusing,
 }
 

@@ -1,0 +1,25 @@
+//! Every procedure of the protocol server, through a real gRPC client, with a small provider behind it.
+
+#![allow(clippy::expect_used, clippy::unwrap_used, clippy::panic)]
+
+mod attached;
+mod bridged;
+mod bridged_check;
+mod bridged_identities;
+mod bridged_kinds;
+mod bridged_life;
+mod bridged_package;
+mod bridged_provider;
+mod bridged_schema;
+mod errors;
+mod kinds;
+mod life;
+mod load;
+mod process;
+mod sdk_engine;
+mod sdk_failures;
+mod sdk_previews;
+mod sdk_provider;
+mod sdk_replacements;
+mod settings;
+mod support;

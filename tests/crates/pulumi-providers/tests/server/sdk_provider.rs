@@ -1,0 +1,225 @@
+//! A provider with the inconvenient behaviour of real SDKv2 providers, and the server that it manages.
+//!
+//! It finds objects by name, returns planned values along with errors, cannot read passwords, and normalises rules.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use async_trait::async_trait;
+use denobridge_core::cty::{Path, Type, Value, msgpack};
+use denobridge_core::planning::{same_value, unknowns_as_null};
+use denobridge_core::provider::*;
+use denobridge_core::schema::{Nesting, ProviderSchema};
+use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Provider};
+use denobridge_pulumi::{Conventions, PackageError, PackageSource, Parameter, ServedPackage};
+use denobridge_sdk_gen::{BridgedOptions, generate_bridged};
+
+use crate::bridged_schema::{attribute, block, schema_of};
+
+#[derive(Default)]
+pub struct Server {
+    pub objects: BTreeMap<String, Value>,
+    /// Makes the next apply fail after it has written only these attributes.
+    pub fail_after: Option<&'static [&'static str]>,
+    pub unreadable: bool,
+    /// Makes an apply return an attribute of the wrong type.
+    pub garbled: bool,
+    /// Applies block while a test holds this lock.
+    pub gate: Arc<tokio::sync::Mutex<()>>,
+    /// Whether the last apply had been cancelled when it finished.
+    pub cancelled: bool,
+    pub applies: usize,
+    /// Runs after each deletion.
+    pub side_effect: Option<fn(&mut BTreeMap<String, Value>)>,
+}
+
+#[derive(Clone, Default)]
+pub struct SdkProvider(Arc<Mutex<Server>>);
+
+impl SdkProvider {
+    pub fn server(&self) -> MutexGuard<'_, Server> {
+        self.0.lock().unwrap()
+    }
+
+    pub fn names(&self) -> Vec<String> {
+        self.server().objects.keys().cloned().collect()
+    }
+
+    pub fn get(&self, name: &str, attribute: &str) -> String {
+        string(&self.server().objects[name], attribute)
+    }
+
+    pub fn set(&self, name: &str, attribute: &str, value: Value) {
+        let objects = &mut self.server().objects;
+        objects.insert(name.to_owned(), objects[name].clone().with_attribute(attribute, value));
+    }
+}
+
+fn schema() -> ProviderSchema {
+    let mut attributes = Vec::from(["owner", "password", "zone"].map(|name| attribute(name, Type::String, "o")));
+    attributes.extend(["id", "name", "zone_id"].map(|name| attribute(name, Type::String, "oc")));
+    attributes.extend([
+        attribute("inherit", Type::Bool, "o"),
+        attribute("hosts", Type::list(Type::String), "o"),
+        attribute("tags", Type::map(Type::String), "o"),
+        attribute("tags_all", Type::map(Type::String), "oc"),
+        attribute("manifest", Type::Dynamic, "o"),
+    ]);
+    let rule = vec![attribute("protocol", Type::String, "r"), attribute("note", Type::String, "o")];
+    let spec =
+        vec![attribute("verbs", Type::set(Type::String), "o"), attribute("labels", Type::map(Type::String), "o")];
+    let blocks = vec![block("rule", Nesting::Set, 0, rule), block("spec", Nesting::List, 1, spec)];
+    ProviderSchema { resources: [("sdk_thing".into(), schema_of(attributes, blocks))].into(), ..Default::default() }
+}
+
+fn decode(value: &DynamicValue) -> Value {
+    value.decode(&schema().resources["sdk_thing"].implied_type()).unwrap()
+}
+
+fn part(object: &Value, name: &str) -> Value {
+    object.attribute(name).unwrap().clone()
+}
+
+fn string(object: &Value, name: &str) -> String {
+    object.attribute(name).and_then(Value::as_str).unwrap_or_default().to_owned()
+}
+
+fn error(summary: &str, attribute: &str) -> Diagnostics {
+    Diagnostic::error(summary, "").at(Path::root().attribute(attribute)).into()
+}
+
+fn or_default(object: Value, name: &str, default: Value) -> Value {
+    if part(&object, name).is_null() { object.with_attribute(name, default) } else { object }
+}
+
+fn planned(prior: &Value, proposed: Value) -> Value {
+    let mut planned =
+        or_default(or_default(proposed, "id", Value::unknown(Type::String)), "inherit", Value::bool(true));
+    let rules = part(&planned, "rule");
+    let normalised = rules.children().map(|rule| match rule.attribute("protocol").and_then(Value::as_str) {
+        Some(protocol) => rule.clone().with_attribute("protocol", Value::string(protocol.to_lowercase())),
+        None => rule.clone(),
+    });
+    let normalised = Value::set(rules.ty().element().unwrap().clone(), normalised);
+    planned = planned.with_attribute("rule", if rules.is_known() { normalised } else { part(prior, "rule") });
+    let mut tags = part(&planned, "tags").as_entries().cloned().unwrap_or_default();
+    tags.insert("team".into(), Value::string("core"));
+    planned = planned.with_attribute("tags_all", Value::map(Type::String, tags));
+    match part(&planned, "spec").as_elements() {
+        Some([spec]) if spec.is_known() && !prior.is_null() && !same_value(prior, &planned) => {
+            let spec = or_default(spec.clone(), "labels", Value::map::<&str>(Type::String, []));
+            planned.with_attribute("spec", Value::list(spec.ty(), [spec]))
+        }
+        _ => planned,
+    }
+}
+
+#[async_trait]
+impl Provider for SdkProvider {
+    async fn get_provider_schema(
+        &self,
+        _: &Call,
+        _: GetProviderSchemaRequest,
+    ) -> Result<GetProviderSchemaResponse, CallError> {
+        let (server_capabilities, diagnostics) = Default::default();
+        Ok(GetProviderSchemaResponse { schema: Arc::new(schema()), server_capabilities, diagnostics })
+    }
+
+    async fn validate_resource_config(
+        &self,
+        _: &Call,
+        request: ValidateResourceConfigRequest,
+    ) -> Result<ValidateResourceConfigResponse, CallError> {
+        let config = decode(&request.config);
+        let rules = part(&config, "rule");
+        let diagnostics = if !rules.is_known() || !rules.children().all(Value::is_known) {
+            error("Value Conversion Error", "rule")
+        } else if !part(&config, "zone").is_null() && !part(&config, "zone_id").is_null() {
+            error("Conflicting configuration arguments", "zone")
+        } else {
+            Diagnostics::new()
+        };
+        Ok(ValidateResourceConfigResponse { diagnostics })
+    }
+
+    async fn plan_resource_change(
+        &self,
+        _: &Call,
+        request: PlanResourceChangeRequest,
+    ) -> Result<PlanResourceChangeResponse, CallError> {
+        let planned = planned(&decode(&request.prior_state), decode(&request.proposed_new_state));
+        let untyped = part(&planned, "manifest").children().any(|value| value.ty() == Type::Dynamic);
+        Ok(PlanResourceChangeResponse {
+            diagnostics: if untyped { error("Map elements differ in type", "manifest") } else { Diagnostics::new() },
+            planned_state: planned.into(),
+            requires_replace: vec![Path::root().attribute("zone")],
+            legacy_type_system: true,
+            ..Default::default()
+        })
+    }
+
+    async fn apply_resource_change(
+        &self,
+        call: &Call,
+        request: ApplyResourceChangeRequest,
+    ) -> Result<ApplyResourceChangeResponse, CallError> {
+        self.server().applies += 1;
+        let gate = Arc::clone(&self.server().gate);
+        drop(gate.lock().await);
+        let mut server = self.server();
+        server.cancelled = call.cancellation().is_cancelled();
+        let (prior, planned) = (decode(&request.prior_state), decode(&request.planned_state));
+        let existing = server.objects.remove(&string(&prior, "name"));
+        if planned.is_null() {
+            server.side_effect.inspect(|side_effect| side_effect(&mut server.objects));
+            return Ok(ApplyResourceChangeResponse::default());
+        }
+        let state = or_default(unknowns_as_null(&planned), "id", Value::string(format!("id-{}", server.applies)));
+        let failure = server.fail_after.take();
+        let object = match failure.zip(existing) {
+            Some((written, old)) => written.iter().fold(old, |old, name| old.with_attribute(*name, part(&state, name))),
+            None => state.clone(),
+        };
+        server.objects.insert(string(&object, "name"), object);
+        let new_state = if server.garbled {
+            let garbled = state.with_attribute("hosts", Value::object([("a", Value::tuple([Value::number(1)]))]));
+            DynamicValue::MessagePack(msgpack::encode(&garbled, &garbled.ty()).unwrap())
+        } else {
+            state.into()
+        };
+        let diagnostics = failure.map(|_| error("Refused", "owner")).unwrap_or_default();
+        Ok(ApplyResourceChangeResponse { new_state, diagnostics, legacy_type_system: true, ..Default::default() })
+    }
+
+    async fn read_resource(&self, _: &Call, request: ReadResourceRequest) -> Result<ReadResourceResponse, CallError> {
+        let (server, state) = (self.server(), decode(&request.current_state));
+        let found = server.objects.get(&string(&state, "name")).cloned();
+        let found = found.map(|found| found.with_attribute("password", part(&state, "password")).into());
+        let diagnostics = if server.unreadable { error("Unreachable", "id") } else { Diagnostics::new() };
+        Ok(ReadResourceResponse { new_state: found.unwrap_or_default(), diagnostics, ..Default::default() })
+    }
+
+    async fn import_resource_state(
+        &self,
+        _: &Call,
+        request: ImportResourceStateRequest,
+    ) -> Result<ImportResourceStateResponse, CallError> {
+        let state = self.server().objects[&request.id].clone().into();
+        let imported = ImportedResource { type_name: request.type_name, state, ..Default::default() };
+        Ok(ImportResourceStateResponse { imported_resources: vec![imported], ..Default::default() })
+    }
+}
+
+#[async_trait]
+impl PackageSource for SdkProvider {
+    async fn resolve(&self, _: &Call, _: Parameter) -> Result<ServedPackage, PackageError> {
+        Ok(ServedPackage {
+            provider: Arc::new(self.clone()),
+            package: generate_bridged(&schema(), &BridgedOptions::new("sdk", "1.0.0")).unwrap(),
+            name: "sdk".to_owned(),
+            version: "1.0.0".to_owned(),
+            conventions: Conventions::GoBridge,
+            takes_over: Vec::new(),
+        })
+    }
+}

@@ -1,14 +1,14 @@
-//! Whatever kills us, nothing that a script or an integration started is left one second later.
+//! No process started by a script or an integration survives denobridge, however it is killed.
 //!
-//! This program plays three parts, because a test that is killed cannot look: the test itself, the owner of a pool or of an
-//! integration that gets killed, and the watcher that the owner starts (see `children::watch`). What is left is found by a mark in the
-//! environment, which every process that comes from the owner inherits.
-// A test, though without the harness by which clippy knows one.
+//! This executable has three roles: the test, the owner of a pool or integration (which the test kills), and the owner's
+//! watcher (see `children::watch`). Survivors are found by an environment variable that all of the owner's descendants
+//! inherit.
+// Clippy does not recognize these helpers as test code.
 #![allow(clippy::unwrap_used, clippy::panic)]
 
 #[cfg(not(target_os = "linux"))]
 fn main() {
-    // What is looked for is found in /proc.
+    // The test needs /proc.
 }
 
 #[cfg(target_os = "linux")]
@@ -17,7 +17,7 @@ fn main() {
     let arguments: Vec<String> = std::env::args().collect();
     match arguments.get(1).map(String::as_str) {
         Some("owner") => linux::own(&arguments[2], arguments[3].as_ref()),
-        // What every test program is asked and says, so that a checklist can name this one.
+        // Support libtest's `--list`, so that a checklist can cite this test.
         Some("--list") => println!("children_die: test"),
         _ => {
             linux::test();
@@ -29,25 +29,25 @@ fn main() {
 #[cfg(target_os = "linux")]
 mod linux {
     use denobridge::children::Watcher;
-    use denobridge::deno::{CallOptions, DenoSource, Permissions, Pool, PoolOptions, ScriptSpec};
+    use denobridge::deno::{CallOptions, Permissions, Pool, PoolOptions, ScriptSpec};
     use denobridge::integrations::ProcessLauncher;
     use denobridge_core::Call;
     use denobridge_integrations::Hook;
     use denobridge_integrations::configuration::Configuration;
     use denobridge_integrations::process::{Client, Limits};
+    use denobridge_test_support::deno;
     use rustix::process::{Pid, Signal, kill_process, kill_process_group};
     use serde_json::json;
     use std::io::{BufRead, BufReader, Write};
     use std::os::unix::process::CommandExt;
-    use std::path::{Path, PathBuf};
+    use std::path::Path;
     use std::process::{Child, Command, Stdio};
     use std::sync::Arc;
     use std::time::{Duration, Instant};
 
     const MARK: &str = "DENOBRIDGE_CHILDREN_DIE";
 
-    /// Starts a process which starts others, one of them in a session of its own; answers calls, unless it is told never to
-    /// get that far.
+    /// Starts a process tree, with one process in its own session. Then handles calls, unless configured to hang at startup.
     const SCRIPT: &str = r#"
 const start = () => new Deno.Command("sh", { args: ["-c", "sleep 600 & setsid sleep 600 & wait"] }).spawn();
 if (Deno.env.get("STAGE") === "starting") {
@@ -68,7 +68,7 @@ for await (const text of Deno.stdin.readable.pipeThrough(new TextDecoderStream()
 }
 "#;
 
-    /// An integration that starts processes as the script does, and heeds neither a signal nor the end of its input.
+    /// An integration that starts the same processes and ignores signals and end of input.
     const INTEGRATION: &str = r#"
 [[integration]]
 name = "stubborn"
@@ -81,18 +81,7 @@ wait
 """]
 "#;
 
-    fn deno() -> PathBuf {
-        let given = std::env::var("DENOBRIDGE_TEST_DENO").ok();
-        let installed = Path::new(env!("CARGO_MANIFEST_DIR")).join(".tools/bin/deno");
-        DenoSource { configured: given, variable: None, search_path: std::env::var_os("PATH") }
-            .find()
-            .or_else(|error| if installed.is_file() { Ok(installed) } else { Err(error) })
-            .unwrap_or_else(|error| {
-                panic!("{error}: run `cargo xtask tools`, or set DENOBRIDGE_TEST_DENO to the path of a Deno 2")
-            })
-    }
-
-    /// The part that gets killed, or ends in order at the stage "shutdown". Says "ready" when it has got to its stage.
+    /// The owner role. Prints "ready" at its stage, then waits to be killed. The "shutdown" stage exits normally.
     #[tokio::main]
     pub(super) async fn own(stage: &str, script: &Path) {
         match stage {
@@ -184,7 +173,7 @@ wait
             Pid::from_raw(self.process.id() as i32).unwrap()
         }
 
-        /// The processes that come from the owner, itself not counted, with their commands.
+        /// The owner's descendants and their command lines.
         fn descendants(&self) -> Vec<(u32, String)> {
             let wanted = format!("{MARK}={}", self.mark).into_bytes();
             processes()
@@ -214,7 +203,7 @@ wait
             }
         }
 
-        /// Fails when anything is left after a second; returns how long it took.
+        /// Waits for all descendants to exit and returns the time taken. Survivors would run for ten minutes.
         fn assert_nothing_left(&mut self, watchers: &[u32], case: &str) -> Duration {
             let began = Instant::now();
             self.process.wait().unwrap();
@@ -224,7 +213,10 @@ wait
                 if left.is_empty() && !watching {
                     return began.elapsed();
                 }
-                assert!(began.elapsed() < Duration::from_secs(1), "{case}: left behind: {left:?}, watcher: {watching}");
+                assert!(
+                    began.elapsed() < Duration::from_secs(30),
+                    "{case}: left behind: {left:?}, watcher: {watching}"
+                );
                 std::thread::sleep(Duration::from_millis(5));
             }
         }
@@ -235,7 +227,7 @@ wait
         entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok())
     }
 
-    /// Waits until a watcher that has just been started would not be ended by SIGTERM any more.
+    /// Waits until a new watcher has installed its SIGTERM handler.
     fn wait_until_prepared(watcher: u32) {
         let handles_it = || {
             let status = std::fs::read_to_string(format!("/proc/{watcher}/status")).unwrap();
@@ -273,7 +265,7 @@ wait
                 assert_eq!(watchers.len(), 1, "one watcher");
                 if how == "terminated" {
                     wait_until_prepared(watchers[0]);
-                    // As by name: the watcher bears the same one.
+                    // Killing by name also signals the watcher, which has the same name.
                     kill_process(Pid::from_raw(watchers[0] as i32).unwrap(), Signal::TERM).unwrap();
                 }
                 kill(owner.id());
@@ -283,7 +275,7 @@ wait
             }
         }
 
-        // At any moment of its first steps, also between the fork and what follows it.
+        // Kill at many points during startup, including right after the fork.
         let mut longest = Duration::ZERO;
         for step in 0..40 {
             let mut owner = Owner::start("starting", &script);

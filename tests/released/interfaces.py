@@ -31,7 +31,7 @@ def protocols(box: Sandbox) -> Iterator[str]:
     for kind in ("resource", "datasource", "ephemeral", "action", "function"):
         yield from schemas.openrpc(box.json(f"denobridge contract {kind}"), kind)
     yield from schemas.openapi(box.json("denobridge contract http"))
-    document = json.loads((REPOSITORY / "docs/integrations/protocol.schema.json").read_text())
+    document = json.loads((REPOSITORY / "docs/reference/integration-protocol.schema.json").read_text())
     for direction, name in zip(schemas.directions(document), ("to_host", "to_integration"), strict=True):
         yield from direction.facts(document["$defs"][name], name)
 

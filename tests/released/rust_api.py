@@ -11,7 +11,8 @@ from facts import REQUIRES
 from rust_signatures import Signatures
 from sandbox import HERE, REPOSITORY, Sandbox
 
-TEST_CRATES = {"denobridge_bench", "denobridge_properties", "denobridge_raw_client", "denobridge_registry_testing"}
+# The other internal crates set `doctest = false`, so they produce no JSON.
+TEST_CRATES = {"denobridge_registry_testing"}
 AUTO_TRAITS = {"Send", "Sync"}
 UNSTABLE_TRAITS = {"StructuralPartialEq", "TrivialClone"}
 

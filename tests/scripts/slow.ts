@@ -9,6 +9,8 @@ await serve({
       new Deno.Command("sh", { args: ["-c", "sleep 600 & sleep 600"] }).spawn();
     }
     Deno.writeTextFileSync("begun", "");
+    // A case creates this file to keep the call running until it has sent a signal.
+    while (await Deno.stat("hold").catch(() => false)) await pause(20);
     await pause(props.ms);
     Deno.writeTextFileSync("made", "");
     return { id: "slow", state: { took: props.ms } };

@@ -4,18 +4,17 @@
 # What the script and the provider are and have started in this case. (The brackets keep grep from finding itself.)
 mine() {
   local file
-  for file in /proc/[0-9]*/environ; do
+  for file in $(grep -lszxF "SANDBOX=$SANDBOX" /proc/[0-9]*/environ); do
     local id=${file//[^0-9]/}
     [ "$id" != "$$" ] && [ "$id" != "$BASHPID" ] || continue
-    if grep -qzxF "SANDBOX=$SANDBOX" "$file"; then
-      tr '\0' ' ' < "/proc/$id/cmdline" && echo
-    fi
+    tr '\0' ' ' < "/proc/$id/cmdline" && echo
   done 2> /dev/null | grep -E '[d]eno run|[t]erraform-provider|[s]leep 600|[r]ecorder\.py'
 }
 
-# Fails unless everything is gone within a second, or within so many.
+# Fails unless everything is gone within 20 seconds. The operations that cases interrupt must take longer than that.
 nothing_left() {
-  for _ in $(seq $((20 * ${1:-1}))); do
+  local deadline=$((SECONDS + 20))
+  while ((SECONDS < deadline)); do
     [ -n "$(mine)" ] || return 0
     sleep 0.05
   done

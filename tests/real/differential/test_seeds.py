@@ -1,4 +1,4 @@
-"""The fixed seeds of the default test suite."""
+"""The fixed seeds. Those in slow.txt need `cargo xtask test --all`."""
 
 from concurrent.futures import ThreadPoolExecutor
 
@@ -14,9 +14,10 @@ SEEDS = [15, 1, 23, 26, 41, 48, 74]
 
 
 @pytest.fixture(scope="module")
-def verdicts(session):
+def verdicts(request, session):
+    selected = [item.callspec.params["seed"] for item in request.session.items if "verdicts" in item.fixturenames]
     with ThreadPoolExecutor(3) as pool:
-        yield {seed: pool.submit(judge, session, generate(seed)) for seed in SEEDS}
+        yield {seed: pool.submit(judge, session, generate(seed)) for seed in selected}
 
 
 def test_seeds_cover_every_provider_and_kind_of_step():

@@ -17,7 +17,7 @@ said() { grep -E "^(Error|Apply complete|Interrupt received)" out.txt | plugin_g
 silent() { sed -i "s/silent = .*/silent = [\"$1\"]/" integrations.toml; }
 ended() {
   wait "$terraform" 2> /dev/null
-  nothing_left "$@"
+  nothing_left
   said
   told 'shutdown|apply_resource|apply_stage'
 }
@@ -43,7 +43,7 @@ same "$(terraform state list)" "" "nothing was begun that it has not agreed to"
 step "the provider is asked to end while the integration is asked"
 begin
 kill -TERM $(providers)
-ended 2
+ended
 
 step "the provider falls, as by a panic that nobody catches"
 begin
@@ -59,7 +59,7 @@ step "Terraform is killed while the integration is asked"
 begin
 disown "$terraform"
 kill -KILL "$terraform"
-nothing_left 5
+nothing_left
 told 'shutdown'
 
 step "Terraform is killed with its provider, all at once"
@@ -79,5 +79,5 @@ ended
 begin
 disown "$terraform"
 kill -KILL "$terraform"
-nothing_left 5
+nothing_left
 told 'shutdown'

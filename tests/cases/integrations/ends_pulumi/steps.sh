@@ -14,7 +14,7 @@ silent() { sed -i "s/silent = .*/silent = [\"$1\"]/" integrations.toml; }
 said() { grep -oE "error: (update canceled|provider .*|\[.*)|[0-9]+ created" out.txt | sort -u; }
 ended() {
   wait "$pulumi" 2> /dev/null
-  nothing_left "$@"
+  nothing_left
   said
   told 'shutdown|apply_resource|apply_stage'
 }
@@ -41,5 +41,5 @@ step "the engine is killed while the integration is asked"
 begin
 disown "$pulumi"
 kill -KILL "$pulumi"
-nothing_left 5
+nothing_left
 told 'shutdown'

@@ -21,13 +21,13 @@ kill -INT "$engine"
 wait "$engine"
 echo "exit code $?"
 grep '^    error: provider' -A 4 said.txt
-sleep 1
+for ((deadline = SECONDS + 20; SECONDS < deadline; )); do [ -n "$(left)" ] || break; sleep 0.05; done
 same "$(left)" "" "left after Ctrl-C"
 
 step "killed"
 begin
 kill -KILL "$engine"
-sleep 1
+for ((deadline = SECONDS + 20; SECONDS < deadline; )); do [ -n "$(left)" ] || break; sleep 0.05; done
 same "$(left)" "" "left after a kill"
 wait "$engine" 2>/dev/null
 echo "nothing is left"

@@ -51,4 +51,4 @@ head -c -20 "$SANDBOX/run.jsonl" > cut.jsonl
 quiet replay cut.jsonl
 
 step "logs of the Go bridge are played too"
-for log in random_pet phpipam_section_destroy; do replay "$PROJECT/tests/go_logs/$log.json"; done
+for log in random_pet phpipam_section_destroy; do replay "$PROJECT/tests/bridge/go_logs/$log.json"; done

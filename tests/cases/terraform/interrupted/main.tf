@@ -7,7 +7,7 @@ terraform {
 variable "ms" {}
 
 provider "denobridge" {
-  limits = { stop_timeout = 2 }
+  limits = { stop_timeout = var.ms < 60000 ? 60 : 2 }
 }
 
 resource "denobridge_resource" "thing" {

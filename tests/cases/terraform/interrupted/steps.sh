@@ -2,9 +2,12 @@
 . "$SUPPORT/processes.sh"
 interrupt() {
   rm -f begun
+  touch hold
   terraform apply -auto-approve -no-color "$@" > out.txt 2>&1 &
   await begun
   kill -INT $!
+  until grep -q 'Interrupt received' out.txt; do sleep 0.05; done
+  rm hold
   wait $!
   # Whether Terraform still says that it is stopping depends on how far it has got.
   sed -n '/Interrupt received/,$p' out.txt | grep -v -e '^Stopping operation' -e '^$'

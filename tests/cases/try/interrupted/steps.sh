@@ -3,10 +3,12 @@
 interrupt() {
   local signal=$1
   rm -f begun
+  touch hold
   shift
   denobridge try ../scripts/slow.ts --allow-all --props '{"ms": 1000}' "$@" > out.txt 2>&1 &
   await begun
   kill "-$signal" $!
+  rm hold
   wait $!
   sed -n '/interrupted/,$p' out.txt
   nothing_left

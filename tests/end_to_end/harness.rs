@@ -13,10 +13,10 @@ use regex::Regex;
 use denobridge::plugins::GO_PLUGIN_NAMES;
 
 use crate::shell;
-use crate::tools::{copy, link, tool};
 use crate::traffic::{Answers, Documents};
+use denobridge_test_support::{copy, link, tool};
 
-/// What cases need besides our own program.
+/// The other workspace executables that cases need.
 const PROGRAMS: [&str; 4] =
     ["terraform-provider-minimal", "terraform-provider-sqlite", "loopback-registry", "terraform-provider-from-file"];
 
@@ -47,7 +47,7 @@ const DEFAULT_REENCODED_CASES: [&str; 11] = [
 ];
 
 /// Matches the lines that Terraform prints only when a step is slow. `tidy_terraform.py` reads the same file.
-const TIMING_LINES: &str = include_str!("timing_lines.regex");
+const TIMING_LINES: &str = include_str!("../support/timing_lines.regex");
 
 /// A variant in which a case runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -93,7 +93,7 @@ impl Case {
         self.name.strip_prefix("framework/")?.split('/').next()
     }
 
-    /// Whether what matters in the case crosses the seam of the embedded provider.
+    /// Whether the case exercises the embedded provider through the `Provider` trait.
     fn is_about_the_embedded_provider(&self) -> bool {
         let is_about_something_else = self.example().is_some()
             || self.is_bridged()
@@ -107,7 +107,7 @@ impl Case {
         !is_about_something_else
     }
 
-    /// Whether the case is one of `tests/peers/`: the Go bridge takes our place in it.
+    /// Whether the case is in `tests/peers/` and runs the Go bridge.
     pub fn is_about_peers(&self) -> bool {
         self.name.starts_with("peers/")
     }
@@ -117,22 +117,22 @@ impl Case {
         self.name.starts_with("reports/")
     }
 
-    /// Whether it is about the providers of others.
+    /// Whether the case uses third-party providers.
     pub fn is_bridged(&self) -> bool {
         ["bridged/", "integrations/", "opentofu/"].iter().any(|prefix| self.name.starts_with(prefix))
     }
 }
 
-/// What all cases share: the tools, and one folder of programs that stands first on PATH.
+/// The setup shared by all cases: the tools, and a directory of programs that comes first on PATH.
 pub struct Harness {
     project: PathBuf,
     /// Whether the other programs of the workspace are built.
     is_built: Mutex<bool>,
-    /// What is linked already.
+    /// The programs that are already linked.
     linked: Mutex<BTreeSet<String>>,
     programs: tempfile::TempDir,
     npm_cache: PathBuf,
-    /// Where the peers' plugins are; none: their cases do not run.
+    /// The directory of the Go bridge. Without it, the `peers/` cases are ignored.
     peers: Option<PathBuf>,
     filters: Vec<(Regex, &'static str)>,
 }
@@ -155,9 +155,9 @@ impl Harness {
             ("tofu", "DENOBRIDGE_TEST_OPENTOFU"),
             ("pulumi", "DENOBRIDGE_TEST_PULUMI"),
         ] {
-            link(&tool(&project, name, variable)?, &programs.path().join(name))?;
+            link(&tool(name, variable)?, &programs.path().join(name))?;
         }
-        let language_host = tool(&project, "pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML")?;
+        let language_host = tool("pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML")?;
         link(&language_host, &programs.path().join("pulumi-language-yaml"))?;
         let terraform_configuration = format!(
             "provider_installation {{\n  dev_overrides {{\n    \"brad-jones/denobridge\" = {0:?}\n    \"example.com/demo/minimal\" = {0:?}\n    \"example.com/demo/sqlite\" = {0:?}\n  }}\n}}\n",
@@ -215,7 +215,7 @@ impl Harness {
         }
     }
 
-    /// Makes the example provider of that name a plugin for both tools, once.
+    /// Installs an example provider as a plugin for both tools, once.
     fn example(&self, name: &str) -> Result<()> {
         let mut linked = self.linked.lock().unwrap_or_else(PoisonError::into_inner);
         if !linked.contains(name) {
@@ -229,7 +229,7 @@ impl Harness {
         Ok(())
     }
 
-    /// Puts what cases about providers of others need on PATH, once: providers, and a registry.
+    /// Puts the third-party providers and the test registry on PATH, once.
     fn foreign_providers(&self) -> Result<()> {
         let mut linked = self.linked.lock().unwrap_or_else(PoisonError::into_inner);
         if linked.contains("loopback-registry") {
@@ -240,23 +240,22 @@ impl Harness {
         for name in ["time", "everything", "classic"] {
             let variable = format!("DENOBRIDGE_TEST_TERRAFORM_PROVIDER_{}", name.to_uppercase());
             let name = format!("terraform-provider-{name}");
-            let file = tool(&self.project, &name, &variable)?;
+            let file = tool(&name, &variable)?;
             link(&file, &self.programs.path().join(name))?;
         }
         linked.insert("loopback-registry".to_owned());
         Ok(())
     }
 
-    /// The provider that reports are shown with.
+    /// The provider for the `reports/` cases.
     fn provider_from_file(&self) -> Result<PathBuf> {
         self.build()?;
         built_binary("terraform-provider-from-file")
     }
 
-    /// Builds the programs that cases need besides our own, once, with the Cargo and into the folder of this build.
+    /// Builds [`PROGRAMS`] once, in the current target directory.
     ///
-    /// All in one command, for the whole workspace and with a test beside them: so that dependencies have the same features as for
-    /// `cargo test --workspace`, and none is compiled again.
+    /// Including a workspace test selects the same dependency features as `cargo test --workspace`, which avoids a rebuild.
     fn build(&self) -> Result<()> {
         let mut is_built = self.is_built.lock().unwrap_or_else(PoisonError::into_inner);
         if *is_built {
@@ -270,9 +269,9 @@ impl Harness {
         if !cfg!(debug_assertions) {
             build.arg("--release");
         }
-        let output = build.output().context("could not start cargo")?;
+        let output = build.output().context("failed to start cargo")?;
         if !output.status.success() {
-            bail!("what cases need does not build:\n{}", String::from_utf8_lossy(&output.stderr));
+            bail!("failed to build the test providers:\n{}", String::from_utf8_lossy(&output.stderr));
         }
         *is_built = true;
         Ok(())
@@ -304,7 +303,7 @@ impl Harness {
         let errors = self.normalise(&output.stderr, &sandbox_path);
         self.check_traffic(&sandbox_path)?;
         if reports_integrations(&work) && crate::integrations_report::check(&self.project, &work)? == 0 {
-            bail!("nothing has been reported of integrations");
+            bail!("the integration reports contain no events");
         }
         let oldest_file = case.folder.join("expected-1.11.txt");
         let has_own_output = mode == Mode::OldestTerraform && oldest_file.exists();
@@ -325,7 +324,7 @@ impl Harness {
         );
     }
 
-    /// Holds the traffic with scripts that a case has recorded against the contracts' documents.
+    /// Validates a case's recorded script traffic against the contracts.
     fn check_traffic(&self, sandbox: &Path) -> Result<()> {
         for entry in fs::read_dir(sandbox)? {
             let name = entry?.file_name().to_string_lossy().into_owned();
@@ -336,7 +335,7 @@ impl Harness {
             let log = fs::read_to_string(sandbox.join(&name))?;
             let seen = Documents::read(&self.project)?.check(&log, answers).with_context(|| name.clone())?;
             if seen == 0 {
-                bail!("{name} has no traffic with scripts in it");
+                bail!("{name} contains no script traffic");
             }
         }
         let file = sandbox.join("http-traffic.jsonl");
@@ -387,7 +386,7 @@ impl Harness {
     }
 }
 
-/// Whether what integrations are told in a case is reported. It may have taken their configuration from another one.
+/// Whether the case enables integration reports. It may have copied its configuration from another case.
 fn reports_integrations(work: &Path) -> bool {
     let configuration = fs::read_to_string(work.join("integrations.toml"));
     configuration.is_ok_and(|text| text.starts_with("report = "))
@@ -398,18 +397,18 @@ fn stripped_binary(folder: &Path) -> Result<PathBuf> {
     fs::create_dir(folder)?;
     let binary = folder.join("denobridge");
     let status = Command::new("strip").arg("-o").arg(&binary).arg(env!("CARGO_BIN_EXE_denobridge")).status();
-    ensure!(status.context("could not run strip")?.success(), "could not strip the denobridge binary");
+    ensure!(status.context("failed to run strip")?.success(), "failed to strip the denobridge binary");
     Ok(binary)
 }
 
 /// The directory in which Deno caches npm packages outside the cases.
 fn npm_cache(deno: &Path) -> Result<PathBuf> {
-    let output = Command::new(deno).args(["info", "--json"]).output().context("could not run deno")?;
+    let output = Command::new(deno).args(["info", "--json"]).output().context("failed to run deno")?;
     let info: serde_json::Value = serde_json::from_slice(&output.stdout).context("`deno info` failed")?;
     info["npmCache"].as_str().map(PathBuf::from).context("`deno info` reported no npm cache")
 }
 
-/// Where the programs of this build are.
+/// The directory of this build's executables.
 fn build_folder() -> Result<&'static Path> {
     Path::new(env!("CARGO_BIN_EXE_denobridge")).parent().context("the build has no folder")
 }
@@ -418,10 +417,10 @@ fn built_binary(name: &str) -> Result<PathBuf> {
     Ok(build_folder()?.join(format!("{name}{}", env::consts::EXE_SUFFIX)))
 }
 
-/// What differs from run to run without meaning anything.
+/// Replacements for output that varies between runs.
 fn filters() -> Result<Vec<(Regex, &'static str)>> {
     [
-        // Pulumi's YAML host colours its errors whatever it is told.
+        // Pulumi's YAML host colours its errors even when colours are disabled.
         (r"\x1b\[[0-9;]*m", ""),
         (TIMING_LINES, ""),
         (r"after [0-9]+(\.[0-9]+)?m?[0-9]*s", "after [TIME]"),
@@ -431,7 +430,7 @@ fn filters() -> Result<Vec<(Regex, &'static str)>> {
         (r"(127\.0\.0\.1|localhost):[0-9]+", "$1:[PORT]"),
         // The ids of providers.
         (r"::[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "::[ID]"),
-        // What is encrypted is so anew each time.
+        // Ciphertexts are randomized.
         (r#""ciphertext": "v1:[^"]+""#, r#""ciphertext": "[CIPHERTEXT]""#),
         (r"[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+(Z|[+-][0-9]{2}:?[0-9]{2})", "[MOMENT]"),
     ]

@@ -1,4 +1,4 @@
-//! Logs of the Go bridge, played to our door: it must ask providers what the Go bridge asks them.
+//! Replays logs of the Go bridge. The Pulumi protocol server must make the same provider calls.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 use std::sync::Arc;
@@ -32,7 +32,7 @@ impl PackageSource for Logged {
     }
 }
 
-/// A door that has become the package of the provider that was logged.
+/// A protocol server parameterized with the logged provider.
 async fn door(log: &str, name: &str) -> (Player, Arc<Tape>) {
     recorded_door(log, name, None).await
 }
@@ -101,7 +101,7 @@ async fn a_create_asks_the_provider_byte_for_byte_what_the_go_bridge_asked() {
     assert!(exact >= 5, "only {exact} questions were the same bytes");
 }
 
-/// A foreign provider is recorded with its package, and played as the same; what is secret is so in every place.
+/// A recording of a bridged provider includes its package and replays identically. Secrets stay secret everywhere.
 #[tokio::test]
 async fn a_foreign_provider_is_recorded_and_played() {
     let folder = tempfile::tempdir().unwrap();
@@ -157,13 +157,13 @@ async fn a_destroy_sends_the_state_that_the_go_bridge_made_of_the_outputs() {
     assert!(unknown.is_empty(), "{unknown:#?}");
     deleted.unwrap();
 
-    // What is not as it was recorded is told with its place.
+    // A difference from the recording is reported with its attribute path.
     let (player, tape) = door(PHPIPAM, "phpipam").await;
     let mut other = settings;
     other["username"] = json!("somebody");
     assert!(configured(&player, "phpipam", other).await.is_err());
     let unknown: Vec<_> = tape.take_unknown().iter().map(ToString::to_string).collect();
-    let expected = "ValidateProviderConfig was not asked like this when this was recorded:\n  config.username: recorded \
+    let expected = "the ValidateProviderConfig request differs from the recording:\n  config.username: recorded \
                     \"pulumi\", now \"somebody\"";
     assert_eq!(unknown, [expected]);
 }
@@ -171,11 +171,15 @@ async fn a_destroy_sends_the_state_that_the_go_bridge_made_of_the_outputs() {
 #[test]
 fn what_is_no_log_is_refused_with_the_place() {
     let told = |text: &str| go_log::read(text).unwrap_err();
-    assert!(told("[{]").starts_with("this is no log: "), "{}", told("[{]"));
+    assert!(told("[{]").starts_with("invalid Go bridge log: "), "{}", told("[{]"));
     let wrong = r#"{"name":"x.Provider.Invented","request":"","response":{}},"#;
-    assert_eq!(told(wrong), "entry 1 (Invented): protocol 6 has no procedure Invented");
+    assert_eq!(told(wrong), "entry 1 (Invented): unknown RPC Invented in protocol 6");
     let wrong = r#"{"name":"x.Provider.ReadResource","request":"type_name:5","response":{}},"#;
-    assert!(told(wrong).starts_with("entry 1 (ReadResource): its request is not protobuf text: "), "{}", told(wrong));
+    assert!(
+        told(wrong).starts_with("entry 1 (ReadResource): failed to parse the request as protobuf text format: "),
+        "{}",
+        told(wrong)
+    );
 }
 
 #[test]

@@ -1,9 +1,4 @@
-//! A Pulumi plugin with a component of every kind, written with the framework: this test program under another name.
-
-// The tests of the door look at the journal in memory, and stop at the first wrong thing.
-#[allow(dead_code, clippy::expect_used, clippy::unwrap_used, clippy::panic)]
-#[path = "../../pulumi/tests/door/kinds_provider.rs"]
-mod kinds_provider;
+//! Serves the `kinds` test provider when this executable is started as `pulumi-resource-kinds`.
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -12,9 +7,9 @@ use anyhow::Result;
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
 use denobridge_core::provider::reencode::Reencode;
-use kinds_provider::Journal;
+use denobridge_pulumi_providers::kinds::{self, Journal};
 
-/// What the plugin is called.
+/// The plugin name.
 pub const NAME: &str = "kinds";
 
 /// Serves the engine that has started this process.
@@ -31,7 +26,7 @@ pub fn run() -> ExitCode {
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn serve() -> Result<()> {
     let journal = Journal::from_environment();
-    let mut provider: Arc<dyn Provider> = kinds_provider::provider(&journal)?;
+    let mut provider: Arc<dyn Provider> = kinds::provider(&journal)?;
     if std::env::var_os("DENOBRIDGE_REENCODE").is_some() {
         provider = Arc::new(Layered(Reencode::new(provider)));
     }

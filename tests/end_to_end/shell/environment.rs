@@ -7,7 +7,7 @@ use std::{env, fs};
 
 use anyhow::{Context as _, Result};
 
-use crate::tools::link;
+use denobridge_test_support::link;
 
 /// The variables that a case inherits, in upper or lower case. A trailing `*` matches any suffix.
 const INHERITED: &[&str] = &[

@@ -1,13 +1,9 @@
-//! The answers of the Go dynamic bridge for a resource with primitive attributes, recorded by its own tests
-//! (`go_bridge_answers/*.json`, from pulumi/pulumi-terraform-bridge, Apache-2.0), and ours for the same requests to a provider
-//! with the same schema: `terraform-provider-everything` under the name of the one that they were recorded with.
+//! Compares responses with those that the Go dynamic bridge's tests recorded for a resource with primitive attributes
+//! (`go_bridge_answers/*.json`, from pulumi/pulumi-terraform-bridge, Apache-2.0). `terraform-provider-everything` has the
+//! same schema and runs under the recorded provider's name.
 //!
-//! Ours may say more than theirs where [`MORE`] says so, and secrets are wrapped in ours: the recording engine did not accept
-//! them. Everything else is equal.
-
-#[path = "support/tools.rs"]
-#[allow(dead_code, reason = "other tests use the rest of it")]
-mod tools;
+//! The responses must be equal, except for the additional fields in [`MORE`] and for secret wrappers, which the recording
+//! engine did not accept.
 
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
@@ -18,11 +14,12 @@ use denobridge_pulumi::proto::Struct;
 use denobridge_pulumi::proto::pulumirpc::parameterize_request::{Parameters, ParametersArgs};
 use denobridge_pulumi::proto::pulumirpc::resource_provider_client::ResourceProviderClient;
 use denobridge_pulumi::proto::pulumirpc::*;
+use denobridge_test_support::{link, tool};
 use prost_types::value::Kind;
 use prost_types::{ListValue, Value as WireValue};
 use serde_json::{Map, Value, json};
 
-/// Members of answers that the Go bridge leaves out, with the reason.
+/// Response fields that the Go bridge omits, with the reason.
 const MORE: [(&str, &str, &str); 8] = [
     ("diff-none", "deleteBeforeReplace", "replacements delete first, as in Terraform"),
     ("diff-some", "deleteBeforeReplace", "replacements delete first, as in Terraform"),
@@ -36,7 +33,7 @@ const MORE: [(&str, &str, &str); 8] = [
 
 const TOKEN: &str = "pfprovider:index/primitive:Primitive";
 
-/// A plugin that was started by hand, which is killed in the end.
+/// A plugin process that is killed on drop.
 struct Plugin(Child);
 
 impl Drop for Plugin {
@@ -48,7 +45,7 @@ impl Drop for Plugin {
 
 fn start(folder: &Path) -> Result<(Plugin, String)> {
     let program = folder.join("pulumi-resource-terraform-provider");
-    tools::link(Path::new(env!("CARGO_BIN_EXE_denobridge")), &program)?;
+    link(Path::new(env!("CARGO_BIN_EXE_denobridge")), &program)?;
     let mut command = Command::new(&program);
     command.current_dir(folder).env("PULUMI_HOME", folder).stdin(Stdio::null()).stdout(Stdio::piped());
     let mut plugin = Plugin(command.stderr(Stdio::null()).spawn().context("cannot start the plugin")?);
@@ -61,8 +58,7 @@ fn start(folder: &Path) -> Result<(Plugin, String)> {
 async fn answers_are_those_of_the_go_bridge() -> Result<()> {
     let scene = tempfile::tempdir()?;
     let provider = scene.path().join("terraform-provider-pfprovider");
-    let project = Path::new(env!("CARGO_MANIFEST_DIR"));
-    tools::link(&tools::tool(project, "terraform-provider-everything", "DENOBRIDGE_TEST_EVERYTHING")?, &provider)?;
+    link(&tool("terraform-provider-everything", "DENOBRIDGE_TEST_EVERYTHING")?, &provider)?;
     let (_plugin, address) = start(scene.path())?;
     let mut client = ResourceProviderClient::connect(address).await?;
 
@@ -164,9 +160,9 @@ async fn answers_are_those_of_the_go_bridge() -> Result<()> {
     Ok(())
 }
 
-/// What is different from the Go bridge's answer, for people.
+/// Describes the differences from the Go bridge's response.
 fn difference(name: &str, ours: &Value) -> Result<Option<String>> {
-    let path = format!("{}/tests/go_bridge_answers/{name}.json", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/tests/bridge/go_bridge_answers/{name}.json", env!("CARGO_MANIFEST_DIR"));
     let theirs: Value = serde_json::from_str(&std::fs::read_to_string(&path).with_context(|| path.clone())?)?;
     let mut compared = ours.clone();
     if let Some(members) = compared.as_object_mut() {
@@ -178,10 +174,10 @@ fn difference(name: &str, ours: &Value) -> Result<Option<String>> {
     Ok(Some(format!("{name}\n  ours:   {}\n  theirs: {}", normal(&compared), normal(&theirs))))
 }
 
-/// Pulumi's mark of a secret on the wire.
+/// Pulumi's wire signature for secrets.
 const SIGNATURE: &str = "4dabf18193072939515e22adb298388d";
 
-/// With members in order, secrets unwrapped, and numbers as doubles, which is all that Pulumi's wire carries.
+/// Sorts fields, unwraps secrets and converts numbers to doubles, the only number type in Pulumi's protocol.
 fn normal(value: &Value) -> Value {
     match value {
         Value::Number(number) => json!(number.as_f64()),

@@ -1,9 +1,8 @@
 //! Runs the Bash script of a case in a clean environment, with a timeout.
 
-#[path = "shell/environment.rs"]
 mod environment;
-#[path = "shell/processes.rs"]
 mod processes;
+pub mod tests;
 
 use std::io::{ErrorKind, Read};
 use std::path::Path;

@@ -1,4 +1,6 @@
-//! Runs one compatibility case and compares what came of it.
+//! Runs configurations written for the Go provider. A case is a directory in `tests/compat/denobridge` with `steps.sh` and
+//! the Go provider's output, `peer.txt`. Each step must match that output or be listed in `ours.txt` with a reason.
+//! `UPDATE_EXPECT=1` rewrites the steps in `ours.txt` and preserves the reasons.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -8,20 +10,20 @@ use std::{env, fs};
 use anyhow::{Context as _, Result, bail};
 
 use crate::shell;
-use crate::tools::{copy, link, tool};
 use crate::traffic::{Answers, Documents};
 use crate::transcript::{self, Order, Reading, Step};
+use denobridge_test_support::{copy, link, tool};
 
-/// Names the OpenTofu to run the cases under instead of Terraform.
+/// The variable with the path of OpenTofu, to use instead of Terraform.
 const OPENTOFU: &str = "DENOBRIDGE_COMPAT_OPENTOFU";
 
-/// How lines about ephemeral resources start.
+/// The prefix of lines about ephemeral resources.
 const EPHEMERAL: &str = "  ephemeral: ";
 
-/// Cases with scripts that answer wrongly on purpose.
+/// Cases whose scripts intentionally return invalid responses.
 const WRONG_ANSWERS: [&str; 2] = ["04-modify-plan", "05-peer-defects"];
 
-/// What all cases share.
+/// The setup shared by all cases.
 pub struct Runner {
     folder: PathBuf,
     programs: tempfile::TempDir,
@@ -32,7 +34,7 @@ pub struct Runner {
 }
 
 impl Runner {
-    /// Finds the tools and places our binary where Terraform takes it for the Go provider's.
+    /// Finds the tools and installs denobridge under the Go provider's address.
     pub fn prepare() -> Result<Self> {
         let project = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
         let programs = tempfile::tempdir()?;
@@ -45,8 +47,8 @@ impl Runner {
         fs::write(programs.path().join("terraform.rc"), configuration)?;
         let opentofu = env::var_os(OPENTOFU).map(PathBuf::from);
         let is_opentofu = opentofu.is_some();
-        let terraform = opentofu.map_or_else(|| tool(&project, "terraform", "DENOBRIDGE_TEST_TERRAFORM"), Ok)?;
-        let deno = fs::canonicalize(tool(&project, "deno", "DENOBRIDGE_TEST_DENO")?)?;
+        let terraform = opentofu.map_or_else(|| tool("terraform", "DENOBRIDGE_TEST_TERRAFORM"), Ok)?;
+        let deno = fs::canonicalize(tool("deno", "DENOBRIDGE_TEST_DENO")?)?;
         let documents = Documents::read(&project)?;
         Ok(Self { folder: project.join("tests/compat/denobridge"), programs, deno, terraform, documents, is_opentofu })
     }
@@ -69,7 +71,7 @@ impl Runner {
         let ours = transcript::by_name(read(&ours_file).unwrap_or_default());
         let steps = fs::read_to_string(folder.join("steps.sh"))?;
         let order = if steps.contains("UNORDERED=1") { Order::None } else { Order::AsPrinted };
-        // OpenTofu's machine-readable output says nothing of ephemeral resources.
+        // OpenTofu's machine-readable output omits ephemeral resources.
         let reading = Reading { order, without: self.is_opentofu.then_some(EPHEMERAL) };
         if env::var_os("UPDATE_EXPECT").is_some() && !self.is_opentofu {
             return update(&ours_file, seen, reading, &peer, &ours);
@@ -87,7 +89,7 @@ impl Runner {
         if wrong.is_empty() { Ok(()) } else { bail!("{case} differs:{wrong}") }
     }
 
-    /// What the steps of a case print.
+    /// Runs a case and returns its output.
     fn transcript(&self, case: &str) -> Result<String> {
         let sandbox = tempfile::Builder::new().prefix("denobridge-compat-").tempdir()?;
         let sandbox = sandbox.path().canonicalize()?;
@@ -101,14 +103,14 @@ impl Runner {
             .env("TF_VAR_deno", &self.deno)
             .env("TF_CLI_CONFIG_FILE", self.programs.path().join("terraform.rc"))
             .env("BRIDGE_TRACE", sandbox.join("trace.log"))
-            // The traffic with scripts, for the contract's documents to be held against.
+            // Log script traffic, to validate it against the contracts.
             .env("TF_LOG", "JSON")
             .env("TF_LOG_PATH", sandbox.join("log"));
         let output = shell::run(&mut command, &sandbox, shell::timeout()?)?;
         let answers = if WRONG_ANSWERS.contains(&case) { Answers::WrongOnPurpose } else { Answers::Checked };
-        let log = fs::read_to_string(sandbox.join("log")).context("Terraform has written no log")?;
+        let log = fs::read_to_string(sandbox.join("log")).context("failed to read Terraform's log")?;
         if self.documents.check(&log, answers)? == 0 {
-            bail!("the log has no traffic with scripts in it");
+            bail!("the log contains no script traffic");
         }
         let printed = output.stdout.replace(&*sandbox.to_string_lossy(), "[DIR]");
         Ok(printed.replace(&*self.deno.to_string_lossy(), "[DENO]"))
@@ -116,7 +118,7 @@ impl Runner {
 }
 
 fn read(file: &Path) -> Result<Vec<Step>> {
-    let text = fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let text = fs::read_to_string(file).with_context(|| format!("failed to read {}", file.display()))?;
     Ok(transcript::read(&text))
 }
 
@@ -124,16 +126,16 @@ fn same(left: &Step, right: &Step, reading: Reading) -> bool {
     transcript::meaning(left, reading) == transcript::meaning(right, reading)
 }
 
-/// A step must come out as the peer's or, where there is a reason, as ours.
+/// A step must match `peer.txt`, or an entry with a reason in `ours.txt`.
 fn compare(seen: &Step, reading: Reading, peer: Option<&Step>, ours: Option<&Step>) -> Result<(), String> {
     match (peer, ours) {
         (_, Some(ours)) if ours.reason.is_empty() => Err("no reason is given for the difference".to_owned()),
         (Some(peer), Some(_)) if same(seen, peer, reading) => {
-            Err("it is as the peer's: take it out of ours".to_owned())
+            Err("the step matches peer.txt; remove it from ours.txt".to_owned())
         }
         (_, Some(ours)) | (Some(ours), None) if same(seen, ours, reading) => Ok(()),
         (_, Some(expected)) | (Some(expected), None) => Err(difference(expected, seen, reading)),
-        (None, None) => Err("the peer has no such step".to_owned()),
+        (None, None) => Err("the step is missing from peer.txt".to_owned()),
     }
 }
 
@@ -158,5 +160,5 @@ fn update(
         let reason = ours.get(&step.name).map(|ours| ours.reason.clone()).unwrap_or_default();
         kept.push(Step { reason, ..step });
     }
-    fs::write(file, transcript::write(&kept)).with_context(|| format!("cannot write {}", file.display()))
+    fs::write(file, transcript::write(&kept)).with_context(|| format!("failed to write {}", file.display()))
 }

@@ -1,4 +1,4 @@
-//! Holds the traffic with scripts, as the provider logs it, against the contract's documents.
+//! Validates the script traffic in the provider's log against the OpenRPC contracts.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,23 +7,21 @@ use anyhow::{Context as _, Result, bail};
 use denobridge::contracts::Contract;
 use serde_json::{Map, Value as Json, json};
 
-use crate::json_schema;
-
 /// The module of the log lines with traffic.
 const MODULE: &str = "json-rpc";
 
-/// Which answers are to be right.
+/// Which responses to validate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answers {
     /// All of them.
     Checked,
-    /// None: the case has scripts that answer wrongly on purpose.
+    /// None: the scripts intentionally return invalid responses.
     WrongOnPurpose,
 }
 
-/// The documents, ready to check by.
+/// The parsed contracts.
 pub struct Documents {
-    /// The method of a kind of script, and the document that it is in.
+    /// The methods, by contract and name.
     methods: BTreeMap<(&'static str, String), Method>,
 }
 
@@ -39,7 +37,7 @@ impl Documents {
         let mut methods = BTreeMap::new();
         for contract in Contract::ALL.into_iter().filter(|contract| *contract != Contract::Http) {
             let file = project.join("docs/reference").join(contract.file_name());
-            let text = std::fs::read_to_string(&file).with_context(|| format!("cannot read {}", file.display()))?;
+            let text = std::fs::read_to_string(&file).with_context(|| format!("failed to read {}", file.display()))?;
             let document: Arc<Json> = Arc::new(serde_json::from_str(&text)?);
             for method in document["methods"].as_array().into_iter().flatten() {
                 let name = method["name"].as_str().unwrap_or_default().to_owned();
@@ -51,13 +49,13 @@ impl Documents {
         Ok(Self { methods })
     }
 
-    /// Checks every call and answer in a log of JSON lines; how many there were.
+    /// Checks every request and response in a JSON log and returns their number.
     ///
     /// # Errors
-    /// With everything that the documents do not allow.
+    /// Lists every violation.
     pub fn check(&self, log: &str, answers: Answers) -> Result<usize> {
         let (mut seen, mut wrong) = (0, Vec::new());
-        // An answer has the kind of the call before it with the same method: cases run one call at a time.
+        // A response belongs to the preceding request for the same method, because cases make one call at a time.
         let mut kinds: BTreeMap<(String, String), &'static str> = BTreeMap::new();
         for line in log.lines() {
             let Ok(Json::Object(line)) = serde_json::from_str::<Json>(line) else { continue };
@@ -75,7 +73,7 @@ impl Documents {
                 }
                 "answer" if answers == Answers::Checked => {
                     let result = parse(text("result"))?;
-                    let Some(kind) = kinds.get(&key) else { bail!("an answer to {key:?} without a call") };
+                    let Some(kind) = kinds.get(&key) else { bail!("response to {key:?} without a request") };
                     (self.problem(kind, &key.1, &result, false), result)
                 }
                 _ => continue,
@@ -83,7 +81,7 @@ impl Documents {
             seen += 1;
             wrong.extend(problem.map(|problem| format!("{} {}: {problem}\n  {shown}", text("@message"), key.1)));
         }
-        if wrong.is_empty() { Ok(seen) } else { bail!("not as the contract's document says:\n{}", wrong.join("\n")) }
+        if wrong.is_empty() { Ok(seen) } else { bail!("the traffic violates the contract:\n{}", wrong.join("\n")) }
     }
 
     fn problem(&self, kind: &'static str, method: &str, json: &Json, is_call: bool) -> Option<String> {
@@ -91,13 +89,24 @@ impl Documents {
             None => Some(format!("{kind} has no method {method}")),
             Some(method) => {
                 let schema = if is_call { &method.params } else { &method.result };
-                json_schema::problem(json, schema, &method.document)
+                violation(json, schema, &method.document)
             }
         }
     }
 }
 
-/// What kind of script a call is for.
+/// Describes the first way in which `value` violates `schema`. References point to the `components` of `document`.
+pub fn violation(value: &Json, schema: &Json, document: &Json) -> Option<String> {
+    if schema.is_null() {
+        return None;
+    }
+    match jsonschema::validator_for(&json!({ "allOf": [schema], "components": document["components"] })) {
+        Ok(validator) => validator.validate(value).err().map(|error| format!("{}: {error}", error.instance_path())),
+        Err(error) => Some(format!("invalid schema: {error}")),
+    }
+}
+
+/// The contract that applies to a call.
 fn kind(method: &str, params: &Json) -> &'static str {
     let contract = match method {
         "read" if params.get("id").is_none() => Contract::Datasource,
@@ -110,10 +119,10 @@ fn kind(method: &str, params: &Json) -> &'static str {
 }
 
 fn parse(text: &str) -> Result<Json> {
-    serde_json::from_str(text).with_context(|| format!("no JSON: {text}"))
+    serde_json::from_str(text).with_context(|| format!("invalid JSON: {text}"))
 }
 
-/// The params of a method as one object, which has no members but those.
+/// The parameters of a method as an object schema without additional properties.
 fn params_schema(method: &Json) -> Json {
     let params: Vec<&Json> = method["params"].as_array().into_iter().flatten().collect();
     let name = |param: &Json| param["name"].as_str().unwrap_or_default().to_owned();

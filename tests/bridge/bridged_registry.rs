@@ -1,10 +1,6 @@
-//! What a user of `pulumi package gen-sdk` gets from registries: good ones, failing ones, and many asking at once.
-// A test, though clippy does not look at a program of its own for one.
+//! Tests `pulumi package gen-sdk` with working registries, failing registries and concurrent downloads.
+// Clippy does not recognize these helpers as test code.
 #![allow(clippy::unwrap_used, clippy::panic)]
-
-#[path = "support/tools.rs"]
-#[allow(dead_code, reason = "other tests use the rest of it")]
-mod tools;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -12,27 +8,24 @@ use std::process::{Output, Stdio};
 use std::time::Duration;
 
 use denobridge_registry_testing::{Authority, Fault, Package, Registry, Reply, SigningKey, platform};
+use denobridge_test_support::{link, tool};
 use futures::future::join_all;
 use regex::Regex;
 use tokio::process::Command;
 
-/// What cases publish: a real provider under a name of its own.
+/// A real provider, published under a test name.
 const PROVIDER: &str = "acme/time";
 const VERSION: &str = "0.14.2";
 
-/// A machine of its own: home, cache, registry, and the plugin by its name.
+/// An isolated home directory, cache, registry and plugin.
 struct Machine {
     folder: tempfile::TempDir,
     registry: Registry,
     key: SigningKey,
 }
 
-fn project() -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR"))
-}
-
 fn time_provider() -> Package {
-    let binary = tools::tool(&project(), "terraform-provider-time", "DENOBRIDGE_TEST_TERRAFORM_PROVIDER_TIME").unwrap();
+    let binary = tool("terraform-provider-time", "DENOBRIDGE_TEST_TERRAFORM_PROVIDER_TIME").unwrap();
     Package::new(PROVIDER, VERSION).executable_from(&binary)
 }
 
@@ -45,9 +38,9 @@ impl Machine {
         std::fs::write(machine.path("terraform.rc"), "").unwrap();
         std::fs::create_dir(machine.path("bin")).unwrap();
         let plugin = env!("CARGO_BIN_EXE_denobridge");
-        tools::link(Path::new(plugin), &machine.path("bin/pulumi-resource-denobridge")).unwrap();
-        let host = tools::tool(&project(), "pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML").unwrap();
-        tools::link(&host, &machine.path("bin/pulumi-language-yaml")).unwrap();
+        link(Path::new(plugin), &machine.path("bin/pulumi-resource-denobridge")).unwrap();
+        let host = tool("pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML").unwrap();
+        link(&host, &machine.path("bin/pulumi-language-yaml")).unwrap();
         machine
     }
 
@@ -61,7 +54,7 @@ impl Machine {
 
     /// The Pulumi CLI, in a folder of this machine.
     fn pulumi(&self, directory: &str, words: &[&str]) -> Command {
-        let program = tools::tool(&project(), "pulumi", "DENOBRIDGE_TEST_PULUMI").unwrap();
+        let program = tool("pulumi", "DENOBRIDGE_TEST_PULUMI").unwrap();
         let directory = self.path(directory);
         std::fs::create_dir_all(&directory).unwrap();
         let mut path = vec![self.path("bin")];
@@ -106,7 +99,7 @@ impl Machine {
         self.said(&output)
     }
 
-    /// What a person sees, without what differs from run to run.
+    /// The output, without values that vary between runs.
     fn said(&self, output: &Output) -> String {
         let text = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
         let text = text.replace(self.folder.path().to_str().unwrap(), "[DIR]").replace(&platform(), "[PLATFORM]");
@@ -222,7 +215,7 @@ async fn a_provider_must_be_the_recorded_one_wherever_the_sdk_is_used() {
     machine.succeeds(machine.pulumi("project", &["stack", "init", "dev"])).await;
     machine.succeeds(machine.pulumi("project", &["preview"])).await;
 
-    // What was installed is changed: it is installed again.
+    // A modified installation is reinstalled.
     let name = machine.files("cache").into_keys().find(|name| name.contains("terraform-provider-time")).unwrap();
     let installed = machine.path("cache").join(&name);
     let mut content = std::fs::read(&installed).unwrap();
@@ -234,7 +227,7 @@ async fn a_provider_must_be_the_recorded_one_wherever_the_sdk_is_used() {
     assert!(said.contains("was installed again, since it was not as it had been installed"), "{said}");
     assert_eq!(std::fs::read(&installed).unwrap(), original);
 
-    // Another machine, to which the registry gives another archive under the same version, well signed.
+    // On another machine, the registry serves a different, validly signed archive for the same version.
     std::fs::remove_dir_all(machine.path("cache")).unwrap();
     machine.publish(&time_provider().file("more", b"more"));
     let said = machine.fails(machine.pulumi("project", &["preview"])).await;
@@ -249,8 +242,8 @@ async fn many_ask_at_once_for_what_nobody_has_yet_and_one_of_them_is_killed() {
     machine.registry.server.fault(".zip", Fault::Slow(Duration::from_secs(2)));
     let commands = (0..16).map(|number| machine.gen_sdk(&format!("sdk-{number}"), PROVIDER, &[]));
     let mut running: Vec<_> = commands.map(|mut command| command.spawn().unwrap()).collect();
-    // Whoever asks for the archive holds the lock. It is one of these, and which is a matter of luck; killing the first three
-    // leaves enough for every order.
+    // The process that requests the archive holds the lock. It can be any of these; killing three leaves enough for every
+    // order.
     while machine.registry.downloads() == 0 {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }

@@ -1,15 +1,15 @@
-//! Transcripts of compatibility cases: steps, and what is the same in them whatever it looks like.
+//! Parses and normalizes the transcripts of compatibility cases.
 
 use std::collections::BTreeMap;
 
 use serde_json::Value as Json;
 
-/// What one step printed, after its heading.
+/// The output of one step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
     /// The text after `==`.
     pub name: String,
-    /// Why this is not the peer's outcome; lines that start with `#`.
+    /// The reason for differing from the Go provider: the lines that start with `#`.
     pub reason: Vec<String>,
     /// Everything else.
     pub lines: Vec<String>,
@@ -43,26 +43,25 @@ pub fn by_name(steps: Vec<Step>) -> BTreeMap<String, Step> {
     steps.into_iter().map(|step| (step.name.clone(), step)).collect()
 }
 
-/// Whether the order of lines means anything.
+/// Whether the order of lines is significant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// It does.
+    /// The order must match.
     AsPrinted,
-    /// Several objects were handled in no order of their own.
+    /// Several objects were processed in an arbitrary order.
     None,
 }
 
-/// Which lines count, and how.
+/// The comparison options.
 #[derive(Clone, Copy, Debug)]
 pub struct Reading {
-    /// Whether their order means anything.
+    /// Whether the order of lines is significant.
     pub order: Order,
-    /// Lines that start so are left out: what the host at hand does not print.
+    /// Ignore lines with this prefix, which the current host does not print.
     pub without: Option<&'static str>,
 }
 
-/// The lines of a step without what means the same in both bridges: what a script is sent beyond the peer's contract, and
-/// members that are null where the peer leaves them out.
+/// Normalizes a step: removes fields that extend the Go provider's contract, and null fields that the Go provider omits.
 pub fn meaning(step: &Step, reading: Reading) -> Vec<String> {
     let printed = |line: &&String| reading.without.is_none_or(|without| !line.starts_with(without));
     let lines = step.lines.iter().filter(printed);
@@ -73,14 +72,14 @@ pub fn meaning(step: &Step, reading: Reading) -> Vec<String> {
     lines
 }
 
-/// Members of `read` that the peer's contract does not have.
+/// The fields of `read` that extend the Go provider's contract.
 const BEYOND_THE_CONTRACT: [&str; 2] = ["state", "sensitiveState"];
 
 fn call(line: &str) -> Option<String> {
     let (method, params) = line.strip_prefix("  rpc ")?.split_once(" {")?;
     let Ok(Json::Object(mut params)) = serde_json::from_str(&format!("{{{params}")) else { return None };
     let reads = ["read", "POST /read"].contains(&method);
-    // An import has props that are null, and says so.
+    // An import sends null props explicitly.
     params.retain(|name, value| !value.is_null() || (reads && name == "props"));
     if reads {
         params.retain(|name, _| !BEYOND_THE_CONTRACT.contains(&name.as_str()));

@@ -1,4 +1,4 @@
-//! `cargo xtask browser`: the cases in which a page is looked at in a real browser.
+//! `cargo xtask browser`: tests the HTML report in a real browser.
 
 use anyhow::{Context, Result};
 
@@ -7,10 +7,10 @@ use crate::project::Project;
 use crate::test;
 use crate::tools::{self, Tool};
 
-/// Names the browser, if it is not found by its usual names.
+/// Overrides the path of the browser.
 const VARIABLE: &str = "DENOBRIDGE_TEST_CHROMIUM";
 
-/// What it is called on different systems.
+/// The executable names that different systems use.
 const NAMES: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "chrome"];
 
 /// Installs the tools and runs the cases.
@@ -21,7 +21,9 @@ pub fn run(project: &Project) -> Result<()> {
             .iter()
             .find_map(|name| process::find_on_path(name))
             .with_context(|| {
-                format!("no Chromium in PATH: install it (on Debian the package `chromium`), or name it in {VARIABLE}")
+                format!(
+                    "Chromium was not found on PATH\nhint: install it (Debian package `chromium`), or set {VARIABLE}"
+                )
             })?
             .into(),
     };

@@ -1,8 +1,7 @@
-//! `cargo xtask checklist`: what the checklists claim, shown by exactly the tests that they name. A name that no test has, a
-//! test that fails and an item that is not done are errors.
+//! `cargo xtask checklist`: runs the tests that the checklists cite. An unknown test, a failed test or an unfinished item is
+//! an error.
 
 mod document;
-mod suite;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,30 +9,30 @@ use anyhow::{Context, Result, bail};
 use clap::Args;
 
 use self::document::{Item, Status};
-use self::suite::{Outcome, Suite, TestId};
 use crate::project::Project;
+use crate::suite::{Outcome, Suite, TestId};
 use crate::tools::{self, Tool};
 
-/// The checklists of the project. One that is not there is left out.
-const DOCUMENTS: [&str; 2] = ["framework/CHECKLIST.md", "docs/integrations/CHECKLIST.md"];
+/// The checklists of the project.
+const DOCUMENTS: [&str; 2] = ["framework/CHECKLIST.md", "integrations/CHECKLIST.md"];
 
-/// What to check.
+/// Command-line options.
 #[derive(Args)]
 pub struct Options {
     /// Check only these items, such as F12.
     items: Vec<String>,
-    /// Check that the named tests exist, and run none.
+    /// Check that the cited tests exist, without running them.
     #[arg(long)]
     names: bool,
 }
 
-/// A checklist and where it is.
+/// A parsed checklist.
 struct Checklist {
     path: &'static str,
     items: Vec<Item>,
 }
 
-/// Runs what the checklists name and prints a line for each item.
+/// Runs the cited tests and prints a line for each item.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
     let checklists = read(project, &options.items)?;
     let suite = Suite::build(project)?;
@@ -60,16 +59,16 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
         }
     }
     let count: usize = checklists.iter().map(|checklist| checklist.items.len()).sum();
-    println!("\n{} of {count} items are done and shown by {} tests", count - faulty.len(), wanted.len());
+    println!("\n{} of {count} items are done and covered by {} tests", count - faulty.len(), wanted.len());
     if !faulty.is_empty() {
-        bail!("not shown: {}", faulty.join(", "));
+        bail!("incomplete items: {}", faulty.join(", "));
     }
     Ok(())
 }
 
-/// Fails with every name in the checklists that no test has. Runs no test.
-pub fn check_names(project: &Project) -> Result<()> {
-    report_missing(&read(project, &[])?, &Suite::build(project)?)
+/// Checks that every cited test exists, without running it.
+pub fn check_names(project: &Project, suite: &Suite) -> Result<()> {
+    report_missing(&read(project, &[])?, suite)
 }
 
 fn report_missing(checklists: &[Checklist], suite: &Suite) -> Result<()> {
@@ -84,9 +83,9 @@ fn report_missing(checklists: &[Checklist], suite: &Suite) -> Result<()> {
         }
     }
     if !missing.is_empty() {
-        bail!("there are no tests of these names:\n  {}", missing.join("\n  "));
+        bail!("the checklists cite unknown tests:\n  {}", missing.join("\n  "));
     }
-    println!("{count} names in checklists are names of tests");
+    println!("all {count} tests cited in checklists exist");
     Ok(())
 }
 
@@ -94,22 +93,19 @@ fn read(project: &Project, wanted: &[String]) -> Result<Vec<Checklist>> {
     let mut checklists = Vec::new();
     for path in DOCUMENTS {
         let file = project.path(path);
-        if !file.exists() {
-            continue;
-        }
-        let text = std::fs::read_to_string(&file).with_context(|| format!("cannot read {path}"))?;
+        let text = std::fs::read_to_string(&file).with_context(|| format!("failed to read {path}"))?;
         let mut items = document::parse(&text).with_context(|| path.to_owned())?;
         items.retain(|item| wanted.is_empty() || wanted.contains(&item.name));
         checklists.push(Checklist { path, items });
     }
     let is_unknown = |name: &&String| !checklists.iter().flat_map(|list| &list.items).any(|item| item.name == **name);
     if let Some(unknown) = wanted.iter().find(is_unknown) {
-        bail!("no checklist has an item {unknown}");
+        bail!("unknown checklist item {unknown}");
     }
     Ok(checklists)
 }
 
-/// What is to be said of one item.
+/// The result of one item.
 struct Verdict {
     passed: usize,
     failed: Vec<String>,
@@ -156,7 +152,7 @@ impl std::fmt::Display for Verdict {
     }
 }
 
-/// At most so many characters.
+/// Truncates `text` to `most` characters.
 fn shortened(text: &str, most: usize) -> String {
     if text.chars().count() <= most {
         return text.to_owned();

@@ -1,30 +1,27 @@
-//! `cargo xtask compat`: the cases of the Go provider's configurations, under Terraform or under OpenTofu.
+//! `cargo xtask compat`: runs configurations written for the Go provider under Terraform or OpenTofu.
 
 use anyhow::Result;
 use clap::Args;
 
-use crate::process;
 use crate::project::Project;
+use crate::test;
 use crate::tools::{self, Tool};
 
-/// What to run them under.
+/// Command-line options.
 #[derive(Args)]
 pub struct Options {
-    /// OpenTofu instead of Terraform. It is built from Go modules first, which takes minutes once.
+    /// Use OpenTofu instead of Terraform. The first run builds it from source, which takes several minutes.
     #[arg(long)]
     opentofu: bool,
-    /// Arguments for the test program, such as the name of a case.
-    #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
-    arguments: Vec<String>,
+    /// Run only the cases whose name starts with this prefix, such as `01-lifecycle`.
+    #[arg(default_value = "", hide_default_value = true)]
+    case: String,
 }
 
 /// Installs the tools and runs the cases.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
     let host = if options.opentofu { Tool::OpenTofuFromSource } else { Tool::Terraform };
-    let tools = tools::install(project, &[Tool::Deno, host])?;
-    let mut test = project.cargo();
-    test.args(["test", "--workspace", "--test", "compat", "--"]).args(&options.arguments);
-    test.env("DENOBRIDGE_TEST_DENO", tools.get(Tool::Deno)?);
+    let tools = tools::install(project, &Tool::for_tests().chain([host]).collect::<Vec<_>>())?;
     let variable = if options.opentofu { "DENOBRIDGE_COMPAT_OPENTOFU" } else { "DENOBRIDGE_TEST_TERRAFORM" };
-    process::run(test.env(variable, tools.get(host)?))
+    test::end_to_end(project, &tools, &format!("compat/{}", options.case), (variable, tools.get(host)?))
 }

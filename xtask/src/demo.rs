@@ -1,6 +1,5 @@
-//! `cargo xtask demo`: one script (`examples/file/file.ts`, which manages a file on disk) taken through its life by each host:
-//! first the embedded one, which needs nothing but Deno, then terraform and pulumi where they are installed.
-//! Every step is checked on disk, not by what a host says about it.
+//! `cargo xtask demo`: runs the lifecycle of `examples/file/file.ts`, which manages a file. It uses `denobridge try`, which
+//! needs only Deno, then Terraform and Pulumi if they are installed. Each step is verified on disk.
 
 mod embedded;
 mod pulumi;
@@ -16,28 +15,28 @@ use crate::project::{Profile, Project};
 use crate::tools::{self, Paths, Tool};
 use story::Host;
 
-/// What to show.
+/// Command-line options.
 #[derive(Args)]
 pub struct Options {
     /// Install Terraform and Pulumi first. The first run takes ten minutes.
     #[arg(long)]
     all: bool,
-    /// Show everything that the hosts print.
+    /// Show the full output of each command.
     #[arg(long)]
     verbose: bool,
-    /// Keep the folder that the demo worked in.
+    /// Keep the working directory.
     #[arg(long)]
     keep: bool,
 }
 
-/// What every host is given.
+/// The setup for one host.
 struct Stage<'stage> {
     tools: &'stage Paths,
-    /// Our own executable.
+    /// The denobridge executable.
     binary: PathBuf,
     /// The script under management.
     script: PathBuf,
-    /// A folder for this host alone.
+    /// The host's working directory.
     folder: PathBuf,
     verbose: bool,
 }
@@ -49,14 +48,14 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     let script = project.path("examples/file/file.ts");
     ensure!(script.is_file(), "the demo's script is missing: {}", script.display());
     let scene =
-        tempfile::Builder::new().prefix("denobridge-demo-").tempdir().context("cannot create a temporary folder")?;
-    // Hosts compare paths as text: /tmp may be a link.
+        tempfile::Builder::new().prefix("denobridge-demo-").tempdir().context("failed to create a temporary folder")?;
+    // Hosts compare paths as strings, and /tmp may be a symlink.
     let root = scene.path().canonicalize()?;
     println!("\nthe script: {}\nworking in: {}", script.display(), root.display());
 
     let stage = |name: &str| -> Result<Stage<'_>> {
         let folder = root.join(name);
-        std::fs::create_dir(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
+        std::fs::create_dir(&folder).with_context(|| format!("failed to create {}", folder.display()))?;
         Ok(Stage { tools: &tools, binary: binary.clone(), script: script.clone(), folder, verbose: options.verbose })
     };
     let shown = show(&stage, &tools);
@@ -84,7 +83,7 @@ fn show<'stage>(stage: &dyn Fn(&str) -> Result<Stage<'stage>>, tools: &Paths) ->
         (Some(program), Some(_)) => tell("pulumi", || pulumi::Pulumi::prepare(stage("pulumi")?, program))?,
         _ => println!("\npulumi with its YAML host is not installed: `cargo xtask demo --all` installs it"),
     }
-    println!("\nall steps did on disk what they had to");
+    println!("\nall steps passed");
     Ok(())
 }
 
@@ -101,10 +100,10 @@ impl Stage<'_> {
 
     fn write(&self, name: &str, text: &str) -> Result<()> {
         let path = self.path(name);
-        std::fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
+        std::fs::write(&path, text).with_context(|| format!("failed to write {}", path.display()))
     }
 
-    /// Shows a host's output to those who asked for it.
+    /// Prints a host's output in verbose mode.
     fn echo(&self, output: &str) {
         if self.verbose {
             for line in output.lines() {

@@ -25,13 +25,14 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     process::run(python_module(project, &tools, "differential")?.args(&options.arguments))
 }
 
-/// Runs the fixed seeds and the real-provider regression tests.
-pub fn check(project: &Project, tools: &Paths, include_slow: bool) -> Result<()> {
+/// The command that runs the fixed seeds and the real-provider regression tests.
+pub fn tests(project: &Project, tools: &Paths, include_slow: bool) -> Result<Command> {
     let mut pytest = python_module(project, tools, "pytest")?;
     if include_slow {
         pytest.args(["-m", "slow or not slow"]);
     }
-    process::run(&mut pytest)
+    pytest.args(["--durations=0", "--durations-min=1"]);
+    Ok(pytest)
 }
 
 fn python_module(project: &Project, tools: &Paths, module: &str) -> Result<Command> {

@@ -1,82 +1,50 @@
-//! `cargo xtask dist`: what is published, as files in the layout that each registry wants.
+//! `cargo xtask dist`: packages denobridge in the layout that each registry expects.
 //!
 //! | folder | for | files |
 //! |---|---|---|
-//! | `terraform` | the registries of Terraform and OpenTofu, by way of a release | a zip for each platform, the manifest, `SHA256SUMS` and its signature |
-//! | `pulumi` | Pulumi's plugin downloads | a tar.gz for each platform, and their sums |
-//! | `cli` | people | the same with the program under its own name |
+//! | `terraform` | the Terraform and OpenTofu registries | a zip for each platform, the manifest, `SHA256SUMS` and its signature |
+//! | `pulumi` | Pulumi's plugin downloads | a tar.gz for each platform, and checksums |
+//! | `cli` | direct downloads | the same, with the executable named `denobridge` |
 //!
-//! Only this machine's platform is built here; programs that were built elsewhere are named by `--binary`. The same
-//! programs make the same files, byte by byte.
+//! Only the host platform is built; pass executables for other platforms with `--binary`. The output is reproducible.
 
-mod archive;
-
-use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use anyhow::{Context, Result, bail};
+use anyhow::Result;
 use clap::Args;
-use sha2::{Digest, Sha256};
+use denobridge_release::{Packager, Target, UNSIGNED_NOTICE, require_empty};
 
 use crate::process;
 use crate::project::{Profile, Project};
 
-/// The version that is published: that of the workspace.
+/// The workspace version.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// The version of Terraform's protocol that the provider needs of its host.
-const TERRAFORM_PROTOCOL: &str = "6.0";
-
-/// Read by the program's build: where Pulumi downloads the plugin from; it stands in the package's schema.
+/// The build-time variable that sets the plugin download URL in the Pulumi schema.
 const DOWNLOAD_URL: &str = "DENOBRIDGE_PLUGIN_DOWNLOAD_URL";
 
-/// What to make.
+/// Arguments of `cargo xtask dist`.
 #[derive(Args)]
 pub struct Options {
-    /// Where to put it; must not be there, or be empty.
+    /// The output folder. Must be empty or not exist.
     #[arg(long, value_name = "FOLDER", default_value = "dist")]
     out: PathBuf,
-    /// A program that was built elsewhere, with its platform by Go's names: linux_arm64=PATH. May be repeated. With one, nothing is built.
+    /// Package this executable for a Go-style platform, such as linux_arm64=PATH, instead of building. May be repeated.
     #[arg(long, value_name = "PLATFORM=PATH")]
-    binary: Vec<String>,
-    /// Signs the sums: a command, such as the path of a script of yours around gpg, that gets their file as its last word and leaves a detached signature beside it, as FILE.sig.
+    binary: Vec<Target>,
+    /// Sign the checksums with this command, such as a gpg wrapper. It receives the checksum file as its last argument
+    /// and must write a detached signature to FILE.sig.
     #[arg(long, value_name = "COMMAND")]
     sign: Option<String>,
-    /// Where Pulumi downloads the plugin from, such as github://api.github.com/OWNER/REPOSITORY.
+    /// The URL from which Pulumi downloads the plugin, such as github://api.github.com/OWNER/REPOSITORY.
     #[arg(long, value_name = "URL")]
     download_url: Option<String>,
 }
 
-/// A program for a platform.
-struct Binary {
-    /// `linux`, `darwin`, `windows`.
-    system: String,
-    /// `amd64`, `arm64`.
-    processor: String,
-    path: PathBuf,
-}
-
-impl Binary {
-    fn read(text: &str) -> Result<Self> {
-        let parts = text.split_once('=').and_then(|(platform, path)| Some((platform.split_once('_')?, path)));
-        let Some(((system, processor), path)) = parts else {
-            bail!("`{text}` must be a platform and a path, such as linux_arm64=target/denobridge")
-        };
-        Ok(Self { system: system.to_owned(), processor: processor.to_owned(), path: path.into() })
-    }
-
-    fn suffix(&self) -> &'static str {
-        if self.system == "windows" { ".exe" } else { "" }
-    }
-}
-
-/// Builds, packs and sums.
+/// Builds and packages the release.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
-    if fs::read_dir(&options.out).is_ok_and(|mut entries| entries.next().is_some()) {
-        bail!("{} is not empty: name another folder with --out, or remove it", options.out.display());
-    }
-    let mut binaries = options.binary.iter().map(|text| Binary::read(text)).collect::<Result<Vec<_>>>()?;
+    require_empty(&options.out)?;
+    let mut binaries = options.binary.clone();
     if binaries.is_empty() {
         binaries.push(build(project, options.download_url.as_deref())?);
     }
@@ -84,14 +52,14 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
         println!("{}", file.display());
     }
     if options.sign.is_none() {
-        println!("not signed: Terraform's registry wants a signature of SHA256SUMS (--sign)");
+        println!("{UNSIGNED_NOTICE}");
     }
     Ok(())
 }
 
-fn build(project: &Project, download_url: Option<&str>) -> Result<Binary> {
+fn build(project: &Project, download_url: Option<&str>) -> Result<Target> {
     if let Some(url) = download_url {
-        // Cargo hands its environment on to the compiler, which reads it there.
+        // Cargo passes its environment to the compiler, where `option_env!` reads the variable.
         process::run(project.cargo().env(DOWNLOAD_URL, url).args(["build", "--release", "--package", "denobridge"]))?;
     }
     let path = match download_url {
@@ -99,93 +67,34 @@ fn build(project: &Project, download_url: Option<&str>) -> Result<Binary> {
         None => project.build_binary(Profile::Release)?,
     };
     let system = if std::env::consts::OS == "macos" { "darwin" } else { std::env::consts::OS };
-    let processor = match std::env::consts::ARCH {
+    let architecture = match std::env::consts::ARCH {
         "x86_64" => "amd64",
         "aarch64" => "arm64",
         other => other,
     };
-    Ok(Binary { system: system.to_owned(), processor: processor.to_owned(), path })
+    Ok(Target { system: system.to_owned(), architecture: architecture.to_owned(), program: path })
 }
 
 /// Writes all files and returns them in order.
-fn pack(out: &Path, binaries: &[Binary], sign: Option<&str>) -> Result<Vec<PathBuf>> {
-    let mut files = terraform(&out.join("terraform"), binaries, sign)?;
-    for (folder, archive, program) in [
-        ("pulumi", format!("pulumi-resource-denobridge-v{VERSION}"), "pulumi-resource-denobridge"),
-        ("cli", format!("denobridge-v{VERSION}"), "denobridge"),
-    ] {
-        let folder = out.join(folder);
-        fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
-        let mut archives = Vec::new();
-        for binary in binaries {
-            let file = folder.join(format!("{archive}-{}-{}.tar.gz", binary.system, binary.processor));
-            archive::tar_gz(&file, &format!("{program}{}", binary.suffix()), &binary.path)?;
-            archives.push(file);
-        }
-        let sums = sums(&folder.join("SHA256SUMS"), &archives)?;
-        files.extend(archives);
-        files.push(sums);
-    }
+fn pack(out: &Path, binaries: &[Target], sign: Option<&str>) -> Result<Vec<PathBuf>> {
+    let packager = Packager { name: "denobridge", version: VERSION, targets: binaries, files: &[] };
+    let mut files = packager.terraform(&out.join("terraform"), sign)?;
+    files.extend(packager.pulumi(&out.join("pulumi"), None)?);
+    files.extend(packager.cli(&out.join("cli"))?);
     Ok(files)
-}
-
-/// The files of a release as Terraform's registry reads them.
-fn terraform(folder: &Path, binaries: &[Binary], sign: Option<&str>) -> Result<Vec<PathBuf>> {
-    fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
-    let named = |ending: &str| folder.join(format!("terraform-provider-denobridge_{VERSION}_{ending}"));
-    let mut files = Vec::new();
-    for binary in binaries {
-        let file = named(&format!("{}_{}.zip", binary.system, binary.processor));
-        let program = format!("terraform-provider-denobridge_v{VERSION}{}", binary.suffix());
-        archive::zip(&file, &program, &binary.path)?;
-        files.push(file);
-    }
-    let manifest = named("manifest.json");
-    let protocols = serde_json::json!({ "version": 1, "metadata": { "protocol_versions": [TERRAFORM_PROTOCOL] } });
-    fs::write(&manifest, format!("{protocols:#}\n"))?;
-    files.push(manifest);
-    let sums = sums(&named("SHA256SUMS"), &files)?;
-    files.push(sums.clone());
-    if let Some(command) = sign {
-        files.push(signature(command, &sums)?);
-    }
-    Ok(files)
-}
-
-/// Writes the sums of files, as `sha256sum --check` reads them.
-fn sums(file: &Path, files: &[PathBuf]) -> Result<PathBuf> {
-    let mut text = String::new();
-    for summed in files {
-        let content = fs::read(summed).with_context(|| format!("cannot read {}", summed.display()))?;
-        let digest: String = Sha256::digest(&content).iter().map(|byte| format!("{byte:02x}")).collect();
-        let name = summed.file_name().unwrap_or_default().to_string_lossy();
-        text.push_str(&format!("{digest}  {name}\n"));
-    }
-    fs::write(file, text).with_context(|| format!("cannot write {}", file.display()))?;
-    Ok(file.to_owned())
-}
-
-/// Has the sums signed.
-fn signature(command: &str, sums: &Path) -> Result<PathBuf> {
-    let mut words = command.split_whitespace();
-    let Some(program) = words.next() else { bail!("the command to sign with is empty") };
-    process::run(Command::new(program).args(words).arg(sums))?;
-    let signature = PathBuf::from(format!("{}.sig", sums.display()));
-    if !signature.is_file() {
-        bail!("`{command}` has left no {}", signature.display());
-    }
-    Ok(signature)
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
-    fn binaries(folder: &Path) -> Vec<Binary> {
+    fn binaries(folder: &Path) -> Vec<Target> {
         let path = folder.join("program");
         fs::write(&path, "program").unwrap();
         ["linux_amd64", "windows_amd64"]
-            .map(|platform| Binary::read(&format!("{platform}={}", path.display())).unwrap())
+            .map(|platform| format!("{platform}={}", path.display()).parse().unwrap())
             .into()
     }
 
@@ -220,14 +129,13 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn sums_hold_and_can_be_signed() {
-        let _alone = process::CHILDREN.lock();
         let folder = tempfile::tempdir().unwrap();
         let signer = folder.path().join("sign.sh");
         fs::write(&signer, "cp \"$1\" \"$1.sig\"\n").unwrap();
         let out = folder.path().join("dist");
         let files = pack(&out, &binaries(folder.path()), Some(&format!("sh {}", signer.display()))).unwrap();
         assert!(files.iter().any(|file| file.to_string_lossy().ends_with("SHA256SUMS.sig")));
-        let checked = Command::new("sha256sum")
+        let checked = std::process::Command::new("sha256sum")
             .args(["--check", "--strict"])
             .arg(format!("terraform-provider-denobridge_{VERSION}_SHA256SUMS"))
             .current_dir(out.join("terraform"))
@@ -235,13 +143,6 @@ mod tests {
             .unwrap();
         assert!(checked.status.success(), "{checked:?}");
         let error = pack(&folder.path().join("more"), &binaries(folder.path()), Some("true")).unwrap_err();
-        assert!(error.to_string().contains("has left no"), "{error}");
-    }
-
-    #[test]
-    fn platforms_are_told_from_paths() {
-        assert!(Binary::read("linux=path").is_err());
-        assert!(Binary::read("path").is_err());
-        assert_eq!(Binary::read("darwin_arm64=a=b").unwrap().path, Path::new("a=b"));
+        assert!(error.to_string().contains("did not create"), "{error}");
     }
 }

@@ -1,7 +1,7 @@
-//! `cargo xtask languages`: SDKs in every language that generators can be had for, made by the real `pulumi package gen-sdk`,
-//! compiled or type-checked, and used by programs that run for real.
+//! `cargo xtask languages`: generates SDKs with `pulumi package gen-sdk`, compiles or type-checks them, and runs programs
+//! that use them.
 //!
-//! What came out is the table in `docs/reference/languages.md`, which has to be what is found.
+//! The results must match the table in `docs/reference/languages.md`.
 
 mod checks;
 mod effects;
@@ -24,16 +24,16 @@ use crate::project::{Profile, Project, place_binary};
 use crate::tools::{self, Paths, Tool};
 use environment::Environment;
 
-/// What to run.
+/// Command-line options.
 #[derive(Args)]
 pub struct Options {
-    /// Write the table and what programs print rather than compare them.
+    /// Update the results table and the expected program output.
     #[arg(long)]
     update: bool,
-    /// Large packages too, such as the one of AWS, which takes a quarter of an hour and much memory; the table is left alone.
+    /// Include large packages such as AWS (about 15 minutes, high memory use). Skips the results table.
     #[arg(long)]
     large: bool,
-    /// Only the packages or programs of these names; the table is left alone.
+    /// Run only these packages or programs. Skips the results table.
     names: Vec<String>,
 }
 
@@ -43,7 +43,7 @@ impl Options {
     }
 }
 
-/// A language that SDKs are made for.
+/// An SDK language.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Language {
     /// TypeScript.
@@ -62,7 +62,7 @@ impl Language {
     /// In the order of the table.
     pub const ALL: [Self; 5] = [Self::Nodejs, Self::Python, Self::Go, Self::Java, Self::Yaml];
 
-    /// What `gen-sdk --language` and the folder of the SDK call it.
+    /// The name used by `gen-sdk --language` and for the SDK directory.
     pub fn name(self) -> &'static str {
         match self {
             Self::Nodejs => "nodejs",
@@ -74,14 +74,14 @@ impl Language {
     }
 }
 
-/// Where a run does its work.
+/// The working environment of a run.
 pub struct Workshop<'run> {
     project: &'run Project,
     tools: Paths,
     environment: Environment,
-    /// The folder of this run. It is inside the one with the packages of npm, so that Node finds them from everywhere below.
+    /// The working directory. It is inside the npm installation, so that Node resolves those packages.
     folder: PathBuf,
-    /// Our plugin, under its name.
+    /// The path of the denobridge plugin.
     plugin: PathBuf,
 }
 
@@ -90,20 +90,20 @@ impl Workshop<'_> {
         self.folder.join(relative)
     }
 
-    /// A command that finds the tools, our plugin and the language hosts first, and nothing of the user's Pulumi.
+    /// A command with the tools, the plugin and the language hosts on PATH, isolated from the user's Pulumi settings.
     fn command(&self, program: &Path) -> Result<Command> {
         let mut command = Command::new(program);
         process::forget_variables(&mut command, &["PULUMI_", "DENOBRIDGE_"]);
         command.current_dir(&self.folder).env("PATH", self.tools.path_variable(&[&self.path("bin")])?);
         command.env("PULUMI_HOME", self.path("home")).env("PULUMI_CONFIG_PASSPHRASE", "languages");
-        // Everything that is needed is here; nothing is to be fetched or asked.
+        // Everything is installed, so disable downloads and update checks.
         command.env("PULUMI_SKIP_UPDATE_CHECK", "1").env("PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION", "1");
         command.env("GOWORK", "off");
         Ok(command)
     }
 }
 
-/// Makes, compiles and uses SDKs, and compares the table.
+/// Generates, compiles and runs the SDKs, then checks the results table.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
     let workshop = prepare(project)?;
     let packages = packages::generate(&workshop, options)?;
@@ -123,7 +123,7 @@ fn prepare(project: &Project) -> Result<Workshop<'_>> {
     let environment = Environment::install(project)?;
     let folder = environment.folder().join("work");
     if folder.exists() {
-        std::fs::remove_dir_all(&folder).with_context(|| format!("cannot remove {}", folder.display()))?;
+        std::fs::remove_dir_all(&folder).with_context(|| format!("failed to remove {}", folder.display()))?;
     }
     let bin = folder.join("bin");
     let plugin = place_binary(&project.build_binary(Profile::Dev)?, &bin, "pulumi-resource-denobridge")?;

@@ -1,33 +1,29 @@
-//! Project tasks, run as `cargo xtask TASK`. This file only reads the command line; each task has a module of its own.
+//! Development tasks, run as `cargo xtask TASK`. This file parses the command line; each task has its own module.
 
-mod bench;
 mod browser;
 mod checklist;
 mod compat;
 mod demo;
 mod differential;
 mod dist;
-mod files;
 mod languages;
 mod opentofu;
 mod peers;
-mod process;
-mod project;
 mod released;
-mod terraform;
+mod suite;
 mod test;
-mod tools;
 
 use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Parser, Subcommand};
+use xtask::{files, process, project, terraform, tools};
 
 use crate::project::Project;
 use crate::tools::Tool;
 
 #[derive(Parser)]
-#[command(name = "cargo xtask", bin_name = "cargo xtask", about = "Tasks of the denobridge project")]
+#[command(name = "cargo xtask", bin_name = "cargo xtask", about = "Development tasks for denobridge")]
 struct Arguments {
     #[command(subcommand)]
     task: Task,
@@ -35,50 +31,51 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Install what the tests need into .tools/ (a second run finds everything there).
+    /// Install the test tools into .tools/, skipping those that are up to date.
     Tools {
-        /// Also build the Go bridge that the benches compare with.
+        /// Also build the Go bridge, for comparison in benchmarks.
         #[arg(long)]
         peers: bool,
     },
-    /// Show one script managed by the embedded host, then by terraform and by pulumi where they are installed.
+    /// Run an example script with `denobridge try`, then with Terraform and Pulumi if installed.
     Demo(demo::Options),
     /// Install the tools, check style and licences, build, and run the tests.
     Test(test::Options),
-    /// Run the tests that the checklists name; every item must be done and shown.
+    /// Run the tests cited in the checklists and verify that every item is done.
     Checklist(checklist::Options),
     /// Check compatibility with earlier releases, or add a release.
     Released(released::Options),
     /// Compare Terraform and Pulumi on generated sequences of edits and failures, with real providers.
     Differential(differential::Options),
-    /// Run the Go provider's configurations with our program in its place.
+    /// Test denobridge with configurations written for the Go provider.
     Compat(compat::Options),
-    /// Run OpenTofu with integrations around its providers. It is built from Go modules first, which takes minutes once.
+    /// Test integrations under OpenTofu. The first run builds it from source, which takes several minutes.
     #[command(name = "opentofu")]
     OpenTofu(opentofu::Options),
-    /// Run the cases in which the Go bridge takes our place and we take its, and those with the AWS provider. Both are had
-    /// first, which takes minutes once.
+    /// Test switching to and from the Go bridge, and the AWS provider. The first run installs both, which takes several
+    /// minutes.
     Peers(peers::Options),
-    /// Look at the report of integrations in a real browser, Chromium, which must be installed.
+    /// Test the HTML report of integrations in Chromium, which must be installed.
     Browser,
-    /// Make SDKs in every language, compile them and run programs that use them. Slow, so no part of `test`.
+    /// Generate, compile and run SDKs in every language. This is slow and not included in `test`.
     Languages(languages::Options),
-    /// Make the files that are published: archives, sums and signature, as each registry wants them.
+    /// Build the release archives, checksums and signature for each registry.
     Dist(dist::Options),
-    /// Measure against peers.
+    /// Run benchmarks against the Go implementations.
+    #[command(disable_help_flag = true)]
     Bench {
-        #[command(subcommand)]
-        bench: bench::Bench,
+        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+        arguments: Vec<String>,
     },
 }
 
 fn main() -> ExitCode {
-    // What went wrong is said for people: causes in order, no stack of this program.
+    // Print the chain of causes without a backtrace.
     match perform(Arguments::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             let causes: Vec<String> = error.chain().map(ToString::to_string).collect();
-            eprintln!("\nerror: {}", causes.join("\n  because: "));
+            eprintln!("\nerror: {}", causes.join("\n  caused by: "));
             ExitCode::FAILURE
         }
     }
@@ -103,6 +100,8 @@ fn perform(arguments: Arguments) -> Result<()> {
         Task::Browser => browser::run(&project),
         Task::Languages(options) => languages::run(&project, &options),
         Task::Dist(options) => dist::run(&project, &options),
-        Task::Bench { bench } => bench::run(&project, &bench),
+        Task::Bench { arguments } => process::run(
+            project.cargo().args(["run", "--quiet", "--package", "denobridge-bench", "--"]).args(arguments),
+        ),
     }
 }

@@ -1,4 +1,4 @@
-//! `cargo xtask opentofu`: whole runs of OpenTofu with integrations around its providers.
+//! `cargo xtask opentofu`: end-to-end tests of integrations under OpenTofu.
 
 use anyhow::Result;
 use clap::Args;
@@ -7,15 +7,15 @@ use crate::project::Project;
 use crate::test;
 use crate::tools::{self, Tool};
 
-/// What to run.
+/// Command-line options.
 #[derive(Args)]
 pub struct Options {
-    /// Which cases.
+    /// Run only the cases whose name contains this string.
     #[arg(default_value = "opentofu/")]
     filter: String,
 }
 
-/// Installs the tools, builds OpenTofu, which takes minutes once, and runs the cases.
+/// Installs the tools, builds OpenTofu if necessary, and runs the cases.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
     let wanted: Vec<Tool> = Tool::for_tests().chain([Tool::OpenTofuFromSource]).collect();
     let tools = tools::install(project, &wanted)?;

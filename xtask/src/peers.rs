@@ -1,4 +1,4 @@
-//! `cargo xtask peers`: the cases in which a peer takes our place and we take its, and those with the AWS provider.
+//! `cargo xtask peers`: tests switching to and from the Go bridge, and the AWS provider.
 
 use anyhow::{Context, Result};
 use clap::Args;
@@ -7,15 +7,15 @@ use crate::project::Project;
 use crate::test;
 use crate::tools::{self, Tool};
 
-/// What to run.
+/// Command-line options.
 #[derive(Args)]
 pub struct Options {
-    /// Which cases.
+    /// Run only the cases whose name contains this string.
     #[arg(default_value = "peers/")]
     filter: String,
 }
 
-/// Installs the tools, builds the peer and downloads the AWS provider, which takes minutes once, and runs the cases.
+/// Installs the tools, the Go bridge and the AWS provider, and runs the cases.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
     let wanted: Vec<Tool> =
         Tool::for_tests().chain([Tool::GoBridge, Tool::AwsProviderV2, Tool::AwsProviderV3]).collect();

@@ -30,9 +30,11 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     })
 }
 
-/// Runs every check against every release.
-pub fn check(project: &Project, tools: &Paths) -> Result<()> {
-    process::run(python(project, tools)?.args(["-m", "pytest"]))
+/// The command that runs every check against every release.
+pub fn tests(project: &Project, tools: &Paths) -> Result<Command> {
+    let mut pytest = python(project, tools)?;
+    pytest.args(["-m", "pytest", "--durations=10"]);
+    Ok(pytest)
 }
 
 fn python(project: &Project, tools: &Paths) -> Result<Command> {

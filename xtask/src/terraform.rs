@@ -14,13 +14,13 @@ pub fn cli_configuration(overrides: &[(&str, &Path)]) -> String {
     format!("provider_installation {{\n  dev_overrides {{\n{}  }}\n}}\n", lines.collect::<String>())
 }
 
-/// Makes a terraform command depend on nothing of the user's own settings.
+/// Isolates a Terraform command from the user's settings.
 pub fn isolate(command: &mut Command, cli_configuration: &Path) {
     process::forget_variables(command, &["TF_"]);
     command.env("TF_CLI_CONFIG_FILE", cli_configuration).env("CHECKPOINT_DISABLE", "1").env("TF_IN_AUTOMATION", "1");
 }
 
-/// A string literal of Terraform's language: JSON's, with templates switched off.
+/// An HCL string literal: a JSON string with template sequences escaped.
 pub fn quote(text: &dyn ToString) -> String {
     Value::String(text.to_string()).to_string().replace("${", "$${").replace("%{", "%%{")
 }

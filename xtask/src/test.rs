@@ -1,32 +1,52 @@
 //! `cargo xtask test`: the checks that must pass before a change lands. A missing tool fails the run. Slow tests are reported
 //! as ignored unless `--all` is given.
 
+mod jobs;
 mod licences;
 mod links;
 mod lint;
 mod scripts;
 
+use std::cmp::Reverse;
 use std::ffi::OsStr;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::Args;
 
+use self::jobs::{Finished, Job};
 use crate::project::Project;
+use crate::suite::Suite;
 use crate::tools::{self, Paths, Tool};
 use crate::{checklist, differential, process, released};
 
 /// The test that mounts a small file system, which many containers forbid.
 const FULL_DISK_TEST: &str = "faults::a_full_disk_is_told_and_leaves_nothing";
 
-/// What to run.
+/// The test harness arguments for `--all`.
+const INCLUDE_SLOW: [&str; 3] = ["--include-ignored", "--skip", FULL_DISK_TEST];
+
+/// The longest test executable, which starts first.
+const END_TO_END: &str = "denobridge test end_to_end";
+
+/// Selects the end-to-end cases of `--quick`.
+const QUICK_CASES: &str = "/life_cycle";
+
+/// The test executable that runs the compiler. `--quick` leaves it out.
+const COMPILE_FAIL: &str = "denobridge-framework test compile_fail";
+
+/// Command-line options.
 #[derive(Args)]
 pub struct Options {
-    /// Leave out formatting, lints, links and licences, for quick turns while writing.
+    /// Skip the formatting, lint, documentation and licence checks.
     #[arg(long)]
     no_lint: bool,
-    /// Also run the slow tests: every re-encoded case, the cache test with the Go bridge, and the large AWS import.
+    /// Run only the Rust formatting, link and licence checks, the Rust tests and the end-to-end lifecycle cases.
+    #[arg(long, conflicts_with_all = ["all", "cargo_test"])]
+    quick: bool,
+    /// Also run the slow tests: those in `tests/*/slow.txt`, every re-encoded case, the cache test with the Go bridge, and
+    /// the large AWS import.
     #[arg(long)]
     all: bool,
     /// Arguments for `cargo test`, such as a filter or `-p PACKAGE`.
@@ -34,17 +54,30 @@ pub struct Options {
     cargo_test: Vec<String>,
 }
 
+impl Options {
+    fn runs_linters(&self) -> bool {
+        !self.no_lint && !self.quick
+    }
+
+    fn runs_every_suite(&self) -> bool {
+        self.cargo_test.is_empty() && !self.quick
+    }
+
+    fn tools(&self) -> Vec<Tool> {
+        let mut wanted = Vec::new();
+        if self.runs_every_suite() {
+            wanted.extend(Tool::real_infrastructure());
+        } else if self.runs_linters() {
+            wanted.extend([Tool::Python, Tool::CondaEnvironment]);
+        }
+        wanted.extend(Tool::for_tests());
+        wanted.extend(self.all.then_some(Tool::GoBridge));
+        wanted
+    }
+}
+
 /// Runs the checks, the cheapest first.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
-    let is_full_run = options.cargo_test.is_empty();
-    let mut wanted = Vec::new();
-    if is_full_run {
-        wanted.extend(Tool::real_infrastructure());
-    } else if !options.no_lint {
-        wanted.extend([Tool::Python, Tool::CondaEnvironment]);
-    }
-    wanted.extend(Tool::for_tests());
-    wanted.extend(options.all.then_some(Tool::GoBridge));
     let mut parts = Parts::default();
     if !options.no_lint {
         parts.run("formatting, licences and links", || {
@@ -53,32 +86,90 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
             links::check(project)
         })?;
     }
-    let tools = parts.run("tools", || tools::install(project, &wanted))?;
-    if !options.no_lint {
-        parts.run("scripts", || scripts::check(project, tools.get(Tool::Deno)?))?;
-        parts.run("Python and shell", || lint::check(project, &tools))?;
+    let tools = parts.run("tools", || tools::install(project, &options.tools()))?;
+    if options.runs_linters() {
+        parts.run("TypeScript", || scripts::check(project, tools.get(Tool::Deno)?))?;
+        parts.run("Python, shell and Go", || lint::check(project, &tools))?;
         parts.run("clippy", || {
             let clippy = ["clippy", "--workspace", "--all-targets", "--", "--deny", "warnings"];
             process::run(project.cargo().args(clippy))
         })?;
+        parts.run("rustdoc", || {
+            let doc = ["doc", "--workspace", "--lib", "--no-deps", "--keep-going"];
+            process::run(project.cargo().args(doc).env("RUSTDOCFLAGS", "--deny warnings"))
+        })?;
     }
-    parts.run("tests", || cargo_test(project, &tools, options))?;
-    // What was just tested in part may not even be built.
-    if is_full_run {
+    if options.cargo_test.is_empty() {
+        let suite = parts.run("build", || Suite::build(project))?;
+        parts.run("test names in checklists", || checklist::check_names(project, &suite))?;
+        parts.run("tests", || report(jobs::run(select_jobs(project, &tools, &suite, options)?)))?;
+    } else {
+        parts.run("tests", || cargo_test(project, &tools, options))?;
+    }
+    if options.runs_every_suite() {
         parts.run("full disk", || full_disk_test(project, &tools))?;
-        parts.run("names in checklists", || checklist::check_names(project))?;
-        parts.run("compatibility with releases", || released::check(project, &tools))?;
-        parts.run("real providers", || differential::check(project, &tools, options.all))?;
     }
     parts.print();
+    if options.quick {
+        println!(
+            "not run: linters, TypeScript tests, doctests, compile-fail tests, most end-to-end cases, release \
+             compatibility and real providers\nhint: run `cargo xtask test` before you commit"
+        );
+    } else if !options.all {
+        println!("not run: the slow tests, shown above as ignored or deselected\nhint: add `--all` to run them");
+    }
     Ok(())
+}
+
+/// The suites to run. The longest come first, so that the workers finish at about the same time.
+fn select_jobs(project: &Project, tools: &Paths, suite: &Suite, options: &Options) -> Result<Vec<Job>> {
+    let mut jobs = Vec::new();
+    if !options.quick {
+        jobs.push(Job::new("real providers", differential::tests(project, tools, options.all)?));
+        jobs.push(Job::new("compatibility with releases", released::tests(project, tools)?));
+        let mut doctests = project.cargo();
+        environment(doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]), tools)?;
+        jobs.push(Job::new("doctests", doctests));
+    }
+    for program in suite.programs() {
+        let arguments: &[&str] = match program.label.as_str() {
+            COMPILE_FAIL if options.quick => continue,
+            END_TO_END if options.quick => &[QUICK_CASES],
+            _ if options.all => &INCLUDE_SLOW,
+            _ => &[],
+        };
+        let position = if program.label == END_TO_END { 0 } else { jobs.len() };
+        jobs.insert(position, Job::new(&program.label, program.command(project, Some(tools), arguments)?));
+    }
+    Ok(jobs)
+}
+
+/// Prints the durations, then the failures. Failures come last so that a truncated log still shows them.
+fn report(mut finished: Vec<Finished>) -> Result<()> {
+    finished.sort_by_key(|job| Reverse(job.duration));
+    println!("\nsuite durations (suites overlap):");
+    for job in &finished {
+        print_duration(&job.name, job.duration);
+    }
+    let mut failed = Vec::new();
+    for job in finished {
+        if let Err(error) = job.result {
+            println!("\n-- output of {}\n{error:#}", job.name);
+            failed.push(job.name);
+        }
+    }
+    ensure!(failed.is_empty(), "test suites failed: {}", failed.join(", "));
+    Ok(())
+}
+
+fn print_duration(name: &str, duration: Duration) {
+    println!("{:>7.1} s  {name}", duration.as_secs_f64());
 }
 
 fn cargo_test(project: &Project, tools: &Paths, options: &Options) -> Result<()> {
     let arguments = &options.cargo_test;
     let mut test = project.cargo();
-    // Backtraces would push the assertion messages out of a truncated log.
-    test.arg("test").env("RUST_BACKTRACE", "0");
+    test.arg("test");
     // Cargo rejects a repeated flag.
     if !arguments.iter().any(|word| word == "--no-fail-fast") {
         test.arg("--no-fail-fast");
@@ -92,7 +183,7 @@ fn cargo_test(project: &Project, tools: &Paths, options: &Options) -> Result<()>
         if !arguments.iter().any(|word| word == "--") {
             test.arg("--");
         }
-        test.args(["--include-ignored", "--skip", FULL_DISK_TEST]);
+        test.args(INCLUDE_SLOW);
     }
     environment(&mut test, tools)?;
     process::run(&mut test)
@@ -112,14 +203,16 @@ fn full_disk_test(project: &Project, tools: &Paths) -> Result<()> {
     process::run(&mut test)
 }
 
-/// Tells tests which tools to use.
+/// Sets the tool paths and other variables for tests.
 pub fn environment(test: &mut Command, tools: &Paths) -> Result<()> {
     test.env("DENOBRIDGE_TEST_DENO", tools.get(Tool::Deno)?);
     test.env("DENOBRIDGE_TEST_TERRAFORM", tools.get(Tool::Terraform)?);
     test.env("DENOBRIDGE_TEST_PULUMI", tools.get(Tool::Pulumi)?);
     test.env("DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML", tools.get(Tool::PulumiYaml)?);
     test.env("DENOBRIDGE_TEST_TOOLS_BIN", tools.bin());
-    // Snapshots and documentation are compared, never written, however the user's own environment is set.
+    // Backtraces would push the assertion messages out of a truncated log.
+    test.env("RUST_BACKTRACE", "0");
+    // Never update snapshots or documentation, even if the user's environment enables that.
     test.env("INSTA_UPDATE", "no").env_remove("UPDATE_DOCS");
     Ok(())
 }
@@ -137,7 +230,7 @@ pub fn end_to_end(
     process::run(run.env(variable, value))
 }
 
-/// What was run so far, and how long it took.
+/// The completed steps and their durations.
 #[derive(Default)]
 struct Parts(Vec<(&'static str, Duration)>);
 
@@ -153,7 +246,8 @@ impl Parts {
     fn print(&self) {
         println!("\n== everything passed");
         for (name, took) in &self.0 {
-            println!("{:>7.1} s  {name}", took.as_secs_f64());
+            print_duration(name, *took);
         }
+        print_duration("total", self.0.iter().map(|(_, took)| took).sum());
     }
 }

@@ -24,7 +24,7 @@ use catalog::Source;
 pub use catalog::Tool;
 use store::{Recipe, Store};
 
-/// Where each tool that was asked for is.
+/// The paths of the requested tools.
 pub struct Paths {
     bin: PathBuf,
     found: BTreeMap<Tool, PathBuf>,
@@ -34,7 +34,7 @@ impl Paths {
     /// The executable of a tool.
     ///
     /// # Errors
-    /// When it was not among the tools asked for, or is not installed.
+    /// The tool was not requested or is not installed.
     pub fn get(&self, tool: Tool) -> Result<&Path> {
         self.find(tool).ok_or_else(|| anyhow!("{} is not installed: run `cargo xtask tools`", tool.name()))
     }
@@ -57,7 +57,7 @@ impl Paths {
     }
 }
 
-/// How a tool came to be where it is.
+/// How a tool was obtained.
 enum Origin {
     OnPath,
     Kept,
@@ -70,7 +70,7 @@ struct Found {
     origin: Origin,
 }
 
-/// Installs what is not there yet, and prints for each tool what was done.
+/// Installs the missing tools and prints the status of each.
 pub fn install(project: &Project, wanted: &[Tool]) -> Result<Paths> {
     let store = Store::open(project)?;
     let _lock = store.lock()?;
@@ -79,7 +79,7 @@ pub fn install(project: &Project, wanted: &[Tool]) -> Result<Paths> {
         let located = locate(project, &store, tool)?;
         let tool_found = match located {
             Some(located) => located,
-            None => make(project, &store, tool).with_context(|| format!("cannot install {}", tool.name()))?,
+            None => make(project, &store, tool).with_context(|| format!("failed to install {}", tool.name()))?,
         };
         report(tool, &tool_found);
         found.insert(tool, tool_found.path);
@@ -111,7 +111,7 @@ fn report(tool: Tool, found: &Found) {
     println!("{:<36} {:<10} {what}: {}", tool.name(), found.version, found.path.display());
 }
 
-/// A tool that is there: on PATH if it is new enough, else as installed by us before.
+/// Finds a recent enough version on PATH, or else an earlier installation.
 fn locate(project: &Project, store: &Store, tool: Tool) -> Result<Option<Found>> {
     let on_path = match tool {
         Tool::Deno => deno::on_path(),
@@ -157,7 +157,7 @@ fn make(project: &Project, store: &Store, tool: Tool) -> Result<Found> {
 fn terraform_on_path() -> Option<PathBuf> {
     let path = process::find_on_path("terraform")?;
     let mut ask = Command::new(&path);
-    // Without these, `version` asks a server for newer versions and complains about a user's settings.
+    // Without these, `version` checks for updates and warns about user settings.
     ask.args(["version", "-json"]).env("CHECKPOINT_DISABLE", "1").env_remove("TF_CLI_CONFIG_FILE");
     let answer = process::capture(&mut ask).ok()?.success().ok()?;
     let answer: serde_json::Value = serde_json::from_str(&answer).ok()?;
@@ -175,7 +175,7 @@ fn pulumi_on_path() -> Option<(PathBuf, String)> {
 }
 
 fn yaml_host_on_path() -> Option<PathBuf> {
-    // The host cannot be asked for its version. It comes with a CLI, so take it only together with one that is new enough.
+    // The language host has no version flag. It ships with the CLI, so check the CLI's version.
     pulumi_on_path()?;
     process::find_on_path("pulumi-language-yaml")
 }

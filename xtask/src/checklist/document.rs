@@ -1,42 +1,42 @@
-//! The form of a checklist: a Markdown table with the columns `item`, `tests` and `status`.
+//! Parses a checklist: a Markdown table with the columns `item`, `tests` and `status`.
 //!
-//! In the column `tests` every word in backticks is the name of a test: the last parts of its path (`a_note_lives_and_dies`,
-//! `server::a_type_is_found`), or an end-to-end case (`terraform/life_cycle`). A word that a colon follows is a place
-//! (`tests/minimal.rs`:, `suite::life`:) and only helps the reader to find what comes after it.
+//! Each code span in the `tests` column names a test by a suffix of its path (`server::a_type_is_found`), or an end-to-end
+//! case (`terraform/life_cycle`). A span followed by a colon (`tests/minimal.rs`:) is a location for the reader and is
+//! ignored.
 
 use anyhow::{Context, Result, bail, ensure};
 
-/// One line of the table.
+/// A table row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Item {
     /// Its name, such as `F66`.
     pub name: String,
-    /// What must be so, in a few words.
+    /// A summary of the requirement.
     pub what: String,
-    /// The names of the tests that show it.
+    /// The tests that cover the requirement.
     pub tests: Vec<String>,
-    /// How far it is.
+    /// The completion status.
     pub status: Status,
 }
 
-/// How far an item is.
+/// The completion status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Status {
     /// Every part of it has a test.
     Done,
-    /// What the table says instead, such as `part: on the wire`.
+    /// Any other status, such as `part: on the wire`.
     NotDone(String),
 }
 
 /// The items of a checklist, in order.
 ///
 /// # Errors
-/// There is no such table, a line has another number of cells, two items have one name, or an item is done without a test.
+/// The table is missing, a row has the wrong number of cells, a name is repeated, or a finished item cites no test.
 pub fn parse(text: &str) -> Result<Vec<Item>> {
     let mut lines = text.lines().enumerate().filter(|(_, line)| line.trim_start().starts_with('|'));
     let columns = lines
         .find_map(|(_, line)| Columns::find(&cells(line)))
-        .context("there is no table with the columns item, tests and status")?;
+        .context("expected a table with the columns item, tests and status")?;
     let mut items: Vec<Item> = Vec::new();
     for (index, line) in lines {
         let cells = cells(line);
@@ -44,14 +44,14 @@ pub fn parse(text: &str) -> Result<Vec<Item>> {
             continue;
         }
         let item = columns.item(&cells).with_context(|| format!("line {}", index + 1))?;
-        ensure!(items.iter().all(|other| other.name != item.name), "line {}: a second {}", index + 1, item.name);
+        ensure!(items.iter().all(|other| other.name != item.name), "line {}: duplicate item {}", index + 1, item.name);
         items.push(item);
     }
     ensure!(!items.is_empty(), "the table is empty");
     Ok(items)
 }
 
-/// Where the columns are that matter here.
+/// The indexes of the relevant columns.
 struct Columns {
     count: usize,
     item: usize,
@@ -73,7 +73,7 @@ impl Columns {
     }
 
     fn item(&self, cells: &[String]) -> Result<Item> {
-        ensure!(cells.len() == self.count, "{} cells instead of {}", cells.len(), self.count);
+        ensure!(cells.len() == self.count, "found {} cells, expected {}", cells.len(), self.count);
         let cell = |index: usize| cells.get(index).map_or("", String::as_str);
         let item = Item {
             name: cell(self.item).to_owned(),
@@ -84,7 +84,7 @@ impl Columns {
                 other => Status::NotDone(other.to_owned()),
             },
         };
-        ensure!(!item.name.is_empty(), "an item without a name");
+        ensure!(!item.name.is_empty(), "missing item name");
         if item.status == Status::Done && item.tests.is_empty() {
             bail!("{} is done, but names no test", item.name);
         }
@@ -105,19 +105,19 @@ fn cells(line: &str) -> Vec<String> {
         }
         escaped = character == '\\' && !escaped;
     }
-    // What follows the bar at the end of the line.
+    // The text after the final bar.
     if cells.last().is_some_and(|cell| cell.trim().is_empty()) {
         cells.pop();
     }
     cells.iter().map(|cell| cell.trim().to_owned()).collect()
 }
 
-/// The words in backticks that no colon follows.
+/// The code spans that are not followed by a colon.
 fn tests(cell: &str) -> Result<Vec<String>> {
     let mut tests = Vec::new();
     let mut rest = cell;
     while let Some((_, after)) = rest.split_once('`') {
-        let (word, after) = after.split_once('`').context("a backtick without another")?;
+        let (word, after) = after.split_once('`').context("unmatched backtick")?;
         if !after.starts_with(':') {
             ensure!(!word.ends_with(".rs"), "`{word}` is a file: name the tests in it (`{word}`: `one`, `another`)");
             tests.push(word.to_owned());
@@ -168,10 +168,10 @@ mod tests {
 
     #[test]
     fn what_cannot_be_meant_is_refused_with_its_line() {
-        assert_eq!(complaint("| F1 | one | `a` |\n"), "line 5: 3 cells instead of 4");
+        assert_eq!(complaint("| F1 | one | `a` |\n"), "line 5: found 3 cells, expected 4");
         assert_eq!(complaint("| F1 | one | words | done |\n"), "line 5: F1 is done, but names no test");
-        assert_eq!(complaint("| F1 | | `a` | done |\n| F1 | | `b` | done |\n"), "line 6: a second F1");
-        assert_eq!(complaint("| F1 | | `a | done |\n"), "line 5: 3 cells instead of 4");
+        assert_eq!(complaint("| F1 | | `a` | done |\n| F1 | | `b` | done |\n"), "line 6: duplicate item F1");
+        assert_eq!(complaint("| F1 | | `a | done |\n"), "line 5: found 3 cells, expected 4");
         assert!(complaint("| F1 | | `src/a.rs` | done |\n").contains("`src/a.rs` is a file"));
         assert_eq!(complaint(""), "the table is empty");
     }

@@ -1,4 +1,4 @@
-//! The demo by the embedded host, `denobridge try`: no other program than Deno takes part.
+//! The demo under `denobridge try`, which needs only Deno.
 
 use std::path::Path;
 use std::process::Command;
@@ -16,7 +16,7 @@ pub struct Embedded<'stage> {
 }
 
 impl<'stage> Embedded<'stage> {
-    /// Nothing is there yet but a folder.
+    /// Starts with an empty directory.
     pub fn prepare(stage: Stage<'stage>) -> Self {
         Self { stage }
     }
@@ -66,7 +66,7 @@ impl Host for Embedded<'_> {
             return Ok(None);
         }
         let mut stored: Value = serde_json::from_str(&std::fs::read_to_string(path)?)?;
-        // A value of any type is stored beside its type.
+        // A dynamic value is stored with its type.
         Ok(stored.pointer_mut("/attributes/state/value").map(Value::take))
     }
 

@@ -1,4 +1,4 @@
-//! The demo under `pulumi`, with a YAML program, a backend in a folder and our binary as the plugin on PATH.
+//! The demo under Pulumi, with a YAML program, a local backend and the plugin on PATH.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -22,11 +22,11 @@ pub struct Pulumi<'stage> {
 }
 
 impl<'stage> Pulumi<'stage> {
-    /// Places our binary as a plugin and creates a stack.
+    /// Installs the plugin and creates a stack.
     pub fn prepare(stage: Stage<'stage>, pulumi: &Path) -> Result<Self> {
         place_binary(&stage.binary, &stage.path("plugin"), "pulumi-resource-denobridge")?;
         for folder in ["state", "home"] {
-            std::fs::create_dir(stage.path(folder)).with_context(|| format!("cannot create the folder {folder}"))?;
+            std::fs::create_dir(stage.path(folder)).with_context(|| format!("failed to create the folder {folder}"))?;
         }
         let host = Self { stage, pulumi: pulumi.to_path_buf() };
         host.stage.write("Pulumi.yaml", "name: denobridge-demo\nruntime: yaml\n")?;
@@ -42,7 +42,7 @@ impl<'stage> Pulumi<'stage> {
         command.env("PULUMI_HOME", self.stage.path("home"));
         command.env("PULUMI_BACKEND_URL", format!("file://{}", self.stage.path("state").display()));
         command.env("PULUMI_CONFIG_PASSPHRASE", "demo");
-        // Everything that is needed is here; nothing is to be fetched or asked.
+        // Everything is installed, so disable downloads and update checks.
         command.env("PULUMI_SKIP_UPDATE_CHECK", "1").env("PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION", "1");
         Ok(command)
     }
@@ -56,7 +56,7 @@ impl<'stage> Pulumi<'stage> {
 
     fn exported_resources(&self) -> Result<Vec<Value>> {
         let exported = process::capture(&mut self.command(&["stack", "export"])?)?.success()?;
-        let mut exported: Value = serde_json::from_str(&exported).context("the exported stack is no JSON")?;
+        let mut exported: Value = serde_json::from_str(&exported).context("the exported stack is not valid JSON")?;
         match exported["deployment"]["resources"].take() {
             Value::Array(resources) => Ok(resources),
             _ => Ok(Vec::new()),
@@ -78,7 +78,7 @@ impl<'stage> Pulumi<'stage> {
                 },
             },
         });
-        // JSON is YAML; this is a program that a person can read all the same.
+        // JSON values are valid YAML, and the program stays readable.
         self.stage.write("Pulumi.yaml", &format!("{program:#}\n"))
     }
 }
@@ -91,10 +91,10 @@ impl Host for Pulumi<'_> {
     fn plan(&mut self, wanted: &Wanted) -> Result<Change> {
         self.write_program(wanted)?;
         let preview = self.run(&["preview", "--refresh", "--json", "--show-sames"])?;
-        let preview: Value = serde_json::from_str(&preview).context("pulumi preview printed no JSON")?;
+        let preview: Value = serde_json::from_str(&preview).context("pulumi preview printed invalid JSON")?;
         let steps = preview["steps"].as_array().context("the preview lists no steps")?;
         let ours = steps.iter().filter(|step| step["urn"] == URN).filter_map(|step| step["op"].as_str());
-        // What the refresh found is a step of its own; a replacement is told as three steps.
+        // The refresh is a separate step, and a replacement is reported as three steps.
         let mut operations: Vec<&str> = ours.filter(|operation| *operation != "refresh").collect();
         operations.sort_unstable();
         match operations.as_slice() {
@@ -102,7 +102,7 @@ impl Host for Pulumi<'_> {
             ["create"] => Ok(Change::Create),
             ["update"] => Ok(Change::Update),
             several if several.contains(&"replace") => Ok(Change::Replace),
-            other => bail!("pulumi plans {other:?}"),
+            other => bail!("unexpected Pulumi plan: {other:?}"),
         }
     }
 

@@ -1,4 +1,4 @@
-//! The demo under `terraform`, by a development override, so that no registry is asked.
+//! The demo under Terraform. A development override replaces the registry.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -14,14 +14,14 @@ use crate::terraform::{cli_configuration, isolate, quote};
 
 const RESOURCE: &str = "denobridge_resource.note";
 
-/// A working folder of Terraform with our provider.
+/// A Terraform working directory.
 pub struct Terraform<'stage> {
     stage: Stage<'stage>,
     terraform: PathBuf,
 }
 
 impl<'stage> Terraform<'stage> {
-    /// Places our binary as a provider and writes the CLI configuration that points at it.
+    /// Installs the provider and writes a CLI configuration that uses it.
     pub fn prepare(stage: Stage<'stage>, terraform: &Path) -> Result<Self> {
         let provider_folder = stage.path("provider");
         place_binary(&stage.binary, &provider_folder, "terraform-provider-denobridge")?;
@@ -77,17 +77,17 @@ impl Host for Terraform<'_> {
     fn plan(&mut self, wanted: &Wanted) -> Result<Change> {
         self.write_configuration(wanted)?;
         self.run(&["plan", "-input=false", "-no-color", "-out=plan.bin"])?;
-        // For its JSON; a person would read what `plan` printed.
+        // Only needed to read the plan as JSON.
         let shown = process::capture(&mut self.command(&["show", "-json", "plan.bin"])?)?.success()?;
-        let shown: Value = serde_json::from_str(&shown).context("terraform show printed no JSON")?;
+        let shown: Value = serde_json::from_str(&shown).context("terraform show printed invalid JSON")?;
         let changes = shown["resource_changes"].as_array().context("the plan lists no resources")?;
-        ensure!(changes.len() == 1, "the plan is about {} resources, not one", changes.len());
+        ensure!(changes.len() == 1, "the plan contains {} resources, expected 1", changes.len());
         match &changes[0]["change"]["actions"] {
             actions if *actions == json!(["no-op"]) => Ok(Change::None),
             actions if *actions == json!(["create"]) => Ok(Change::Create),
             actions if *actions == json!(["update"]) => Ok(Change::Update),
             actions if *actions == json!(["delete", "create"]) => Ok(Change::Replace),
-            actions => bail!("terraform plans {actions}"),
+            actions => bail!("unexpected Terraform plan: {actions}"),
         }
     }
 
@@ -109,7 +109,7 @@ impl Host for Terraform<'_> {
 
     fn state(&mut self) -> Result<Option<Value>> {
         let shown = process::capture(&mut self.command(&["show", "-json"])?)?.success()?;
-        let mut shown: Value = serde_json::from_str(&shown).context("terraform show printed no JSON")?;
+        let mut shown: Value = serde_json::from_str(&shown).context("terraform show printed invalid JSON")?;
         let resource = shown.pointer_mut("/values/root_module/resources/0/values/state");
         Ok(resource.map(Value::take))
     }

@@ -13,20 +13,20 @@ use anyhow::Result;
 use super::packages::Package;
 use super::{Language, Workshop};
 
-/// What became of an SDK.
+/// The result for one SDK.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// It compiles.
     Compiles,
-    /// It was made, and nothing here can check it further.
+    /// It was generated, and no further check is available.
     Written,
-    /// The generator refused the package.
+    /// The generator rejected the package.
     Refused(String),
-    /// The compiler or type checker refused the SDK.
+    /// The compiler or type checker rejected the SDK.
     Errors(Vec<String>),
 }
 
-/// A package and what became of its SDKs.
+/// The results for one package.
 pub struct Checked<'a> {
     pub package: &'a Package,
     pub outcomes: BTreeMap<Language, Outcome>,
@@ -35,7 +35,7 @@ pub struct Checked<'a> {
 /// Lines of a checker's errors, by package.
 type Errors = BTreeMap<String, Vec<String>>;
 
-/// Checks every SDK that was made.
+/// Checks every generated SDK.
 pub fn check<'a>(workshop: &Workshop<'_>, packages: &'a [Package]) -> Result<Vec<Checked<'a>>> {
     let mut found: BTreeMap<Language, Errors> = BTreeMap::new();
     let made = |language| packages.iter().filter(move |package| package.is_made(language));
@@ -56,13 +56,13 @@ fn outcome(package: &Package, language: Language, found: Option<&Errors>) -> Out
     }
     match found.and_then(|found| found.get(&package.name)) {
         Some(errors) => Outcome::Errors(errors.clone()),
-        // Whether there is a Java compiler differs from machine to machine, and what is claimed must not.
+        // The table must not depend on whether a Java compiler is installed.
         None if matches!(language, Language::Yaml | Language::Java) => Outcome::Written,
         None => Outcome::Compiles,
     }
 }
 
-/// Files an error under the package in whose SDK it is.
+/// Assigns an error to the package whose SDK contains it.
 fn file(errors: &mut Errors, sdks: &Path, path: &Path, error: String) {
     let inside = path.strip_prefix(sdks).ok().and_then(|inside| inside.components().next());
     let package =

@@ -1,8 +1,8 @@
-//! One folder of scripts, the same effects on disk: what `examples/infra` leaves there at each stage of its life is the same file by
-//! file, whether Terraform asks, or Pulumi with a program in YAML, TypeScript or Python.
+//! Checks that `examples/infra` writes the same files at each lifecycle stage under Terraform and under Pulumi with YAML,
+//! TypeScript and Python.
 //!
-//! Terraform and YAML have here what they have in the cases `typed/terraform` and `typed/pulumi`; `infra.ts` and `infra.py` keep what
-//! is on disk when they are run.
+//! The Terraform and YAML programs come from the cases `typed/terraform` and `typed/pulumi`. `infra.ts` and `infra.py` take
+//! their own disk snapshots.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,22 +17,22 @@ use crate::project::place_binary;
 use crate::terraform::{isolate, quote};
 use crate::tools::Tool;
 
-/// The folders that are kept, one after the other. When the bucket is updated, it may be larger than before.
+/// The snapshot directories, in order. The update raises the bucket's size limit.
 const STAGES: [&str; 3] = ["created", "updated", "destroyed"];
 
-/// What the action leaves in the journal. Terraform has none of it: actions are asked for from Terraform 1.14 on only.
+/// The journal entry of the action. The Terraform run does not invoke actions, which need Terraform 1.14.
 const TOLD: &str = "low: disk://our-assets is there";
 
-/// Random, and kept by a database.
+/// A random value that a database stores.
 const KEY: &str = "key-of-people-";
 
-/// What the data source finds, as the programs write it too.
+/// The input of the data source. The programs write the same content.
 const ZONE: &str = r#"{"serial":1,"records":[{"name":"www","type":"A","value":"192.0.2.1"}]}"#;
 
 /// The lines of each file, by its path.
 type Disk = BTreeMap<String, Vec<String>>;
 
-/// Runs Terraform and YAML, and compares what they leave with what the programs have left.
+/// Runs Terraform and YAML, and compares their files with those of the other programs.
 pub fn compare(workshop: &Workshop<'_>) -> Result<()> {
     let kept = |language: Language| workshop.path("run").join(format!("{SCRIPTS}-{}/kept", language.name()));
     println!("running {SCRIPTS} in terraform …");
@@ -47,19 +47,20 @@ pub fn compare(workshop: &Workshop<'_>) -> Result<()> {
         same(stage, "YAML", &disk(&yaml.join(stage))?, &expected)?;
         same(stage, "Python", &disk(&kept(Language::Python).join(stage))?, &expected)?;
     }
-    println!("Terraform, YAML, TypeScript and Python leave the same on disk");
+    println!("Terraform, YAML, TypeScript and Python wrote identical files");
     Ok(())
 }
 
-/// Where a tool does its work, with the zone on its disk.
+/// Creates a tool's working directory, with the zone file.
 fn sandbox(workshop: &Workshop<'_>, name: &str) -> Result<PathBuf> {
     let sandbox = workshop.path("run").join(format!("{SCRIPTS}-{name}"));
-    std::fs::create_dir_all(sandbox.join("data/zones")).context("cannot create a disk")?;
-    std::fs::write(sandbox.join("data/zones/example.org.json"), format!("{ZONE}\n")).context("cannot write a zone")?;
+    std::fs::create_dir_all(sandbox.join("data/zones")).context("failed to create a disk")?;
+    std::fs::write(sandbox.join("data/zones/example.org.json"), format!("{ZONE}\n"))
+        .context("failed to write a zone")?;
     Ok(sandbox)
 }
 
-/// Goes through all stages, and keeps what is on disk after each.
+/// Runs all stages and takes a disk snapshot after each.
 fn live(sandbox: &Path, mut go_to: impl FnMut(&str) -> Result<()>) -> Result<PathBuf> {
     let kept = sandbox.join("kept");
     for stage in STAGES {
@@ -72,7 +73,7 @@ fn live(sandbox: &Path, mut go_to: impl FnMut(&str) -> Result<()>) -> Result<Pat
 fn terraform(workshop: &Workshop<'_>) -> Result<PathBuf> {
     let sandbox = sandbox(workshop, "terraform")?;
     let configuration = workshop.project.path("tests/cases/typed/terraform/main.tf");
-    std::fs::copy(configuration, sandbox.join("main.tf")).context("cannot copy a configuration")?;
+    std::fs::copy(configuration, sandbox.join("main.tf")).context("failed to copy a configuration")?;
     let denobridge = place_binary(&workshop.plugin, &sandbox.join("bin"), "denobridge")?;
     let mut build = workshop.command(&denobridge)?;
     build.arg("build").arg(workshop.path("examples").join(SCRIPTS)).args([
@@ -85,7 +86,7 @@ fn terraform(workshop: &Workshop<'_>) -> Result<PathBuf> {
     let settings = sandbox.join("mirror.tfrc");
     let mirror = quote(&sandbox.join("mirror").display());
     let text = format!("provider_installation {{\n  filesystem_mirror {{ path = {mirror} }}\n}}\n");
-    std::fs::write(&settings, text).context("cannot write the settings of Terraform")?;
+    std::fs::write(&settings, text).context("failed to write the Terraform CLI configuration")?;
     let terraform = |arguments: &[&str]| {
         let mut command = workshop.command(workshop.tools.get(Tool::Terraform)?)?;
         isolate(&mut command, &settings);
@@ -103,12 +104,12 @@ fn yaml(workshop: &Workshop<'_>) -> Result<PathBuf> {
     let sandbox = sandbox(workshop, Language::Yaml.name())?;
     let sdk = workshop.path("sdks").join(SCRIPTS).join(Language::Yaml.name());
     files::copy(&sdk, &sandbox.join("sdks").join(Language::Yaml.name()))?;
-    std::fs::create_dir_all(sandbox.join("state")).context("cannot create a backend")?;
+    std::fs::create_dir_all(sandbox.join("state")).context("failed to create a backend")?;
     let source = workshop.project.path("tests/cases/typed/pulumi/Pulumi.yaml");
-    let program = std::fs::read_to_string(&source).with_context(|| format!("cannot read {}", source.display()))?;
+    let program = std::fs::read_to_string(&source).with_context(|| format!("failed to read {}", source.display()))?;
     let larger = program.replace("maxSize: 1024", "maxSize: 2048");
-    ensure!(larger != program, "{} has no bucket that could be larger", source.display());
-    let write = |text: &str| std::fs::write(sandbox.join("Pulumi.yaml"), text).context("cannot write a program");
+    ensure!(larger != program, "{} has no bucket size to update", source.display());
+    let write = |text: &str| std::fs::write(sandbox.join("Pulumi.yaml"), text).context("failed to write a program");
     let pulumi = |arguments: &[&str]| {
         let mut command = workshop.command(workshop.tools.get(Tool::Pulumi)?)?;
         command.env("PULUMI_BACKEND_URL", format!("file://{}", sandbox.join("state").display()));
@@ -123,12 +124,12 @@ fn yaml(workshop: &Workshop<'_>) -> Result<PathBuf> {
     })
 }
 
-/// Runs what must succeed. What it says is shown only when it does not.
+/// Runs a command and shows its output only on failure.
 fn captured(command: &mut Command) -> Result<()> {
     process::capture(command.stderr(Stdio::piped()))?.success().map(drop)
 }
 
-/// What is on a disk, without what differs from run to run.
+/// Reads a snapshot, without the values that vary between runs.
 fn disk(folder: &Path) -> Result<Disk> {
     let mut disk = Disk::new();
     let mut open = vec![folder.to_path_buf()];
@@ -138,11 +139,11 @@ fn disk(folder: &Path) -> Result<Disk> {
                 open.push(path);
                 continue;
             }
-            let text = std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
+            let text = std::fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))?;
             let name = path.strip_prefix(folder).unwrap_or(&path).display().to_string();
             let mut lines: Vec<String> = text.lines().map(without_key).collect();
             if name == "journal" {
-                // How often something was done, and after what, is the tool's affair.
+                // The number and order of calls depend on the tool.
                 lines.sort();
                 lines.dedup();
             }
@@ -158,17 +159,20 @@ fn without_key(line: &str) -> String {
     format!("{before}{KEY}{after}")
 }
 
-/// Adds to Terraform's disk what only an action leaves, which must not be there.
+/// Checks that Terraform did not invoke the action, then adds its entry for the comparison.
 fn add_told(disk: &mut Disk) -> Result<()> {
-    let journal = disk.get_mut("journal").context("Terraform leaves no journal")?;
-    ensure!(!journal.iter().any(|line| line == TOLD), "Terraform has done an action that nothing has asked for");
+    let journal = disk.get_mut("journal").context("the Terraform run wrote no journal")?;
+    ensure!(!journal.iter().any(|line| line == TOLD), "Terraform invoked an action unexpectedly");
     journal.push(TOLD.to_owned());
     journal.sort();
     Ok(())
 }
 
 fn same(stage: &str, tool: &str, found: &Disk, expected: &Disk) -> Result<()> {
-    ensure!(found == expected, "once it is {stage}, {tool} has left\n{found:#?}\nand TypeScript\n{expected:#?}");
+    ensure!(
+        found == expected,
+        "the files differ at stage `{stage}`; {tool} wrote\n{found:#?}\nTypeScript wrote\n{expected:#?}"
+    );
     Ok(())
 }
 

@@ -1,4 +1,4 @@
-//! The packages of npm and PyPI that check and run programs: pinned by lock files in `tests/languages/`, downloaded once.
+//! Installs the npm and PyPI packages that the lock files in `tests/languages/` pin.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -9,16 +9,16 @@ use sha2::{Digest, Sha256};
 use crate::process;
 use crate::project::Project;
 
-/// The files that say what is installed.
+/// The manifests and lock files.
 const PINNED: [&str; 3] = ["package.json", "package-lock.json", "requirements.txt"];
 
-/// Where the packages are.
+/// The installed packages.
 pub struct Environment {
     folder: PathBuf,
 }
 
 impl Environment {
-    /// Downloads what the lock files name, unless that was done before.
+    /// Installs the packages unless they are up to date.
     pub fn install(project: &Project) -> Result<Self> {
         let environment = Self { folder: project.path(".tools/languages") };
         let pinned = pinned(project)?;
@@ -26,33 +26,34 @@ impl Environment {
         if std::fs::read_to_string(&stamp).is_ok_and(|stamp| stamp == pinned) {
             return Ok(environment);
         }
-        println!("installing packages of npm and PyPI …");
-        // A stamp never vouches for something half done.
+        println!("installing npm and PyPI packages …");
+        // An interrupted installation must not have a stamp.
         if environment.folder.exists() {
-            std::fs::remove_dir_all(&environment.folder).context("cannot remove what was installed before")?;
+            std::fs::remove_dir_all(&environment.folder).context("failed to remove the previous installation")?;
         }
-        std::fs::create_dir_all(&environment.folder).context("cannot create a folder in .tools")?;
+        std::fs::create_dir_all(&environment.folder).context("failed to create a folder in .tools")?;
         for file in PINNED {
-            std::fs::copy(source(project, file), environment.folder.join(file)).context("cannot copy a lock file")?;
+            std::fs::copy(source(project, file), environment.folder.join(file))
+                .context("failed to copy a lock file")?;
         }
         environment.install_npm()?;
         environment.install_python()?;
-        std::fs::write(&stamp, pinned).with_context(|| format!("cannot write {}", stamp.display()))?;
+        std::fs::write(&stamp, pinned).with_context(|| format!("failed to write {}", stamp.display()))?;
         Ok(environment)
     }
 
-    /// Where they are installed; `node_modules` is in it.
+    /// The directory that contains `node_modules`.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
 
-    /// The interpreter with the packages of PyPI.
+    /// The interpreter of the virtual environment.
     pub fn python(&self) -> PathBuf {
         let program = if cfg!(windows) { "Scripts/python.exe" } else { "bin/python" };
         self.folder.join("venv").join(program)
     }
 
-    /// A program of npm's, run by Node.
+    /// A command that runs an npm executable with Node.
     pub fn node(&self, script: &str) -> Result<Command> {
         let mut command = Command::new(program("node")?);
         command.arg(self.folder.join("node_modules").join(script));
@@ -88,8 +89,8 @@ fn pinned(project: &Project) -> Result<String> {
     let mut digest = Sha256::new();
     for file in PINNED {
         let path = source(project, file);
-        digest.update(std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?);
+        digest.update(std::fs::read(&path).with_context(|| format!("failed to read {}", path.display()))?);
         digest.update([0]);
     }
-    Ok(digest.finalize().iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(hex::encode(digest.finalize()))
 }

@@ -1,26 +1,26 @@
-//! Folders and what is in them.
+//! Directory helpers.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
-/// Copies a folder with all that is in it.
+/// Copies a directory recursively.
 pub fn copy(from: &Path, to: &Path) -> Result<()> {
-    std::fs::create_dir_all(to).with_context(|| format!("cannot create {}", to.display()))?;
+    std::fs::create_dir_all(to).with_context(|| format!("failed to create {}", to.display()))?;
     for path in sorted(from)? {
         let target = to.join(path.file_name().unwrap_or_default());
         if path.is_dir() {
             copy(&path, &target)?;
         } else {
-            std::fs::copy(&path, &target).with_context(|| format!("cannot copy {}", path.display()))?;
+            std::fs::copy(&path, &target).with_context(|| format!("failed to copy {}", path.display()))?;
         }
     }
     Ok(())
 }
 
-/// What is in a folder, by name.
+/// The entries of a directory, sorted by name.
 pub fn sorted(folder: &Path) -> Result<Vec<PathBuf>> {
-    let entries = std::fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
+    let entries = std::fs::read_dir(folder).with_context(|| format!("failed to read {}", folder.display()))?;
     let mut paths: Vec<PathBuf> = entries.map(|entry| Ok(entry?.path())).collect::<Result<_>>()?;
     paths.sort();
     Ok(paths)

@@ -1,6 +1,5 @@
-//! A later version of the package of scripts among the examples, with a resource more, for a program that uses both at once. Its
-//! SDKs are called otherwise than the first one's: `@pulumi/infra-newer`, as by an alias of npm, and `pulumi_infra_newer`, a copy of
-//! its own.
+//! A later version of the example package with one more resource, for a program that uses both versions. Its SDKs are renamed
+//! to `@pulumi/infra-newer` (like an npm alias) and `pulumi_infra_newer` (a separate copy).
 
 use std::path::Path;
 
@@ -10,18 +9,18 @@ use serde_json::Value;
 use super::packages::{Package, SCRIPTS};
 use super::{Language, Workshop, files};
 
-/// What its SDKs are called.
+/// The name of its SDKs.
 pub const NAME: &str = "infra-newer";
 
 const VERSION: &str = "2.0.0";
 
-/// What it has more, which imports what is beside it in `tests/`.
+/// The additional resource, which imports neighbouring files in `tests/`.
 const ADDED: &str = "tests/languages/newer";
 
-/// The modules in Python, of the first version and of this one.
+/// The Python module names of the two versions.
 const MODULES: [&str; 2] = ["pulumi_infra", "pulumi_infra_newer"];
 
-/// Makes its SDKs.
+/// Generates its SDKs.
 pub fn generate(workshop: &Workshop<'_>) -> Result<Package> {
     println!("generating {SCRIPTS} {VERSION} …");
     let folder = workshop.path("examples/newer");
@@ -32,31 +31,31 @@ pub fn generate(workshop: &Workshop<'_>) -> Result<Package> {
     let mut package = Package::of_scripts(workshop, NAME, &folder);
     for language in [Language::Nodejs, Language::Python] {
         package.generate(workshop, language)?;
-        ensure!(package.is_made(language), "there is no SDK of {NAME}: {:?}", package.refused);
+        ensure!(package.is_made(language), "failed to generate the SDKs of {NAME}: {:?}", package.refused);
     }
     let sdk = package.sdk(workshop, Language::Python);
     let [module, newer] = MODULES.map(|module| sdk.join(module));
-    std::fs::rename(module, newer).context("an SDK for Python without its module")?;
+    std::fs::rename(module, newer).context("the Python SDK has no module")?;
     rename_module(&sdk)?;
     Ok(package)
 }
 
 fn set_version(manifest: &Path) -> Result<()> {
-    let text = std::fs::read_to_string(manifest).context("cannot read denobridge.json")?;
+    let text = std::fs::read_to_string(manifest).context("failed to read denobridge.json")?;
     let mut content: Value = serde_json::from_str(&text).context("denobridge.json is not JSON")?;
     content["version"] = VERSION.into();
-    std::fs::write(manifest, content.to_string()).context("cannot write denobridge.json")
+    std::fs::write(manifest, content.to_string()).context("failed to write denobridge.json")
 }
 
-/// Calls the module otherwise in all that names it.
+/// Renames the module in every file.
 fn rename_module(folder: &Path) -> Result<()> {
     for path in files::sorted(folder)? {
         if path.is_dir() {
             rename_module(&path)?;
         } else if path.extension().is_some_and(|extension| extension == "py" || extension == "toml") {
-            let text = std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
+            let text = std::fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))?;
             let [module, newer] = MODULES;
-            std::fs::write(&path, text.replace(module, newer)).context("cannot write an SDK")?;
+            std::fs::write(&path, text.replace(module, newer)).context("failed to write an SDK")?;
         }
     }
     Ok(())

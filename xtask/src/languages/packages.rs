@@ -1,4 +1,4 @@
-//! What SDKs are made of, and making them.
+//! The packages under test, and SDK generation.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -8,21 +8,22 @@ use serde_json::Value;
 
 use super::{Language, Options, Workshop, files};
 use crate::process;
+use crate::project::Profile;
 
 /// The generic package, which the plugin describes itself.
 const GENERIC: &str = "denobridge";
 
-/// Packages that generators alone need minutes for.
+/// Packages that take minutes to generate.
 const LARGE: [&str; 1] = ["aws"];
 
-/// The package of scripts among the examples.
+/// The example script package.
 pub const SCRIPTS: &str = "infra";
 
 /// Where a package comes from.
 struct Source {
     /// The plugin or the schema that `gen-sdk` reads.
     file: PathBuf,
-    /// What the plugin is told to make a package of.
+    /// The parameterization arguments.
     parameters: Vec<String>,
 }
 
@@ -30,15 +31,15 @@ struct Source {
 pub struct Package {
     pub name: String,
     source: Source,
-    /// What is in it.
+    /// A summary of its contents.
     pub resources: usize,
     pub functions: usize,
     pub types: usize,
-    /// Languages whose generator refused it, and in which words.
+    /// The generator errors, by language.
     pub refused: Vec<(Language, String)>,
 }
 
-/// Makes the SDKs of all packages.
+/// Generates the SDKs of all packages.
 pub fn generate(workshop: &Workshop<'_>, options: &Options) -> Result<Vec<Package>> {
     write_schemas(workshop)?;
     copy_scripts(workshop)?;
@@ -59,13 +60,13 @@ pub fn generate(workshop: &Workshop<'_>, options: &Options) -> Result<Vec<Packag
     Ok(packages)
 }
 
-/// Has the schema generator write the schemas of recorded and made-up providers.
+/// Writes the schemas of the recorded providers and edge-case packages.
 fn write_schemas(workshop: &Workshop<'_>) -> Result<()> {
-    let schemas = workshop.project.build_example("denobridge-sdk-gen", "schemas")?;
+    let schemas = workshop.project.build("denobridge-test-fixtures", "package-schemas", Profile::Dev)?;
     process::run(Command::new(schemas).arg(workshop.path("schemas")))
 }
 
-/// Puts the examples where nothing else is, with the library that they import.
+/// Copies the examples and their library to an empty directory.
 fn copy_scripts(workshop: &Workshop<'_>) -> Result<()> {
     for folder in ["examples", "script-sdk"] {
         files::copy(&workshop.project.path(folder), &workshop.path(folder))?;
@@ -78,9 +79,9 @@ fn sources(workshop: &Workshop<'_>) -> Result<Vec<(String, Source)>> {
     let generic = Source { file: workshop.plugin.clone(), parameters: Vec::new() };
     let scripts = Source::of_scripts(workshop, &workshop.path("examples").join(SCRIPTS));
     let mut sources = vec![(GENERIC.to_owned(), generic), (SCRIPTS.to_owned(), scripts)];
-    for entry in std::fs::read_dir(&folder).with_context(|| format!("cannot read {}", folder.display()))? {
+    for entry in std::fs::read_dir(&folder).with_context(|| format!("failed to read {}", folder.display()))? {
         let path = entry?.path();
-        let name = path.file_stem().context("a schema without a name")?.to_string_lossy().into_owned();
+        let name = path.file_stem().context("the schema file has no name")?.to_string_lossy().into_owned();
         sources.push((name, Source { file: path, parameters: Vec::new() }));
     }
     sources.sort_by(|(left, _), (right, _)| left.cmp(right));
@@ -88,12 +89,12 @@ fn sources(workshop: &Workshop<'_>) -> Result<Vec<(String, Source)>> {
 }
 
 impl Source {
-    /// A folder of scripts, by its full path, so that a program finds it from wherever it runs.
+    /// A script directory. The path is absolute, so that programs can run anywhere.
     fn of_scripts(workshop: &Workshop<'_>, folder: &Path) -> Self {
         Self { file: workshop.plugin.clone(), parameters: vec![folder.display().to_string()] }
     }
 
-    /// The end of a command line.
+    /// The final command-line arguments.
     fn words(&self) -> impl Iterator<Item = &str> {
         let parameters = self.parameters.iter().map(String::as_str);
         (!self.parameters.is_empty()).then_some("--").into_iter().chain(parameters)
@@ -105,12 +106,12 @@ impl Package {
         Self { name, source, resources: 0, functions: 0, types: 0, refused: Vec::new() }
     }
 
-    /// A package of the scripts in a folder, without SDKs so far, of which nothing is counted.
+    /// A script package with no SDKs or component counts yet.
     pub fn of_scripts(workshop: &Workshop<'_>, name: &str, folder: &Path) -> Self {
         Self::new(name.to_owned(), Source::of_scripts(workshop, folder))
     }
 
-    /// Where its SDK for a language is.
+    /// The SDK directory for a language.
     pub fn sdk(&self, workshop: &Workshop<'_>, language: Language) -> PathBuf {
         workshop.path("sdks").join(&self.name).join(language.name())
     }
@@ -120,7 +121,7 @@ impl Package {
         self.refused.iter().all(|(refused, _)| *refused != language)
     }
 
-    /// Makes its SDK for a language, or notes down why there is none.
+    /// Generates the SDK for a language, or records the error.
     pub fn generate(&mut self, workshop: &Workshop<'_>, language: Language) -> Result<()> {
         let mut generate = workshop.command(workshop.tools.get(crate::tools::Tool::Pulumi)?)?;
         generate.args(["package", "gen-sdk"]).arg(&self.source.file).args(["--language", language.name(), "--local"]);
@@ -129,7 +130,7 @@ impl Package {
         if !ended.status.success() {
             self.refused.push((language, ended.report()));
         } else if !self.sdk(workshop, language).is_dir() {
-            bail!("gen-sdk says that all is well, but there is no SDK of {} for {}", self.name, language.name());
+            bail!("gen-sdk succeeded but wrote no SDK of {} for {}", self.name, language.name());
         }
         Ok(())
     }
@@ -139,7 +140,8 @@ impl Package {
         let schema =
             process::capture(ask.args(["package", "get-schema"]).arg(&self.source.file).args(self.source.words()))?;
         let schema = schema.success()?;
-        let schema: Value = serde_json::from_str(&schema).with_context(|| format!("the schema of {}", self.name))?;
+        let schema: Value =
+            serde_json::from_str(&schema).with_context(|| format!("invalid schema for {}", self.name))?;
         let count = |part: &str| schema[part].as_object().map_or(0, serde_json::Map::len);
         (self.resources, self.functions, self.types) = (count("resources"), count("functions"), count("types"));
         Ok(())

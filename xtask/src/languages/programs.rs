@@ -1,5 +1,5 @@
-//! Programs that use SDKs: `tests/languages/types/` are compiled, and `tests/languages/programs/` are run for real by the
-//! Automation API, which needs no language host. A program in TypeScript and one in Python of the same name print the same.
+//! Compiles `tests/languages/types/` and runs `tests/languages/programs/` through the Automation API, which needs no language
+//! host. TypeScript and Python programs with the same name must print the same output.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -13,13 +13,13 @@ use crate::process;
 
 const SOURCES: &str = "tests/languages/programs";
 
-/// Where the programs that are only compiled are, inside of the folder of those that run.
+/// The subdirectory for programs that are only compiled.
 const TYPES: &str = "types";
 
 /// The packages of the table that programs use.
 const USED: [&str; 3] = ["denobridge", "infra", "values"];
 
-/// Compiles all programs and runs those that can be.
+/// Compiles all programs and runs the executable ones.
 pub fn run(workshop: &Workshop<'_>, packages: &[Package], options: &Options) -> Result<()> {
     let mut used: Vec<&Package> = packages.iter().filter(|package| USED.contains(&package.name.as_str())).collect();
     if used.len() < USED.len() {
@@ -29,7 +29,7 @@ pub fn run(workshop: &Workshop<'_>, packages: &[Package], options: &Options) -> 
     used.push(&newer);
     let folder = workshop.path("programs");
     files::copy(&workshop.project.path(SOURCES), &folder)?;
-    // Beside the packages that are installed for the programs, and apart from them: some have the same name.
+    // Separate from the installed packages, because some names collide.
     files::copy(&workshop.project.path(types::SOURCES), &folder.join(TYPES))?;
     compile(workshop, &folder, &used)?;
     for name in names(&workshop.project.path(SOURCES))? {
@@ -55,33 +55,34 @@ fn compile(workshop: &Workshop<'_>, folder: &Path, used: &[&Package]) -> Result<
     types::check_go(workshop, &types.join("go"))
 }
 
-/// Puts the SDK of a package where Node finds it, and compiles it as it is when it is published.
+/// Installs an SDK for Node and compiles it as for publishing.
 fn install_for_node(workshop: &Workshop<'_>, folder: &Path, package: &Package) -> Result<()> {
     let installed = folder.join("node_modules/@pulumi").join(&package.name);
     files::copy(&package.sdk(workshop, Language::Nodejs), &installed)?;
     let mut compile = workshop.environment.node(typescript::COMPILER)?;
     process::capture(compile.args(["--pretty", "false", "-p", "."]).current_dir(&installed))?.success()?;
-    // The compiled SDK looks for it beside itself; when it is installed by npm, a script of its own puts it there.
+    // The compiled SDK reads this file from its own directory. Normally an npm install script copies it.
     std::fs::copy(installed.join("package.json"), installed.join("bin/package.json"))
         .map(drop)
-        .context("cannot copy a package.json")
+        .context("failed to copy a package.json")
 }
 
-/// Leaves beside the SDK of a package what pip leaves when it installs one: SDKs ask it for their version.
+/// Writes the metadata that pip would install. SDKs read their version from it.
 fn install_for_python(workshop: &Workshop<'_>, package: &Package) -> Result<()> {
     let sdk = package.sdk(workshop, Language::Python);
-    let project = std::fs::read_to_string(sdk.join("pyproject.toml")).context("an SDK for Python without a project")?;
-    let project: toml::Table = project.parse().context("the project of an SDK for Python")?;
-    let said =
-        |key: &str| project["project"][key].as_str().map(str::to_owned).context("a project that does not say all");
+    let project = std::fs::read_to_string(sdk.join("pyproject.toml")).context("the Python SDK has no project file")?;
+    let project: toml::Table = project.parse().context("invalid project file in the Python SDK")?;
+    let said = |key: &str| {
+        project["project"][key].as_str().map(str::to_owned).context("the project file is missing a required field")
+    };
     let (name, version) = (said("name")?, said("version")?);
     let metadata = sdk.join(format!("{name}-{version}.dist-info"));
-    std::fs::create_dir_all(&metadata).context("cannot install an SDK")?;
+    std::fs::create_dir_all(&metadata).context("failed to install an SDK")?;
     let text = format!("Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n");
-    std::fs::write(metadata.join("METADATA"), text).context("cannot install an SDK")
+    std::fs::write(metadata.join("METADATA"), text).context("failed to install an SDK")
 }
 
-/// Programs that print something which is written down.
+/// The programs that have an expected output.
 fn names(folder: &Path) -> Result<Vec<String>> {
     let files = files::sorted(folder)?;
     let programs = files.iter().filter_map(|file| file.file_name()?.to_str()?.strip_suffix(".expected.txt"));
@@ -91,7 +92,7 @@ fn names(folder: &Path) -> Result<Vec<String>> {
 fn run_program(workshop: &Workshop<'_>, name: &str, language: Language, options: &Options) -> Result<()> {
     let sandbox = workshop.path("run").join(format!("{name}-{}", language.name()));
     files::copy(&workshop.project.path("tests/scripts"), &sandbox)?;
-    std::fs::create_dir_all(sandbox.join("state")).context("cannot create a backend")?;
+    std::fs::create_dir_all(sandbox.join("state")).context("failed to create a backend")?;
     let programs = workshop.path("programs");
     let mut run = program(workshop, name, language)?;
     run.env("PULUMI_BACKEND_URL", format!("file://{}", sandbox.join("state").display()));
@@ -99,16 +100,16 @@ fn run_program(workshop: &Workshop<'_>, name: &str, language: Language, options:
     let ended = process::capture(&mut run)?;
     let printed = ended.stdout.clone();
     let expected_file = workshop.project.path(SOURCES).join(format!("{name}.expected.txt"));
-    let expected = std::fs::read_to_string(&expected_file).context("cannot read what a program prints")?;
+    let expected = std::fs::read_to_string(&expected_file).context("failed to read the expected output")?;
     if !ended.status.success() {
         bail!("{}", ended.report());
     }
     if options.update && language == Language::Nodejs {
-        return std::fs::write(&expected_file, printed).context("cannot write what a program prints");
+        return std::fs::write(&expected_file, printed).context("failed to write the expected output");
     }
     ensure!(
         printed == expected,
-        "{name} in {} prints something else than {}:\n{printed}\n{}",
+        "the output of {name} in {} differs from {}:\n{printed}\n{}",
         language.name(),
         expected_file.display(),
         programs.display()
@@ -123,9 +124,10 @@ fn program(workshop: &Workshop<'_>, name: &str, language: Language) -> Result<Co
         run.arg(file("js"));
         return Ok(run);
     }
-    let sdks = std::env::join_paths(python_path(workshop)).context("the name of a folder cannot be part of a path")?;
+    let sdks =
+        std::env::join_paths(python_path(workshop)).context("a directory name contains the path list separator")?;
     let mut run = workshop.command(&workshop.environment.python())?;
-    // Files of compiled Python would be left in the SDK.
+    // Avoid leaving bytecode files in the SDK.
     run.arg("-B").arg(file("py")).env("PYTHONPATH", sdks);
     Ok(run)
 }

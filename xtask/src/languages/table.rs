@@ -1,4 +1,4 @@
-//! The table of what became of each SDK, in `docs/reference/languages.md`.
+//! The results table in `docs/reference/languages.md`.
 
 use std::fmt::Write as _;
 
@@ -19,19 +19,20 @@ pub fn print(results: &[Checked<'_>]) -> Result<()> {
     details(results)
 }
 
-/// Holds the table against the document's, or writes it there.
+/// Compares the results with the documented table, or updates the table.
 pub fn keep(project: &Project, results: &[Checked<'_>], update: bool) -> Result<()> {
     print(results)?;
     let path = project.path(DOCUMENT);
-    let document = std::fs::read_to_string(&path).with_context(|| format!("cannot read {DOCUMENT}"))?;
-    let (head, rest) = document.split_once(BEGIN).with_context(|| format!("{DOCUMENT} has no place for the table"))?;
-    let (_, tail) = rest.split_once(END).with_context(|| format!("the table of {DOCUMENT} does not end"))?;
+    let document = std::fs::read_to_string(&path).with_context(|| format!("failed to read {DOCUMENT}"))?;
+    let (head, rest) =
+        document.split_once(BEGIN).with_context(|| format!("{DOCUMENT} is missing the table's start marker"))?;
+    let (_, tail) = rest.split_once(END).with_context(|| format!("{DOCUMENT} is missing the table's end marker"))?;
     let wanted = format!("{head}{BEGIN}\n{}\n{END}{tail}", render(results));
     if update {
-        return std::fs::write(&path, wanted).with_context(|| format!("cannot write {DOCUMENT}"));
+        return std::fs::write(&path, wanted).with_context(|| format!("failed to write {DOCUMENT}"));
     }
     if wanted != document {
-        bail!("the table in {DOCUMENT} is not what was found: `cargo xtask languages --update` writes it");
+        bail!("the table in {DOCUMENT} is out of date\nhint: run `cargo xtask languages --update`");
     }
     Ok(())
 }
@@ -58,7 +59,7 @@ fn cell(outcome: &Outcome) -> String {
     }
 }
 
-/// Says what is wrong. Whether it is known is for the table to say.
+/// Prints the failures. The table comparison decides whether they are expected.
 fn details(results: &[Checked<'_>]) -> Result<()> {
     let mut wrong = 0;
     for Checked { package, outcomes } in results {
@@ -72,6 +73,6 @@ fn details(results: &[Checked<'_>]) -> Result<()> {
             println!("\n== {} in {}\n{}", package.name, language.name(), lines.join("\n"));
         }
     }
-    println!("{wrong} SDKs are not in order; those of the table are known");
+    println!("{wrong} SDKs failed; failures listed in the table are expected");
     Ok(())
 }

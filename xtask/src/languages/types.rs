@@ -1,6 +1,5 @@
-//! What a schema says of a property is what each language's compiler or type checker says of it: `tests/languages/types/` are
-//! programs that are right but for the places marked in them, which have to be refused, each with a message that names what
-//! the mark names.
+//! Checks that each language enforces the types in a schema. The programs in `tests/languages/types/` are valid except for
+//! marked lines, which must fail with an error that contains the marked name.
 //!
 //! | language | mark | the message is about |
 //! |---|---|---|
@@ -18,35 +17,35 @@ use super::checks::{golang, python, typescript};
 use super::{Workshop, files};
 use crate::process;
 
-/// Where the programs are; those in Go are in folders called like the packages that they use.
+/// The directory of the programs. Go programs are in subdirectories named after their packages.
 pub const SOURCES: &str = "tests/languages/types";
 
 const TYPESCRIPT_MARK: &str = "// @ts-expect-error ";
 const PYTHON_MARK: &str = "# pyright: ignore[";
 const GO_MARK: &str = "// Refused: ";
 
-/// What has to be refused: a file, a line of it, and a name.
+/// An expected error: its file, line and name.
 struct Refusal {
     file: String,
     line: usize,
     name: String,
 }
 
-/// Compiles all of TypeScript in the folder, so that it can be run.
+/// Compiles all TypeScript files in the directory.
 pub fn compile_typescript(workshop: &Workshop<'_>, folder: &Path) -> Result<()> {
     compile(workshop, folder)?.success().map(drop)
 }
 
-/// The same, and what has to be refused is.
+/// Also checks that the marked lines are rejected.
 pub fn check_typescript(workshop: &Workshop<'_>, folder: &Path) -> Result<()> {
     compile_typescript(workshop, folder)?;
-    // Again without the marks, which keep the messages from being seen.
+    // Compile again without the markers, which suppress the errors.
     let unmarked = folder.join("unmarked");
-    std::fs::create_dir_all(&unmarked).context("cannot create a folder")?;
+    std::fs::create_dir_all(&unmarked).context("failed to create a folder")?;
     let mut refusals = Vec::new();
     for file in with_extension(folder, "ts")? {
         let name = file_name(&file);
-        let text = std::fs::read_to_string(&file).context("cannot read a program")?;
+        let text = std::fs::read_to_string(&file).context("failed to read a program")?;
         let marks = text
             .lines()
             .enumerate()
@@ -56,15 +55,16 @@ pub fn check_typescript(workshop: &Workshop<'_>, folder: &Path) -> Result<()> {
             line: index + 2,
             name: name_of.to_owned(),
         }));
-        std::fs::write(unmarked.join(&name), text.replace(TYPESCRIPT_MARK, "// ")).context("cannot write a program")?;
+        std::fs::write(unmarked.join(&name), text.replace(TYPESCRIPT_MARK, "// "))
+            .context("failed to write a program")?;
     }
     let ended = compile(workshop, &unmarked)?;
     let messages = typescript_messages(&unmarked, &ended.stdout);
     refusals.iter().try_for_each(|refusal| refusal.require(&messages, &format!("{}:{}", refusal.file, refusal.line)))
 }
 
-/// The errors in `values.ts(17,3): error TS2322: …`, of which further lines are indented: each with its place, and with what
-/// the program has from there on, since a message about a value does not say where it goes.
+/// Parses errors such as `values.ts(17,3): error TS2322: …` with their indented continuation lines. Adds the source text,
+/// because an error about a value does not name its property.
 fn typescript_messages(folder: &Path, printed: &str) -> Vec<(String, String)> {
     let mut messages: Vec<(String, String)> = Vec::new();
     for line in printed.lines() {
@@ -89,36 +89,38 @@ fn compile(workshop: &Workshop<'_>, folder: &Path) -> Result<process::Captured> 
         "strict": true, "target": "es2022", "module": "commonjs", "moduleResolution": "node", "esModuleInterop": false,
         "skipLibCheck": true, "types": ["node"],
     }, "include": ["*.ts"]});
-    std::fs::write(folder.join("tsconfig.json"), project.to_string()).context("cannot write a project")?;
+    std::fs::write(folder.join("tsconfig.json"), project.to_string())
+        .context("failed to write the TypeScript configuration")?;
     let mut compile = workshop.environment.node(typescript::COMPILER)?;
     process::capture(compile.args(["--pretty", "false", "-p", "."]).current_dir(folder))
 }
 
-/// Checks all of Python in the folder. `sdks` is where the SDKs are.
+/// Type-checks all Python files in the directory against the SDKs in `sdks`.
 pub fn read_python(workshop: &Workshop<'_>, folder: &Path, sdks: &[PathBuf]) -> Result<()> {
     let configuration = json!({"include": ["*.py"], "extraPaths": sdks, "reportUnnecessaryTypeIgnoreComment": "error"});
     let errors = python::pyright(workshop, folder, &configuration)?;
     let errors: Vec<String> = errors.into_iter().map(|(_, error)| error).collect();
-    ensure!(errors.is_empty(), "programs in Python are not in order:\n{}", errors.join("\n"));
+    ensure!(errors.is_empty(), "the Python programs have type errors:\n{}", errors.join("\n"));
     Ok(())
 }
 
-/// The same, and what has to be refused is.
+/// Also checks that the marked lines are rejected.
 pub fn check_python(workshop: &Workshop<'_>, folder: &Path, sdks: &[PathBuf]) -> Result<()> {
     read_python(workshop, folder, sdks)?;
     let unmarked = folder.join("unmarked");
-    std::fs::create_dir_all(&unmarked).context("cannot create a folder")?;
+    std::fs::create_dir_all(&unmarked).context("failed to create a folder")?;
     let mut refusals = Vec::new();
     for file in with_extension(folder, "py")? {
         let name = file_name(&file);
-        let text = std::fs::read_to_string(&file).context("cannot read a program")?;
+        let text = std::fs::read_to_string(&file).context("failed to read a program")?;
         for (index, line) in text.lines().enumerate() {
             let Some((_, rest)) = line.split_once(PYTHON_MARK) else { continue };
-            let (_, name_of) =
-                rest.split_once("] ").with_context(|| format!("{name}:{}: what is refused?", index + 1))?;
+            let (_, name_of) = rest
+                .split_once("] ")
+                .with_context(|| format!("{name}:{}: the marker does not name the expected error", index + 1))?;
             refusals.push(Refusal { file: name.clone(), line: index + 1, name: name_of.to_owned() });
         }
-        std::fs::write(unmarked.join(&name), text.replace(PYTHON_MARK, "# [")).context("cannot write a program")?;
+        std::fs::write(unmarked.join(&name), text.replace(PYTHON_MARK, "# [")).context("failed to write a program")?;
     }
     let found = python::pyright(workshop, &unmarked, &json!({"include": ["*.py"], "extraPaths": sdks}))?;
     // `values.py:12: …`
@@ -128,18 +130,18 @@ pub fn check_python(workshop: &Workshop<'_>, folder: &Path, sdks: &[PathBuf]) ->
 }
 
 impl Refusal {
-    /// Looks for a message at that place that has the name.
+    /// Checks that an error at the marked line contains the name.
     fn require(&self, messages: &[(String, String)], place: &str) -> Result<()> {
         let mut there = messages.iter().filter(|(at, _)| at == place).map(|(_, message)| message.as_str());
         let said: Vec<&str> = there.by_ref().collect();
-        ensure!(!said.is_empty(), "{}:{}: it is not refused", self.file, self.line);
+        ensure!(!said.is_empty(), "{}:{}: expected an error", self.file, self.line);
         let is_named = said.iter().any(|message| message.contains(&self.name));
-        ensure!(is_named, "{}:{}: `{}` is not named in: {}", self.file, self.line, self.name, said.join("\n"));
+        ensure!(is_named, "{}:{}: expected `{}` in the error: {}", self.file, self.line, self.name, said.join("\n"));
         Ok(())
     }
 }
 
-/// Checks the programs in Go, each folder with the SDK that it is called like, in a module of its own below `modules`.
+/// Checks each Go directory against the SDK of the same name, in a separate module below `modules`.
 pub fn check_go(workshop: &Workshop<'_>, modules: &Path) -> Result<()> {
     for programs in files::sorted(&workshop.project.path(SOURCES).join("go"))? {
         check_go_package(workshop, &programs, &modules.join(file_name(&programs)))?;
@@ -155,24 +157,24 @@ fn check_go_package(workshop: &Workshop<'_>, programs: &Path, module: &Path) -> 
     let folder = module.join("types");
     files::copy(programs, &folder)?;
     for file in files::sorted(&folder)? {
-        let text = std::fs::read_to_string(&file).context("cannot read a program")?;
+        let text = std::fs::read_to_string(&file).context("failed to read a program")?;
         let text = text.replace(&format!("denobridge.test/{package}"), import.trim_end_matches('/'));
-        std::fs::write(&file, text).context("cannot write a program")?;
+        std::fs::write(&file, text).context("failed to write a program")?;
     }
     vet(workshop, module, None)?.success()?;
     for file in files::sorted(&folder)? {
-        let text = std::fs::read_to_string(&file).context("cannot read a program")?;
+        let text = std::fs::read_to_string(&file).context("failed to read a program")?;
         let Some(name) = text.lines().find_map(|line| line.strip_prefix(GO_MARK)) else { continue };
         let tag = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let ended = vet(workshop, module, Some(&tag))?;
-        ensure!(!ended.status.success(), "{} compiles, and it should not", file.display());
+        ensure!(!ended.status.success(), "{} compiled, but an error was expected", file.display());
         let said = with_line(&ended.stderr, &file, &text);
-        ensure!(said.contains(name), "{} is refused without `{name}`: {said}", file.display());
+        ensure!(said.contains(name), "the error for {} does not mention `{name}`: {said}", file.display());
     }
     Ok(())
 }
 
-/// What was said, with the line of the program that it is about: a message about a value does not say where it goes.
+/// Adds the source line to an error, because an error about a value does not name its property.
 fn with_line(said: &str, file: &Path, text: &str) -> String {
     let place = format!("{}:", file_name(file));
     let row = said.split_once(&place).and_then(|(_, after)| after.split(':').next()?.parse::<usize>().ok());
@@ -198,7 +200,7 @@ fn go_package(module: &Path) -> Result<PathBuf> {
             }
         }
     }
-    bail!("an SDK for Go without a provider in {}", module.display())
+    bail!("the Go SDK in {} has no provider", module.display())
 }
 
 fn file_name(path: &Path) -> String {

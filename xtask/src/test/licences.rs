@@ -1,6 +1,5 @@
-//! Licences and origins of everything in the dependency graph, against the same `deny.toml` that `cargo deny` reads. Done here
-//! from `cargo metadata`, so that it needs neither a tool nor the network; advisories, which need a database, are left to
-//! `cargo deny check advisories` where that is installed.
+//! Checks dependency licences and sources against `deny.toml`. This uses `cargo metadata`, so it needs no extra tool or
+//! network access. For advisories, run `cargo deny check advisories`.
 
 use std::collections::BTreeSet;
 
@@ -11,10 +10,10 @@ use spdx::{Expression, ParseMode};
 use crate::process;
 use crate::project::Project;
 
-/// What `deny.toml` allows, as far as it is read here.
+/// The supported subset of `deny.toml`.
 struct Policy {
     licences: Vec<String>,
-    /// Package name and a licence that is allowed to it alone.
+    /// Additional licences allowed for individual packages.
     exceptions: Vec<(String, String)>,
     banned: Vec<String>,
     registries: Vec<String>,
@@ -23,29 +22,28 @@ struct Policy {
 /// Fails with a list of every package that breaks the policy.
 pub fn check(project: &Project) -> Result<()> {
     let path = project.path("deny.toml");
-    let text = std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
+    let text = std::fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))?;
     let policy = Policy::parse(&text).with_context(|| path.display().to_string())?;
     let metadata =
         process::capture(project.cargo().args(["metadata", "--format-version", "1", "--locked"]))?.success()?;
-    let metadata: Value = serde_json::from_str(&metadata).context("cargo metadata printed no JSON")?;
+    let metadata: Value = serde_json::from_str(&metadata).context("cargo metadata printed invalid JSON")?;
     let packages = metadata["packages"].as_array().context("cargo metadata lists no packages")?;
     let built = built_packages(project)?;
     let name_and_version =
         |package: &Value| Some(format!("{} v{}", package["name"].as_str()?, package["version"].as_str()?));
     let is_built = |package: &&Value| name_and_version(package).is_some_and(|package| built.contains(&package));
     let packages: Vec<&Value> = packages.iter().filter(is_built).collect();
-    ensure!(packages.len() == built.len(), "cargo tree and cargo metadata know different packages");
+    ensure!(packages.len() == built.len(), "cargo tree and cargo metadata list different packages");
     let offences: BTreeSet<String> = packages.iter().flat_map(|package| offences(&policy, package)).collect();
     if !offences.is_empty() {
         let list: Vec<String> = offences.into_iter().collect();
         bail!("against deny.toml:\n  {}", list.join("\n  "));
     }
-    println!("{} packages: licences and origins are as deny.toml allows", packages.len());
+    println!("the licences and sources of {} packages comply with deny.toml", packages.len());
     Ok(())
 }
 
-/// Name and version of everything that is built for any platform. `cargo metadata` also lists what optional features that
-/// nobody switches on would bring.
+/// The packages that are built for any platform. `cargo metadata` also lists those of disabled features.
 fn built_packages(project: &Project) -> Result<BTreeSet<String>> {
     let mut tree = project.cargo();
     tree.args(["tree", "--workspace", "--locked", "--target", "all", "--edges", "normal,build,dev"]);
@@ -68,7 +66,7 @@ impl Policy {
         let name = |table: &toml::Value| table.get("crate").and_then(toml::Value::as_str).map(str::to_owned);
         let mut exceptions = Vec::new();
         for exception in tables("licenses", "exceptions") {
-            let package = name(&exception).context("an exception without `crate`")?;
+            let package = name(&exception).context("an exception is missing the `crate` key")?;
             let allowed = exception.get("allow").and_then(toml::Value::as_array);
             let allowed = allowed.into_iter().flatten().filter_map(toml::Value::as_str);
             exceptions.extend(allowed.map(|licence| (package.clone(), licence.to_owned())));
@@ -107,7 +105,7 @@ fn offences(policy: &Policy, package: &Value) -> Vec<String> {
                 found.push(format!("{name} {version} has the licence {licence}"));
             }
         }
-        Err(_) => found.push(format!("{name} {version} names no licence in SPDX form: {licence:?}")),
+        Err(_) => found.push(format!("{name} {version} has no valid SPDX licence: {licence:?}")),
     }
     found
 }

@@ -1,4 +1,4 @@
-//! Links within the project's Markdown: the file must be there, and the heading in it.
+//! Checks that relative Markdown links point to existing files and headings.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail};
 use crate::files;
 use crate::project::Project;
 
-/// Fails with every link that leads nowhere.
+/// Reports every broken link.
 pub fn check(project: &Project) -> Result<()> {
     let pages = files::find(project.root(), &|name| name.ends_with(".md"))?;
     let mut broken = Vec::new();
@@ -24,14 +24,14 @@ pub fn check(project: &Project) -> Result<()> {
         }
     }
     if !broken.is_empty() {
-        bail!("links that lead nowhere:\n  {}", broken.join("\n  "));
+        bail!("broken links:\n  {}", broken.join("\n  "));
     }
-    println!("{count} links in {} pages lead somewhere", pages.len());
+    println!("checked {count} links in {} pages", pages.len());
     Ok(())
 }
 
 fn read(path: &Path) -> Result<String> {
-    std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))
+    std::fs::read_to_string(path).with_context(|| format!("failed to read {}", path.display()))
 }
 
 /// Whether a link stays within the project.
@@ -39,7 +39,7 @@ fn is_ours(link: &str) -> bool {
     !link.contains("://") && !link.starts_with("mailto:")
 }
 
-/// What is wrong with a link on a page.
+/// The reason that a link is broken, if any.
 fn fault(page: &Path, text: &str, link: &str) -> Result<Option<String>> {
     let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
     let target: PathBuf = match file {
@@ -47,13 +47,13 @@ fn fault(page: &Path, text: &str, link: &str) -> Result<Option<String>> {
         _ => page.parent().unwrap_or(page).join(file),
     };
     if !target.exists() {
-        return Ok(Some("there is no such file".to_owned()));
+        return Ok(Some("file not found".to_owned()));
     }
     if anchor.is_empty() || target.extension().is_none_or(|extension| extension != "md") {
         return Ok(None);
     }
     let known = if file.is_empty() { anchors(text) } else { anchors(&read(&target)?) };
-    Ok((!known.contains(anchor)).then(|| "there is no such heading".to_owned()))
+    Ok((!known.contains(anchor)).then(|| "heading not found".to_owned()))
 }
 
 /// The lines of a page outside of code blocks.
@@ -70,7 +70,7 @@ fn prose(text: &str) -> impl Iterator<Item = &str> {
 fn links(text: &str) -> Vec<String> {
     let mut links = Vec::new();
     for line in prose(text) {
-        // Code within a line: every second part between backticks.
+        // Every second segment between backticks is inline code.
         let words: String =
             line.split('`').enumerate().map(|(index, part)| if index % 2 == 0 { part } else { "" }).collect();
         for after in words.split("](").skip(1) {
@@ -81,7 +81,7 @@ fn links(text: &str) -> Vec<String> {
     links
 }
 
-/// What a link can name on a page: headings, in the form that GitHub gives them, and anchors.
+/// The fragments of a page: GitHub-style heading slugs and explicit anchors.
 fn anchors(text: &str) -> BTreeSet<String> {
     let mut anchors = BTreeSet::new();
     for line in prose(text) {
@@ -126,9 +126,9 @@ mod tests {
         for good in ["other.md", "other.md#title", "#here", "page.md#here", "."] {
             assert_eq!(fault(good), None, "{good}");
         }
-        assert_eq!(fault("none.md").unwrap(), "there is no such file");
-        assert_eq!(fault("other.md#here").unwrap(), "there is no such heading");
-        assert_eq!(fault("#title").unwrap(), "there is no such heading");
+        assert_eq!(fault("none.md").unwrap(), "file not found");
+        assert_eq!(fault("other.md#here").unwrap(), "heading not found");
+        assert_eq!(fault("#title").unwrap(), "heading not found");
         assert!(!is_ours("https://example.com/a.md") && is_ours("a.md"));
     }
 }

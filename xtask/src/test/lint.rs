@@ -1,4 +1,4 @@
-//! Ruff, mypy and ShellCheck on every Python and shell file that is not listed in `.lintignore`.
+//! Runs Ruff, mypy, ShellCheck and `go vet` on every Python, shell and Go file that is not listed in `.lintignore`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -11,14 +11,17 @@ use crate::tools::{Paths, Tool};
 use crate::{files, process};
 
 const IGNORE_FILE: &str = ".lintignore";
+const SUFFIXES: [&str; 3] = [".py", ".sh", ".go"];
 
 /// Runs the linters and the type checker.
 pub fn check(project: &Project, tools: &Paths) -> Result<()> {
     let run = |program: &Path, arguments: &[&str], files: &[PathBuf]| {
         process::run(Command::new(program).current_dir(project.root()).args(arguments).args(files))
     };
-    let (python, shell): (Vec<_>, Vec<_>) =
-        linted_files(project)?.into_iter().partition(|file| file.extension().is_some_and(|end| end == "py"));
+    let linted = linted_files(project)?;
+    let [python, shell, go] = SUFFIXES.map(|suffix| {
+        linted.iter().filter(|file| file.to_string_lossy().ends_with(suffix)).cloned().collect::<Vec<_>>()
+    });
     let interpreter = tools.get(Tool::Python)?;
     run(interpreter, &["-m", "ruff", "format", "--check"], &python)?;
     run(interpreter, &["-m", "ruff", "check"], &python)?;
@@ -26,12 +29,23 @@ pub fn check(project: &Project, tools: &Paths) -> Result<()> {
         run(interpreter, &["-m", "mypy"], sources)?;
     }
     run(&tools.get(Tool::CondaEnvironment)?.join("shellcheck"), &[], &shell)?;
-    println!("{} Python files and {} shell files pass the linters", python.len(), shell.len());
+    go_vet(&go)?;
+    println!("{} Python, {} shell and {} Go files pass the linters", python.len(), shell.len(), go.len());
+    Ok(())
+}
+
+/// Checks the packages that contain `files`, with their tests. `go vet` cannot check part of a package.
+fn go_vet(files: &[PathBuf]) -> Result<()> {
+    for package in files.iter().filter_map(|file| file.parent()).collect::<BTreeSet<_>>() {
+        process::capture(Command::new("go").args(["vet", "."]).current_dir(package))?
+            .success()
+            .with_context(|| format!("failed to vet {}", package.display()))?;
+    }
     Ok(())
 }
 
 fn linted_files(project: &Project) -> Result<BTreeSet<PathBuf>> {
-    let all = files::find(project.root(), &|name| name.ends_with(".py") || name.ends_with(".sh"))?;
+    let all = files::find(project.root(), &|name| SUFFIXES.iter().any(|suffix| name.ends_with(suffix)))?;
     let mut linted = BTreeSet::from_iter(all);
     let ignored =
         std::fs::read_to_string(project.path(IGNORE_FILE)).with_context(|| format!("cannot read {IGNORE_FILE}"))?;
@@ -61,14 +75,30 @@ mod tests {
     use super::*;
 
     #[test]
+    fn go_vet_checks_test_files() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("go.mod"), "module example\n").unwrap();
+        let vet = |body: &str| {
+            let file = folder.path().join("new_test.go");
+            std::fs::write(&file, format!("package example\nfunc f(x int) {{ {body} }}\n")).unwrap();
+            go_vet(&[file]).map_err(|error| format!("{error:#}"))
+        };
+        assert_eq!(vet("x++"), Ok(()));
+        assert!(vet("x = x").unwrap_err().contains("self-assignment"));
+    }
+
+    #[test]
     fn unlisted_files_are_linted_and_stale_entries_are_rejected() {
         let folder = tempfile::tempdir().unwrap();
         let project = Project::at(folder.path());
-        for name in ["old.py", "new.py", "new.sh", "notes.txt"] {
+        for name in ["old.py", "new.py", "new.sh", "new.go", "notes.txt"] {
             std::fs::write(project.path(name), "").unwrap();
         }
         std::fs::write(project.path(IGNORE_FILE), "# comment\nold.py\n").unwrap();
-        assert_eq!(linted_files(&project).unwrap(), [project.path("new.py"), project.path("new.sh")].into());
+        assert_eq!(
+            linted_files(&project).unwrap(),
+            ["new.go", "new.py", "new.sh"].map(|name| project.path(name)).into()
+        );
 
         std::fs::remove_file(project.path("old.py")).unwrap();
         assert!(linted_files(&project).unwrap_err().to_string().contains("lists old.py"));

@@ -1,4 +1,4 @@
-//! Style and types of the project's TypeScript, by Deno's own tools.
+//! Checks the formatting, lints and types of the project's TypeScript with Deno.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -8,13 +8,13 @@ use anyhow::{Result, bail};
 use crate::project::Project;
 use crate::{files, process};
 
-/// The authoring library, and the examples that are written with it: projects of their own, with import maps.
+/// The Deno projects that have their own import maps.
 const PROJECTS: [&str; 2] = ["script-sdk", "examples"];
 
-/// Programs for Node, which `cargo xtask languages` compiles with what they import: Deno only looks at their form.
+/// Node programs. Deno checks only their formatting; `cargo xtask languages` compiles them.
 const FOR_NODE: &str = "tests/languages";
 
-/// Scripts of this name do not even parse, on purpose: tests show what a user is told about them.
+/// The suffix of scripts with intentional syntax errors.
 const WRONG_ON_PURPOSE: &str = ".wrong.ts";
 
 /// Formatting, lints and types of every script.
@@ -39,7 +39,7 @@ pub fn check(project: &Project, deno: &Path) -> Result<()> {
     PROJECTS.iter().try_for_each(|folder| check_folder(project, deno, folder))
 }
 
-/// A folder's own checks and tests, as its `deno.json` has them.
+/// Runs the `check` task in a directory's `deno.json`.
 fn check_folder(project: &Project, deno: &Path, folder: &str) -> Result<()> {
     let mut command = Command::new(deno);
     command.current_dir(project.path(folder)).args(["task", "check"]).env("NO_COLOR", "1").env_remove("RUST_BACKTRACE");

@@ -1,4 +1,4 @@
-//! Deno: on PATH, else from one of the two package registries that carry its binary.
+//! Finds Deno on PATH, or downloads it from PyPI or npm.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -14,13 +14,13 @@ const VERSION_ON_NPM: &str = "2.9.6";
 /// The oldest supported version.
 const OLDEST_VERSION: &str = "2.0.0";
 
-/// Leaves Deno's binary somewhere below a folder.
+/// Downloads the Deno binary into a directory.
 type Fetch = fn(&Path) -> Result<PathBuf>;
 
 const SOURCES: [(&str, Fetch); 2] =
     [("downloaded from PyPI", from_pypi), ("downloaded from npm", |work| from_npm(work, VERSION_ON_NPM))];
 
-/// Deno 2 on PATH. Deno itself is asked where it is: a version manager's shim costs a fifth of a second at every start.
+/// Finds Deno 2 on PATH and resolves its real path. A version manager's shim adds 0.2 s to every start.
 pub fn on_path() -> Option<(PathBuf, String)> {
     let shim = process::find_on_path("deno")?;
     let mut ask = Command::new(shim);
@@ -55,7 +55,7 @@ pub fn download_oldest(store: &Store, recipe: &Recipe) -> Result<PathBuf> {
     store.keep(recipe, &binary)
 }
 
-/// Fetches Deno with whichever of pip and npm is there, and says which it was.
+/// Downloads Deno with pip or npm, and returns the source.
 pub fn download(store: &Store, recipe: &Recipe) -> Result<(&'static str, PathBuf)> {
     let mut failures = Vec::new();
     for (how, fetch) in SOURCES {
@@ -68,13 +68,14 @@ pub fn download(store: &Store, recipe: &Recipe) -> Result<(&'static str, PathBuf
     bail!("{}\nPut Deno 2 on PATH: https://docs.deno.com/runtime/getting_started/installation/", failures.join("\n"))
 }
 
-/// The wheel holds the binary as a script; unpacked by Python itself, so that nothing else is needed.
+/// The wheel contains the binary as a script. Python unpacks it, so no other tool is needed.
 fn from_pypi(work: &Path) -> Result<PathBuf> {
     let python = python::on_path()?;
     let mut download = Command::new(&python);
     download.args(["-m", "pip", "download", "--quiet", "--no-deps", "--only-binary", ":all:", "--dest"]);
     process::capture(download.arg(work).arg(format!("deno=={VERSION_ON_PYPI}")))?.success()?;
-    let wheel = files(work)?.find(|file| file.extension().is_some_and(|e| e == "whl")).context("pip left no wheel")?;
+    let wheel =
+        files(work)?.find(|file| file.extension().is_some_and(|e| e == "whl")).context("pip downloaded no wheel")?;
     let mut unpack = Command::new(&python);
     process::capture(unpack.args(["-m", "zipfile", "-e"]).arg(wheel).arg(work))?.success()?;
     let scripts = work.join(format!("deno-{VERSION_ON_PYPI}.data")).join("scripts");
@@ -93,7 +94,7 @@ fn from_npm(work: &Path, version: &str) -> Result<PathBuf> {
     binaries.next().ok_or_else(|| anyhow!("the npm package has no binary for this platform"))
 }
 
-/// A wheel for another C library installs happily and then does not start: run it once.
+/// A wheel for another C library installs but does not start, so run the binary once.
 fn check(binary: &Path) -> Result<()> {
     #[cfg(unix)]
     {
@@ -104,7 +105,7 @@ fn check(binary: &Path) -> Result<()> {
 }
 
 fn files(folder: &Path) -> Result<impl Iterator<Item = PathBuf> + use<>> {
-    let entries = std::fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
+    let entries = std::fs::read_dir(folder).with_context(|| format!("failed to read {}", folder.display()))?;
     Ok(entries.filter_map(|entry| entry.ok().map(|entry| entry.path())))
 }
 

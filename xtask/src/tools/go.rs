@@ -1,5 +1,5 @@
-//! Tools built from Go modules. Each has a module of its own, committed with its sums: under `tests/tools/` those that pin
-//! somebody else's program, under `tests/providers/` those that are our own.
+//! Builds tools from Go modules with committed checksums: third-party programs in `tests/tools/` and test providers in
+//! `tests/providers/`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -12,7 +12,7 @@ use super::store::{self, Recipe, Store};
 use crate::process;
 use crate::project::Project;
 
-/// What is built from one of the modules.
+/// The build settings of a tool.
 struct GoProgram {
     /// The folder of its module.
     pin: &'static str,
@@ -26,7 +26,7 @@ struct GoProgram {
     folder: &'static str,
 }
 
-/// The package of a program that is written here, and not in the module that its folder pins.
+/// The package path of a program whose source is in this repository.
 const OWN_PACKAGE: &str = ".";
 
 /// Disables inlining and debug information outside the standard library, which saves about a third of the compile time.
@@ -109,13 +109,13 @@ fn program(tool: Tool) -> Result<GoProgram> {
     })
 }
 
-/// What the tool would be built from now.
+/// The recipe for the tool's current sources.
 pub fn recipe(project: &Project, tool: Tool) -> Result<Recipe> {
     let program = program(tool)?;
     let pin = project.path(program.pin);
     let read = |name: &str| {
         let path = pin.join(name);
-        std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))
+        std::fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))
     };
     let (go_mod, go_sum) = (read("go.mod")?, read("go.sum")?);
     let version = required_version(&go_mod, program.module)
@@ -127,26 +127,26 @@ pub fn recipe(project: &Project, tool: Tool) -> Result<Recipe> {
         digest.update(part.as_bytes());
         digest.update([0]);
     }
-    let fingerprint = digest.finalize().iter().map(|byte| format!("{byte:02x}")).collect();
+    let fingerprint = hex::encode(digest.finalize());
     let path = store::executable(program.folder, &tool.name());
     Ok(Recipe { name: tool.name(), path, version: version.to_owned(), fingerprint })
 }
 
-/// The text of all Go files of a package of ours, in an order that is always the same.
+/// The contents of a local package's Go files, in a stable order.
 fn sources(folder: &Path) -> Result<Vec<String>> {
-    let entries = std::fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
+    let entries = std::fs::read_dir(folder).with_context(|| format!("failed to read {}", folder.display()))?;
     let files = entries.filter_map(|entry| entry.ok().map(|entry| entry.path()));
     let mut files: Vec<PathBuf> = files.filter(|file| file.extension().is_some_and(|end| end == "go")).collect();
     files.sort();
     let read =
-        |file: &PathBuf| std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()));
+        |file: &PathBuf| std::fs::read_to_string(file).with_context(|| format!("failed to read {}", file.display()));
     files.iter().map(read).collect()
 }
 
-/// Builds the tool aside and moves it to its place.
+/// Builds the tool in a temporary directory and installs it atomically.
 pub fn build(project: &Project, store: &Store, tool: Tool, recipe: &Recipe) -> Result<PathBuf> {
     if process::find_on_path("go").is_none() {
-        bail!("it is built from Go modules, and go is not on PATH: install Go 1.26.8 or newer from https://go.dev/dl/");
+        bail!("go is not on PATH\nhint: install Go 1.26.8 or newer from https://go.dev/dl/");
     }
     let program = program(tool)?;
     println!("{:<36} {:<10} building from Go modules …", tool.name(), recipe.version);
@@ -163,9 +163,9 @@ pub fn build(project: &Project, store: &Store, tool: Tool, recipe: &Recipe) -> R
     if matches!(tool, Tool::Pulumi | Tool::PulumiYaml) {
         build.args(FAST_COMPILATION);
     }
-    // Read-only: what is built is what the committed sums say, or nothing.
+    // Fail if the modules do not match the committed checksums.
     build.args(["-mod=readonly", "-ldflags", &linker_flags, "-o"]).arg(&binary).arg(program.package);
-    // A go.work of the user's would mix other modules in.
+    // A user's go.work would add other modules.
     process::run(build.env("GOWORK", "off"))?;
     store.keep(recipe, &binary)
 }

@@ -1,4 +1,4 @@
-//! The folder `.tools/`: finished programs, a stamp for each that says what it was made from, and a lock.
+//! The `.tools/` directory: installed programs, a stamp with the fingerprint of each, and a lock.
 
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
@@ -8,15 +8,15 @@ use tempfile::TempDir;
 
 use crate::project::Project;
 
-/// What an installed program is called, where it goes, and everything that decides what is in it.
+/// The name, destination and build inputs of a tool.
 pub struct Recipe {
     /// The unique name of the stamp.
     pub name: String,
     /// The installed path, relative to `.tools/`.
     pub path: PathBuf,
-    /// The version for people.
+    /// The version to display.
     pub version: String,
-    /// Changes whenever the program must be made anew.
+    /// Changes whenever the tool must be rebuilt.
     pub fingerprint: String,
 }
 
@@ -35,7 +35,7 @@ impl Store {
     pub fn open(project: &Project) -> Result<Self> {
         let store = Self { root: project.path(".tools") };
         for folder in [store.bin(), store.stamps(), store.aside()] {
-            std::fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
+            std::fs::create_dir_all(&folder).with_context(|| format!("failed to create {}", folder.display()))?;
         }
         Ok(store)
     }
@@ -49,36 +49,36 @@ impl Store {
         self.root.join("stamps")
     }
 
-    /// Unfinished work. On the same file system as the rest, so that a rename finishes it.
+    /// The staging directory. It is on the same file system, so that renames are atomic.
     fn aside(&self) -> PathBuf {
         self.root.join("aside")
     }
 
-    /// Waits until no other run installs. The lock ends with the returned file, however this process ends.
+    /// Acquires the installation lock. It is released when the file is closed or the process exits.
     pub fn lock(&self) -> Result<File> {
         let path = self.root.join("lock");
         let open = File::options().create(true).truncate(false).write(true).open(&path);
-        let file = open.with_context(|| format!("cannot open {}", path.display()))?;
+        let file = open.with_context(|| format!("failed to open {}", path.display()))?;
         match file.try_lock() {
             Ok(()) => return Ok(file),
             Err(TryLockError::WouldBlock) => println!("waiting for another run that installs tools …"),
-            Err(TryLockError::Error(error)) => bail!("cannot lock {}: {error}", path.display()),
+            Err(TryLockError::Error(error)) => bail!("failed to lock {}: {error}", path.display()),
         }
-        file.lock().with_context(|| format!("cannot lock {}", path.display()))?;
+        file.lock().with_context(|| format!("failed to lock {}", path.display()))?;
         Ok(file)
     }
 
-    /// The installed program, if it was made from what the recipe says now.
+    /// The installed program, if it matches the recipe.
     pub fn kept(&self, recipe: &Recipe) -> Option<PathBuf> {
         let program = self.destination(recipe);
         let stamp = std::fs::read_to_string(self.stamp(recipe)).ok()?;
         (stamp == recipe.fingerprint && program.exists()).then_some(program)
     }
 
-    /// A fresh folder for unfinished work; removed when dropped.
+    /// A temporary staging directory.
     pub fn work_folder(&self) -> Result<TempDir> {
         tempfile::tempdir_in(self.aside())
-            .with_context(|| format!("cannot create a folder in {}", self.aside().display()))
+            .with_context(|| format!("failed to create a folder in {}", self.aside().display()))
     }
 
     /// Moves a finished program to its destination.
@@ -117,9 +117,9 @@ impl Store {
     fn stamped(&self, recipe: &Recipe, install: impl FnOnce() -> Result<()>) -> Result<PathBuf> {
         let (destination, stamp) = (self.destination(recipe), self.stamp(recipe));
         let write =
-            |text: &str| std::fs::write(&stamp, text).with_context(|| format!("cannot write {}", stamp.display()));
+            |text: &str| std::fs::write(&stamp, text).with_context(|| format!("failed to write {}", stamp.display()));
         write("")?;
-        install().with_context(|| format!("cannot create {}", destination.display()))?;
+        install().with_context(|| format!("failed to create {}", destination.display()))?;
         write(&recipe.fingerprint)?;
         Ok(destination)
     }

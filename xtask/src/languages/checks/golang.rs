@@ -1,4 +1,4 @@
-//! Go: `go vet` of each SDK, in a module that pins what it needs.
+//! Runs `go vet` on each Go SDK, with pinned dependencies.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -26,22 +26,24 @@ pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Pac
     Ok(errors)
 }
 
-/// Gives an SDK the versions and sums of the module in `tests/languages/go/`; its own module says neither.
+/// Copies the versions and checksums from `tests/languages/go/`, because the generated module has neither.
 pub fn pin(workshop: &Workshop<'_>, folder: &Path) -> Result<()> {
     let pinned = workshop.project.path("tests/languages/go");
-    let read = |path: &Path| std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()));
+    let read =
+        |path: &Path| std::fs::read_to_string(path).with_context(|| format!("failed to read {}", path.display()));
     let name = module_name(folder)?;
     let pinned_module = read(&pinned.join("go.mod"))?;
     let (_, requirements) = pinned_module.split_once('\n').context("go.mod of tests/languages/go is empty")?;
-    std::fs::write(folder.join("go.mod"), format!("module {name}\n{requirements}")).context("cannot write a go.mod")?;
-    std::fs::copy(pinned.join("go.sum"), folder.join("go.sum")).context("cannot copy a go.sum")?;
+    std::fs::write(folder.join("go.mod"), format!("module {name}\n{requirements}"))
+        .context("failed to write a go.mod")?;
+    std::fs::copy(pinned.join("go.sum"), folder.join("go.sum")).context("failed to copy a go.sum")?;
     Ok(())
 }
 
-/// What an SDK calls its module.
+/// The module path of an SDK.
 pub fn module_name(folder: &Path) -> Result<String> {
     let file = folder.join("go.mod");
-    let text = std::fs::read_to_string(&file).with_context(|| format!("cannot read {}", file.display()))?;
+    let text = std::fs::read_to_string(&file).with_context(|| format!("failed to read {}", file.display()))?;
     let name = text.lines().find_map(|line| line.strip_prefix("module "));
-    Ok(name.context("an SDK whose go.mod names no module")?.trim().to_owned())
+    Ok(name.context("the SDK's go.mod has no module directive")?.trim().to_owned())
 }

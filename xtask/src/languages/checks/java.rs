@@ -1,5 +1,5 @@
-//! Java: the libraries that SDKs need are not to be had everywhere, so a compiler, where there is one, reads the files and
-//! stops before it looks for what they import: what it finds is words that cannot be names.
+//! Parses the Java SDKs if a compiler is installed, which detects invalid identifiers. Imports are not resolved, because the
+//! libraries are not available everywhere.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -13,7 +13,7 @@ use crate::process;
 
 pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
     let Some(compiler) = process::find_on_path("javac") else {
-        println!("no Java compiler on PATH: SDKs for Java are written and not read");
+        println!("no Java compiler on PATH; skipping the check of the Java SDKs");
         return Ok(Errors::new());
     };
     println!("reading Java …");
@@ -24,7 +24,7 @@ pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Pac
         java_files(&folder, &mut files)?;
         let list: String = files.iter().map(|file| format!("\"{}\"\n", file.display())).collect();
         let arguments = folder.join("files.txt");
-        std::fs::write(&arguments, list).context("cannot write a list of files")?;
+        std::fs::write(&arguments, list).context("failed to write a list of files")?;
         let mut read = workshop.command(&compiler)?;
         read.args(["-proc:none", "-XDshould-stop.ifError=PARSE", "-XDshould-stop.ifNoError=PARSE"]);
         let ended = process::capture(read.arg(format!("@{}", arguments.display())).stderr(Stdio::piped()))?;
@@ -37,7 +37,7 @@ pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Pac
 }
 
 fn java_files(folder: &Path, files: &mut Vec<PathBuf>) -> Result<()> {
-    for entry in std::fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))? {
+    for entry in std::fs::read_dir(folder).with_context(|| format!("failed to read {}", folder.display()))? {
         let path = entry?.path();
         if path.is_dir() {
             java_files(&path, files)?;

@@ -1,4 +1,4 @@
-//! Python: all SDKs by one run of pyright, in its standard mode, which is what editors show.
+//! Checks all Python SDKs in one pyright run, in the standard mode that editors use.
 
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use crate::languages::Workshop;
 use crate::languages::packages::Package;
 use crate::process;
 
-/// Where npm has put pyright.
+/// The path of pyright in the npm installation.
 pub const CHECKER: &str = "pyright/index.js";
 
 pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
@@ -26,23 +26,23 @@ pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Pac
     Ok(errors)
 }
 
-/// Whether the generator is wrong there in every SDK, whatever the schema says: in its own module of helpers, and where
-/// constructors hand their arguments on.
+/// Whether Pulumi's generator causes this error for any schema: in its helper module, or where constructors forward
+/// arguments.
 fn is_the_generators(path: &Path, error: &str) -> bool {
     path.file_name().is_some_and(|name| name == "_utilities.py")
-        || error.contains(r#"cannot be assigned to parameter "props" of type "Inputs | None""#)
+        || error.contains(r#"failed to be assigned to parameter "props" of type "Inputs | None""#)
 }
 
 /// The errors that pyright finds in a folder, each with its file.
 pub fn pyright(workshop: &Workshop<'_>, folder: &Path, configuration: &Value) -> Result<Vec<(String, String)>> {
     let file = folder.join("pyrightconfig.json");
-    std::fs::write(&file, configuration.to_string()).context("cannot write a configuration of pyright")?;
+    std::fs::write(&file, configuration.to_string()).context("failed to write the pyright configuration")?;
     let mut check = workshop.environment.node(CHECKER)?;
     check.args(["--outputjson", "--pythonpath"]).arg(workshop.environment.python()).arg("-p").arg(&file);
     let ended = process::capture(check.current_dir(folder))?;
     let report: Value = serde_json::from_str(&ended.stdout).with_context(|| ended.report())?;
-    ensure!(report["summary"]["filesAnalyzed"].as_u64() > Some(0), "pyright has looked at nothing");
-    let found = report["generalDiagnostics"].as_array().context("pyright reports no diagnostics")?;
+    ensure!(report["summary"]["filesAnalyzed"].as_u64() > Some(0), "pyright analyzed no files");
+    let found = report["generalDiagnostics"].as_array().context("pyright's output has no diagnostics field")?;
     let errors = found.iter().filter(|one| one["severity"] == "error").map(|one| {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let path = text(&one["file"]);

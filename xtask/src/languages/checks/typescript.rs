@@ -1,4 +1,4 @@
-//! TypeScript: all SDKs by one run of its compiler, so that the library they share is read once.
+//! Checks all TypeScript SDKs in one compiler run, so that their shared library is loaded once.
 
 use anyhow::{Context, Result};
 use serde_json::json;
@@ -8,13 +8,13 @@ use crate::languages::Workshop;
 use crate::languages::packages::Package;
 use crate::process;
 
-/// Where npm has put the compiler.
+/// The path of the compiler in the npm installation.
 pub const COMPILER: &str = "typescript/bin/tsc";
 
 pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Package>) -> Result<Errors> {
     println!("checking TypeScript …");
     let files: Vec<String> = packages.map(|package| format!("sdks/{}/nodejs/**/*.ts", package.name)).collect();
-    // What the configuration of an SDK says, as far as it matters to errors.
+    // The compiler options of a generated SDK that affect errors.
     let project = json!({
         "compilerOptions": {
             "strict": true, "noEmit": true, "target": "es2020", "module": "commonjs", "moduleResolution": "node",
@@ -24,7 +24,7 @@ pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Pac
         "include": files,
     });
     let configuration = workshop.path("tsconfig.json");
-    std::fs::write(&configuration, project.to_string()).context("cannot write a project of TypeScript")?;
+    std::fs::write(&configuration, project.to_string()).context("failed to write the TypeScript configuration")?;
     let mut check = workshop.environment.node(COMPILER)?;
     let ended =
         process::capture(check.args(["--pretty", "false", "-p"]).arg(&configuration).current_dir(&workshop.folder))?;

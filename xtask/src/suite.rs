@@ -1,4 +1,4 @@
-//! All tests of the workspace, as their own programs list them, and running some of them.
+//! Builds, lists and runs the test executables of the workspace.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -13,7 +13,7 @@ use crate::project::Project;
 use crate::test;
 use crate::tools::Paths;
 
-/// What the end-to-end suite adds to the name of a case when it runs it a second time.
+/// The name suffix of a re-encoded end-to-end case.
 const SECOND_RUN: &str = " (re-encoded)";
 
 /// Every test program and the tests in it.
@@ -22,32 +22,32 @@ pub struct Suite {
 }
 
 /// A program that Cargo built from one package's library, binary or integration test.
-struct Program {
-    /// `denobridge-core lib`, for people.
-    label: String,
+pub struct Program {
+    /// The package, target kind and target name, such as `denobridge test end_to_end`.
+    pub label: String,
     executable: PathBuf,
     /// The folder of its package, where Cargo would run it.
     folder: PathBuf,
     tests: Vec<String>,
 }
 
-/// A test: the index of its program, and its whole name there.
+/// The index of a test's executable, and the test's full name.
 pub type TestId = (usize, String);
 
-/// What became of a test.
+/// The result of a test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// It ran and succeeded.
     Passed,
-    /// It failed, or did not run although it was asked for.
+    /// It failed or did not run.
     Failed,
 }
 
 impl Suite {
-    /// Builds all tests and asks each program for its list.
+    /// Builds all test executables and lists their tests.
     pub fn build(project: &Project) -> Result<Self> {
         let mut build = project.cargo();
-        build.args(["test", "--workspace", "--no-run", "--quiet", "--message-format=json-render-diagnostics"]);
+        build.args(["test", "--workspace", "--no-run", "--message-format=json-render-diagnostics"]);
         let messages = process::capture(build.stderr(std::process::Stdio::inherit()))?.success()?;
         let programs = messages.lines().filter_map(|line| program(&serde_json::from_str(line).ok()?));
         let mut programs: Vec<Program> = programs.collect();
@@ -59,7 +59,12 @@ impl Suite {
         Ok(Self { programs })
     }
 
-    /// All tests of that name: the last parts of their paths, or the whole.
+    /// The test executables.
+    pub fn programs(&self) -> impl Iterator<Item = &Program> {
+        self.programs.iter()
+    }
+
+    /// The tests whose path is or ends with `name`.
     pub fn find(&self, name: &str) -> BTreeSet<TestId> {
         let programs = self.programs.iter().enumerate();
         let tests = programs.flat_map(|(index, program)| program.tests.iter().map(move |test| (index, test)));
@@ -84,13 +89,13 @@ impl Suite {
     }
 }
 
-/// Whether a test can be meant by a name.
+/// Whether `name` matches a test.
 fn is_called(test: &str, name: &str) -> bool {
     let test = test.strip_suffix(SECOND_RUN).unwrap_or(test);
     test.strip_suffix(name).is_some_and(|before| before.is_empty() || before.ends_with("::"))
 }
 
-/// What a message of Cargo's says about a test program.
+/// Parses a Cargo message that describes a test executable.
 fn program(message: &Value) -> Option<Program> {
     let executable = PathBuf::from(message["executable"].as_str()?);
     if message["profile"]["test"] != true {
@@ -112,10 +117,10 @@ fn package_name(id: &str) -> Option<&str> {
 }
 
 impl Program {
-    /// The names of those that passed.
+    /// Returns the tests that passed.
     fn run<'n>(&self, project: &Project, tools: &Paths, names: &[&'n str]) -> Result<BTreeSet<&'n str>> {
         println!("{}: {} tests", self.label, names.len());
-        // Not every harness takes more than one name at a time. Those that do not, say so when they are to list several.
+        // Some harnesses accept only one filter. Listing several names detects that.
         let mut list = vec!["--list", "--format", "terse", "--exact"];
         list.extend(names);
         let takes_all = names.len() == 1
@@ -136,24 +141,30 @@ impl Program {
         Ok(passed)
     }
 
-    /// Runs the program as `cargo test` would: in the folder of its package.
     fn capture(&self, project: &Project, tools: Option<&Paths>, arguments: &[&str]) -> Result<process::Captured> {
+        process::capture(&mut self.command(project, tools, arguments)?)
+    }
+
+    /// Prepares to run the executable as `cargo test` would, in the directory of its package.
+    pub fn command(&self, project: &Project, tools: Option<&Paths>, arguments: &[&str]) -> Result<Command> {
         let mut command = Command::new(&self.executable);
         command.current_dir(&self.folder).args(arguments).env("CARGO_MANIFEST_DIR", &self.folder);
         command.env("CARGO", project.cargo().get_program());
-        // Tests of procedural macros are linked with the compiler's own libraries.
-        let libraries = compiler_libraries(project)?;
-        for variable in ["LD_LIBRARY_PATH", "DYLD_FALLBACK_LIBRARY_PATH"] {
-            command.env(variable, &libraries);
+        // Tests of procedural macros link to the compiler's shared libraries.
+        if self.label.contains(" proc-macro ") {
+            let libraries = compiler_libraries(project)?;
+            for variable in ["LD_LIBRARY_PATH", "DYLD_FALLBACK_LIBRARY_PATH"] {
+                command.env(variable, &libraries);
+            }
         }
         if let Some(tools) = tools {
             test::environment(&mut command, tools)?;
         }
-        process::capture(command.stderr(std::process::Stdio::piped()))
+        Ok(command)
     }
 }
 
-/// Where the compiler's own libraries are: those that it is made of, and those that it links with.
+/// The search path for the compiler's own libraries and the target's standard library.
 fn compiler_libraries(project: &Project) -> Result<OsString> {
     let compiler = std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     let mut folders = Vec::new();
@@ -161,7 +172,7 @@ fn compiler_libraries(project: &Project) -> Result<OsString> {
         let mut ask = Command::new(&compiler);
         let told = process::capture(ask.current_dir(project.root()).args(["--print", asked]))?.success()?;
         if told.trim().is_empty() {
-            bail!("rustc does not say where its {asked} is");
+            bail!("`rustc --print {asked}` printed nothing");
         }
         folders.push(Path::new(told.trim()).join(within));
     }
@@ -174,7 +185,7 @@ fn count_of_passed(output: &str) -> Option<usize> {
     summary.split(' ').next()?.parse().ok()
 }
 
-/// `test NAME ... ok`, also where there is something between.
+/// Matches `test NAME ... ok`, with optional text after the name.
 fn is_reported_as_passed(output: &str, name: &str) -> bool {
     output.lines().any(|line| {
         let rest = line.strip_prefix("test ").and_then(|rest| rest.trim_start().strip_prefix(name));

@@ -1,0 +1,7 @@
+//! Builds the project and installs its test tools. Shared by `cargo xtask` and the benchmarks.
+
+pub mod files;
+pub mod process;
+pub mod project;
+pub mod terraform;
+pub mod tools;

@@ -1,4 +1,4 @@
-//! What goes with every request across the seam: cancellation, deadline, where to log, and whom the call is about.
+//! The context of a `Provider` call: cancellation, deadline, logging and the resource address.
 
 use std::any::{Any, TypeId};
 use std::collections::HashMap;
@@ -13,19 +13,19 @@ use tokio_util::sync::CancellationToken;
 pub enum LogLevel {
     /// Every detail.
     Trace,
-    /// For who looks for a fault.
+    /// Troubleshooting details.
     Debug,
-    /// For who wants to know what went on.
+    /// Normal activity.
     Info,
-    /// Something is off.
+    /// A potential problem.
     Warn,
     /// Something failed.
     Error,
 }
 
 impl LogLevel {
-    /// The least severe level that the value of one of Terraform's variables for logs asks for; nothing for `OFF`. Unknown
-    /// words mean everything, as they do to Terraform, and so does `JSON`, which chooses a format.
+    /// Parses the value of a `TF_LOG` variable into a minimum level, or `None` for `OFF`. As in Terraform, `JSON` and
+    /// unrecognized values enable all levels.
     #[must_use]
     pub fn asked_for_by(value: &str) -> Option<Self> {
         match value.to_ascii_uppercase().as_str() {
@@ -39,26 +39,26 @@ impl LogLevel {
     }
 }
 
-/// Where log lines go. Each door has its own. Implementations must not block for long: they are called from handlers.
+/// A log destination. Each protocol server has its own. Handlers call it directly, so it must not block for long.
 pub trait LogSink: Send + Sync {
-    /// Whether a line of this level would be kept, so that callers need not build it.
+    /// Whether this level is enabled. Callers can skip formatting if not.
     fn enabled(&self, level: LogLevel) -> bool;
-    /// One line. `module` names who speaks (`script`, `pool`, …); `fields` are further facts by name. The caller
-    /// guarantees that no secret is in it.
+    /// Logs a line with structured `fields`. `module` names the source, such as `script` or `pool`. The caller must
+    /// redact secrets.
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]);
 }
 
-/// Where progress of a long operation goes: a short text for whoever watches.
+/// A destination for progress messages from long operations.
 pub trait ProgressSink: Send + Sync {
     /// Shows `message` until the next one.
     fn progress(&self, message: &str);
 }
 
-/// An extension of a [`Call`] for layers that tell hosts apart: what of its own the asker is doing. Terraform's calls have none,
-/// since its procedures are those of the seam.
+/// An extension of a [`Call`] that names the Pulumi operation for layers. Calls from Terraform have none, because its
+/// RPCs match the `Provider` trait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PulumiStep {
-    /// The procedure of Pulumi's protocol, in lower case: `check`, `diff`, `create`, `update`, `delete`, `read`, `call`, …
+    /// The Pulumi RPC in lowercase: `check`, `diff`, `create`, `update`, `delete`, `read`, `call`, …
     pub verb: &'static str,
 }
 
@@ -107,7 +107,7 @@ impl ProgressSink for Silent {
     fn progress(&self, _: &str) {}
 }
 
-/// The circumstances of one call. Cheap to clone and to adapt.
+/// The context of one call. Cheap to clone.
 #[derive(Clone)]
 pub struct Call {
     cancellation: CancellationToken,
@@ -126,7 +126,7 @@ impl Default for Call {
 }
 
 impl Call {
-    /// A call that nobody watches, without deadline.
+    /// Creates a call with no deadline that discards logs and progress.
     #[must_use]
     pub fn new() -> Self {
         let silent = Arc::new(Silent);
@@ -141,99 +141,99 @@ impl Call {
         }
     }
 
-    /// Cancelled when the asker does not want the answer any more.
+    /// The token that the client cancels when it no longer needs the response.
     #[must_use]
     pub fn cancellation(&self) -> &CancellationToken {
         &self.cancellation
     }
 
-    /// The moment by which the asker wants to be answered.
+    /// The deadline for the response.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         self.deadline
     }
 
-    /// The Terraform address or Pulumi URN of the resource, where the asker knows it.
+    /// The Terraform address or Pulumi URN of the resource, if known.
     #[must_use]
     pub fn subject(&self) -> Option<&str> {
         self.subject.as_deref()
     }
 
-    /// Whether this is a preview: nothing may change anywhere.
+    /// Whether this is a preview, which must have no side effects.
     #[must_use]
     pub fn preview(&self) -> bool {
         self.preview
     }
 
-    /// Where log lines go.
+    /// The log destination.
     #[must_use]
     pub fn log_sink(&self) -> &Arc<dyn LogSink> {
         &self.log
     }
 
-    /// Writes one log line. No secret may be in it.
+    /// Logs a line. It must not contain secrets.
     pub fn log(&self, level: LogLevel, module: &str, message: &str) {
         if self.log.enabled(level) {
             self.log.log(level, module, message, &[]);
         }
     }
 
-    /// Where progress goes.
+    /// The progress destination.
     #[must_use]
     pub fn progress_sink(&self) -> &Arc<dyn ProgressSink> {
         &self.progress
     }
 
-    /// A layer's own data. Layers may read it, workers may not.
+    /// Returns the extension of type `T`. Extensions are meant for layers, not provider implementations.
     #[must_use]
     pub fn extension<T: Any + Send + Sync>(&self) -> Option<Arc<T>> {
         let value = self.extensions.as_ref()?.get(&TypeId::of::<T>())?;
         Arc::clone(value).downcast().ok()
     }
 
-    /// The same call with this cancellation.
+    /// Sets the cancellation token.
     #[must_use]
     pub fn with_cancellation(mut self, cancellation: CancellationToken) -> Self {
         self.cancellation = cancellation;
         self
     }
 
-    /// The same call with this deadline.
+    /// Sets the deadline.
     #[must_use]
     pub fn with_deadline(mut self, deadline: Option<Instant>) -> Self {
         self.deadline = deadline;
         self
     }
 
-    /// The same call with this log.
+    /// Sets the log destination.
     #[must_use]
     pub fn with_log(mut self, log: Arc<dyn LogSink>) -> Self {
         self.log = log;
         self
     }
 
-    /// The same call with this progress.
+    /// Sets the progress destination.
     #[must_use]
     pub fn with_progress(mut self, progress: Arc<dyn ProgressSink>) -> Self {
         self.progress = progress;
         self
     }
 
-    /// The same call about this resource.
+    /// Sets the resource address or URN.
     #[must_use]
     pub fn with_subject(mut self, subject: impl Into<Arc<str>>) -> Self {
         self.subject = Some(subject.into());
         self
     }
 
-    /// The same call as a preview or not.
+    /// Sets the preview flag.
     #[must_use]
     pub fn with_preview(mut self, preview: bool) -> Self {
         self.preview = preview;
         self
     }
 
-    /// The same call with a layer's own data; one value per type.
+    /// Adds an extension. A call holds one value per type.
     #[must_use]
     pub fn with_extension<T: Any + Send + Sync>(mut self, value: Arc<T>) -> Self {
         let mut extensions = self.extensions.as_deref().cloned().unwrap_or_default();
@@ -254,37 +254,36 @@ impl std::fmt::Debug for Call {
     }
 }
 
-/// A request that got no answer. What a provider has to say about a request that it did answer is a diagnostic, never
-/// one of these.
+/// A call that returned no response. Errors within a response are diagnostics instead.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum CallError {
-    /// The provider does not know this procedure.
+    /// The provider does not implement this RPC.
     #[error("the provider does not implement {procedure}")]
     Unimplemented {
-        /// The protocol's name of the procedure.
+        /// The RPC name.
         procedure: &'static str,
     },
-    /// The asker cancelled the call.
+    /// The client cancelled the call.
     #[error("the call was cancelled")]
     Cancelled,
     /// The deadline passed.
-    #[error("no answer from {whom} within {limit}")]
+    #[error("no response from {whom} within {limit}")]
     DeadlineExceeded {
-        /// Who did not answer.
+        /// The peer that did not respond.
         whom: String,
-        /// The limit and the setting that changes it.
+        /// The timeout and the setting that changes it.
         limit: String,
     },
-    /// The provider is gone (crashed, could not be started, connection lost).
+    /// The provider crashed, failed to start or disconnected.
     #[error("{message}")]
     Unavailable {
-        /// What happened, with what the provider last said.
+        /// The cause, with the provider's recent output.
         message: String,
     },
-    /// The provider broke the protocol, or we did.
+    /// The provider or denobridge violated the protocol.
     #[error("{message}")]
     Internal {
-        /// What was wrong.
+        /// The error message.
         message: String,
     },
 }

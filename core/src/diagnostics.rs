@@ -1,26 +1,26 @@
-//! Diagnostics: what a provider has to say to the user, beside or instead of a result.
+//! Errors and warnings that a provider reports to the user.
 
 use crate::cty::Path;
 
-/// How bad it is. Terraform knows no other levels.
+/// The severity of a diagnostic. Terraform has only these two levels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// Worth knowing; the operation went on.
+    /// The operation continued.
     Warning,
     /// The operation failed, wholly or in part.
     Error,
 }
 
-/// One message.
+/// An error or warning.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// How bad it is.
+    /// The severity.
     pub severity: Severity,
-    /// One line.
+    /// A one-line summary.
     pub summary: String,
-    /// What happened and what to do; may have several lines or be empty.
+    /// The cause and the fix. May be empty or span several lines.
     pub detail: String,
-    /// The part of the configuration it is about; root for the whole resource.
+    /// The affected attribute. Empty for the whole resource.
     pub attribute: Path,
 }
 
@@ -37,7 +37,7 @@ impl Diagnostic {
         Self { severity: Severity::Warning, ..Self::error(summary, detail) }
     }
 
-    /// The same message about one part of the configuration.
+    /// Attaches the diagnostic to an attribute path.
     #[must_use]
     pub fn at(mut self, attribute: Path) -> Self {
         self.attribute = attribute;
@@ -45,45 +45,45 @@ impl Diagnostic {
     }
 }
 
-/// Messages in the order they arose.
+/// Diagnostics in the order they occurred.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Diagnostics(Vec<Diagnostic>);
 
 impl Diagnostics {
-    /// No messages.
+    /// Creates an empty list.
     #[must_use]
     pub const fn new() -> Self {
         Self(Vec::new())
     }
 
-    /// Adds one.
+    /// Appends a diagnostic.
     pub fn push(&mut self, diagnostic: Diagnostic) {
         self.0.push(diagnostic);
     }
 
-    /// Whether any of them is an error.
+    /// Whether the list contains an error.
     #[must_use]
     pub fn has_errors(&self) -> bool {
         self.errors().next().is_some()
     }
 
-    /// The errors only.
+    /// Iterates over the errors.
     pub fn errors(&self) -> impl Iterator<Item = &Diagnostic> {
         self.0.iter().filter(|diagnostic| diagnostic.severity == Severity::Error)
     }
 
-    /// All of them.
+    /// Iterates over all diagnostics.
     pub fn iter(&self) -> std::slice::Iter<'_, Diagnostic> {
         self.0.iter()
     }
 
-    /// Whether there are none.
+    /// Whether the list is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// How many there are.
+    /// The number of diagnostics.
     #[must_use]
     pub fn len(&self) -> usize {
         self.0.len()

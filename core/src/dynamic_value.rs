@@ -1,4 +1,4 @@
-//! A value on its way through the seam: still encoded, or already a value.
+//! Encoded or decoded values in `Provider` requests and responses.
 
 use std::sync::Arc;
 
@@ -6,8 +6,7 @@ use bytes::Bytes;
 
 use crate::cty::{self, Type, Value};
 
-/// A value of a type that the receiver knows from the schema. A call that stays in the process hands over the value
-/// itself and is never encoded.
+/// A value whose type the receiver knows from the schema. In-process calls pass it without encoding.
 #[derive(Clone, Default, PartialEq)]
 pub enum DynamicValue {
     /// Nothing was sent, which means null.
@@ -22,10 +21,10 @@ pub enum DynamicValue {
 }
 
 impl DynamicValue {
-    /// The value, as type `ty`.
+    /// Decodes a value of type `ty`.
     ///
     /// # Errors
-    /// The bytes are not a value of that type, or exceed [`crate::limits`].
+    /// Fails if the input is invalid for `ty` or exceeds [`crate::limits`].
     pub fn decode(&self, ty: &Type) -> Result<Value, cty::msgpack::DecodeError> {
         match self {
             Self::Absent => Ok(null(ty)),
@@ -55,10 +54,10 @@ impl DynamicValue {
         }
     }
 
-    /// The value as MessagePack of type `ty`, which is what Terraform wants answers in. Marks are dropped.
+    /// Encodes the value as MessagePack of type `ty`, as Terraform expects in responses. Marks are dropped.
     ///
     /// # Errors
-    /// The value does not conform to the type.
+    /// Fails if the value does not conform to the type.
     pub fn to_msgpack(&self, ty: &Type) -> Result<Bytes, cty::msgpack::EncodeError> {
         match self {
             Self::MessagePack(bytes) if !bytes.is_empty() => Ok(bytes.clone()),
@@ -71,7 +70,7 @@ impl DynamicValue {
         }
     }
 
-    /// Whether this is certainly null, told without decoding.
+    /// Whether the value is recognizably null without decoding.
     #[must_use]
     pub fn is_null(&self) -> bool {
         match self {
@@ -83,7 +82,7 @@ impl DynamicValue {
     }
 }
 
-/// What nothing at all stands for.
+/// The value of an absent field.
 fn null(ty: &Type) -> Value {
     Value::null(ty.to_value_type().into_owned())
 }

@@ -1,8 +1,9 @@
-//! What every other room stands on: Terraform's value model, the provider schema, diagnostics, and the seam between the
-//! doors (Terraform, Pulumi, `denobridge try`) and the workers (scripts, foreign providers, providers written in Rust).
+//! The types that all denobridge crates share: Terraform values ([`cty`]), schemas, diagnostics and the [`Provider`]
+//! trait. The protocol servers and `denobridge try` call that trait. Scripts, bridged providers and Rust providers
+//! implement it. [`planning`] has Terraform's planning logic, and [`mask`] redacts secrets.
 //!
-//! Rules of this room: no IO, no wire types (prost and tonic stay in the doors), and no input can make it panic. Every
-//! decoder checks [`limits`] before it recurses or allocates.
+//! This crate does no IO, uses no prost or tonic types, and must not panic on any input. Every decoder checks
+//! [`limits`] before it recurses or allocates.
 
 pub mod calendar;
 pub mod call;

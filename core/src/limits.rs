@@ -1,15 +1,15 @@
-//! The bounds that every decoder keeps, checked before recursion or allocation. The doors set the limits of prost and
-//! serde_json to match, so that an input is refused by the same number wherever it enters.
+//! Limits that every decoder checks before recursing or allocating. The protocol servers configure prost and serde_json
+//! to match, so the same limits apply to every input.
 
-/// Deepest nesting of a value or a type. go-cty has no such bound; real schemas stay below 30 levels and a thread's
-/// stack holds several times this many frames of our decoders.
+/// The maximum nesting depth of a value or type. go-cty has no limit. Real schemas stay below 30 levels, and a thread's
+/// stack fits several times this many decoder frames.
 pub const MAX_DEPTH: usize = 128;
 
-/// Largest message that a door accepts, in bytes (go-plugin hosts set the same 256 MiB).
+/// The maximum message size in bytes. go-plugin hosts use the same 256 MiB.
 pub const MAX_MESSAGE_BYTES: usize = 256 << 20;
 
-/// Most digits that a number may need when written in full. 512 bits of mantissa, go-cty's precision, need 155; the
-/// rest is room for exponents. Larger ones are refused, since `1e999999999` is ten bytes in and a gigabyte out.
+/// The maximum number of digits in an expanded number. go-cty's 512-bit mantissa needs 155, and the rest allows for
+/// exponents. Without a limit, `1e999999999` would expand to a gigabyte.
 pub const MAX_NUMBER_DIGITS: usize = 4096;
 
 /// Longest refinement payload that is read, in bytes (go-cty's own bound).

@@ -352,7 +352,7 @@ pub fn forms(secret: &str) -> BTreeSet<String> {
     rules::pieces(secret).flat_map(|piece| spellings::escaped(piece, "").into_keys()).collect()
 }
 
-/// A value as it may be logged: every marked part is [`MASK`] as a whole, whatever is in it; unknown values say so.
+/// Converts a value to JSON for logs. Marked values become [`MASK`], and unknown values are labelled.
 #[must_use]
 pub fn shown(value: &Value) -> Json {
     if value.marks() != Marks::NONE {

@@ -1,14 +1,14 @@
-//! The schema of a provider: what each component accepts and returns.
+//! Provider schemas.
 //!
-//! Terraform's protocol 6 schema with our own types, plus [`Annotations`] that Terraform's wire drops and the Pulumi side
-//! and validation read.
+//! These types mirror Terraform protocol 6. [`Annotations`] add metadata for Pulumi and for validation that is not sent
+//! to Terraform.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::cty::{Type, Value};
 
-/// Text of a description is plain or Markdown.
+/// The format of a description.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum DescriptionKind {
     /// Plain text.
@@ -23,7 +23,7 @@ pub enum DescriptionKind {
 pub struct Description {
     /// The text.
     pub text: String,
-    /// How to read it.
+    /// The format of a description.
     pub kind: DescriptionKind,
 }
 
@@ -36,7 +36,7 @@ impl From<&str> for Description {
 /// A schema with the version that stored state carries.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Schema {
-    /// Version of the stored form; 0 is legal. Never negative on the wire.
+    /// The schema version, which may be 0. Never negative on the wire.
     pub version: i64,
     /// The root block.
     pub block: Block,
@@ -49,7 +49,7 @@ pub struct Block {
     pub attributes: Vec<Attribute>,
     /// Nested blocks, in the order they were declared.
     pub blocks: Vec<NestedBlock>,
-    /// What the block is for.
+    /// The description.
     pub description: Description,
     /// `Some` when deprecated; the text may be empty.
     pub deprecation: Option<String>,
@@ -60,11 +60,11 @@ pub struct Block {
 /// An attribute.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Attribute {
-    /// Its name in configuration and state.
+    /// The name in configuration and state.
     pub name: Arc<str>,
     /// A plain type, or nested attributes.
     pub ty: AttributeType,
-    /// What it is for.
+    /// The description.
     pub description: Description,
     /// The configuration must set it.
     pub required: bool,
@@ -78,7 +78,7 @@ pub struct Attribute {
     pub write_only: bool,
     /// `Some` when deprecated; the text may be empty.
     pub deprecation: Option<String>,
-    /// What Terraform's wire does not carry.
+    /// Metadata that is not sent to Terraform.
     pub annotations: Option<Arc<Annotations>>,
 }
 
@@ -87,14 +87,14 @@ pub struct Attribute {
 pub enum AttributeType {
     /// A type.
     Plain(Type),
-    /// Attributes of its own.
+    /// Nested attributes.
     Nested(NestedObject),
 }
 
 /// Nested attributes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NestedObject {
-    /// How many objects and how they are addressed; never [`Nesting::Group`].
+    /// The nesting mode. Never [`Nesting::Group`].
     pub nesting: Nesting,
     /// The attributes of each object.
     pub attributes: Vec<Attribute>,
@@ -103,34 +103,34 @@ pub struct NestedObject {
 /// A nested block.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NestedBlock {
-    /// Its name in configuration and state.
+    /// The name in configuration and state.
     pub name: Arc<str>,
-    /// How many blocks and how they are addressed.
+    /// The nesting mode.
     pub nesting: Nesting,
     /// The content of each block.
     pub block: Block,
-    /// Fewest blocks for list and set; 0 means no bound.
+    /// The minimum count for a list or set. 0 means no limit.
     pub min_items: u64,
-    /// Most blocks for list and set; 0 means no bound.
+    /// The maximum count for a list or set. 0 means no limit.
     pub max_items: u64,
 }
 
-/// How nested blocks or objects are held.
+/// The nesting mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Nesting {
-    /// One or none.
+    /// At most one object.
     Single,
     /// Always one, empty rather than null (blocks only).
     Group,
-    /// Any number in order.
+    /// An ordered list.
     List,
-    /// Any number without order or duplicates.
+    /// An unordered set without duplicates.
     Set,
-    /// Any number by label.
+    /// A map keyed by label.
     Map,
 }
 
-/// Facts about an attribute that only our own readers know: the Pulumi door, sdk-gen and validation.
+/// Attribute metadata for the Pulumi protocol server, sdk-gen and validation.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Annotations {
     /// Name in scripts, where it is not the camel-case form of the attribute name.
@@ -141,16 +141,15 @@ pub struct Annotations {
     pub enum_values: Vec<Value>,
     /// The types of a union; empty means none. The wire carries such an attribute as dynamic.
     pub union_of: Vec<Type>,
-    /// Numbers that it takes have no fraction, which Terraform has no type for.
+    /// Numbers must be integers. Terraform has no integer type.
     pub whole_number: bool,
     /// A change of this attribute replaces the resource.
     pub replaces: bool,
-    /// Under Pulumi a name is made up from the resource's name when none is given.
+    /// Under Pulumi, an omitted value is auto-generated from the resource name.
     pub autonamed: bool,
-    /// What is planned when the configuration says nothing. The attribute is optional and computed.
+    /// The value to plan if the configuration omits the attribute, which is optional and computed.
     pub default: Option<Value>,
-    /// A computed attribute that keeps its value for the life of the object, such as an id: once known it stays known in
-    /// plans.
+    /// Plans use the prior value of this computed attribute instead of an unknown value, as for an ID.
     pub keeps_state: bool,
 }
 
@@ -161,7 +160,7 @@ impl Attribute {
         Self::with_type(name, AttributeType::Plain(ty))
     }
 
-    /// An attribute with attributes of its own, with no flag set.
+    /// A nested attribute with no flag set.
     #[must_use]
     pub fn nested(name: impl Into<Arc<str>>, nesting: Nesting, attributes: Vec<Attribute>) -> Self {
         Self::with_type(name, AttributeType::Nested(NestedObject { nesting, attributes }))
@@ -182,7 +181,7 @@ impl Attribute {
         }
     }
 
-    /// The type its values have.
+    /// The type of the attribute's values.
     #[must_use]
     pub fn implied_type(&self) -> Type {
         match &self.ty {
@@ -207,9 +206,8 @@ impl NestedObject {
 }
 
 impl NestedBlock {
-    /// The type of all blocks of this name together. Where the content holds a dynamic attribute, list blocks are a
-    /// tuple and map blocks an object decided by the value, which is what Terraform core makes of them; as a type
-    /// constraint that is dynamic.
+    /// The type of the whole block collection. It is dynamic for list and map blocks with dynamic attributes, which
+    /// Terraform represents as tuples and objects.
     #[must_use]
     pub fn implied_type(&self) -> Type {
         let content = self.block.implied_type();
@@ -243,13 +241,13 @@ impl Block {
         Type::object(attributes.chain(blocks))
     }
 
-    /// The attribute of that name.
+    /// Looks up an attribute by name.
     #[must_use]
     pub fn attribute(&self, name: &str) -> Option<&Attribute> {
         self.attributes.iter().find(|attribute| &*attribute.name == name)
     }
 
-    /// The nested block of that name.
+    /// Looks up a nested block by name.
     #[must_use]
     pub fn nested_block(&self, name: &str) -> Option<&NestedBlock> {
         self.blocks.iter().find(|block| &*block.name == name)
@@ -267,24 +265,24 @@ impl Schema {
 /// The schema of a resource's identity: a flat object.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct IdentitySchema {
-    /// Version of the stored form.
+    /// The identity schema version.
     pub version: i64,
     /// Attributes of primitive types or lists of them.
     pub attributes: Vec<IdentityAttribute>,
 }
 
-/// One part of an identity.
+/// An attribute of an identity.
 #[derive(Clone, Debug, PartialEq)]
 pub struct IdentityAttribute {
-    /// Its name.
+    /// The name.
     pub name: Arc<str>,
-    /// Its type.
+    /// The type.
     pub ty: Type,
-    /// Import needs it.
+    /// Whether import requires the attribute.
     pub required_for_import: bool,
-    /// Import accepts it.
+    /// Whether the attribute is optional for import.
     pub optional_for_import: bool,
-    /// What it is.
+    /// The description.
     pub description: String,
 }
 
@@ -301,13 +299,13 @@ impl IdentitySchema {
 pub struct FunctionSignature {
     /// Positional parameters.
     pub parameters: Vec<FunctionParameter>,
-    /// What takes all further arguments.
+    /// The variadic parameter, if any.
     pub variadic: Option<FunctionParameter>,
     /// The type of the result.
     pub returns: Type,
-    /// One line on what it does.
+    /// A one-line summary.
     pub summary: String,
-    /// What it does.
+    /// The description.
     pub description: Description,
     /// `Some` when deprecated; the text may be empty.
     pub deprecation: Option<String>,
@@ -322,13 +320,13 @@ pub struct FunctionParameter {
     pub ty: Type,
     /// Whether null may be passed.
     pub allow_null: bool,
-    /// Whether unknown values may be passed; without it Terraform answers unknown without a call.
+    /// Whether unknown values may be passed. If not, Terraform returns unknown without calling the function.
     pub allow_unknown: bool,
-    /// What it is.
+    /// The description.
     pub description: Description,
 }
 
-/// Everything a provider offers. Crosses the seam as an `Arc`, so asking again costs nothing.
+/// The schemas of a provider and all its components. Responses share it through an `Arc`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ProviderSchema {
     /// The provider's own configuration.

@@ -1,5 +1,5 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a property that cannot be tested must fail")]
-//! What must hold for every value, and for every input that is none.
+//! Property tests for valid values and malformed input.
 
 use denobridge_core::cty::{
     Marks, Number, ObjectType, Refinement, Type, Value, convert, json, msgpack, type_json, unify,
@@ -184,7 +184,7 @@ fn is_printed_shorter(value: &Value) -> bool {
         || value.children().any(is_printed_shorter)
 }
 
-/// Whatever is read can be written, and is then read as the same.
+/// Checks that any decoded value round-trips.
 fn stays_the_same(bytes: &[u8], ty: &Type) {
     if let Ok(value) = msgpack::decode(bytes, ty) {
         let again = msgpack::encode(&value, ty).unwrap();

@@ -1,8 +1,8 @@
-//! Kinds of components that a program adds by itself.
+//! Custom component kinds.
 //!
-//! Terraform knows resources, data sources and so on, and no others. A kind of one's own is several of these under one
-//! roof, made by one rule: a table that is a resource, a data source that looks it up, and a list of those there are.
-//! It is registered like any other component, found in the hub by its kind, and served as its parts.
+//! Terraform supports a fixed set of component kinds. A [`Composite`] bundles several of them: a table, for example,
+//! can expand to a resource, a data source and a list resource. Register a composite like any other component. The hub
+//! indexes it by its custom kind, and the provider serves its parts.
 //!
 //! ```
 //! use std::sync::Arc;
@@ -64,24 +64,23 @@ use std::sync::Arc;
 use crate::guard::message_of;
 use crate::hub::{Component, Registration};
 
-/// A component of a kind of the program's own.
+/// A custom component that expands to standard Terraform components.
 pub trait Composite: Send + Sync {
-    /// What people call the kind, in the singular: `table`.
+    /// Returns the singular display name of the kind, such as `table`.
     fn kind(&self) -> &'static str;
 
-    /// What it is made of: components of Terraform's kinds with their names, which begin with `name` if they are to be
-    /// recognised. Asked whenever the provider is put together, and must answer the same each time. If the composite belongs
-    /// to a capability, so do they.
+    /// Returns the parts and their names, which should start with `name`. Called each time the provider is assembled,
+    /// and must return the same parts each time. The parts inherit the composite's capability.
     fn parts(&self, name: &str) -> Vec<(Arc<str>, Component)>;
 }
 
-/// A composite that could not be taken apart, and why.
+/// A composite that failed to expand.
 pub(crate) struct Broken {
     pub component: String,
     pub reason: String,
 }
 
-/// The components with every composite replaced by its parts.
+/// Replaces each composite with its parts.
 pub(crate) fn taken_apart(components: &[(Arc<str>, Registration)]) -> (Vec<(Arc<str>, Registration)>, Vec<Broken>) {
     let (mut whole, mut broken) = (Vec::new(), Vec::new());
     for (name, registration) in components {
@@ -101,10 +100,10 @@ pub(crate) fn taken_apart(components: &[(Arc<str>, Registration)]) -> (Vec<(Arc<
 
 fn parts(composite: &dyn Composite, name: &str) -> Result<Vec<(Arc<str>, Component)>, String> {
     let parts = catch_unwind(AssertUnwindSafe(|| composite.parts(name)))
-        .map_err(|panic| format!("it panicked while describing itself: {}", message_of(&*panic)))?;
+        .map_err(|panic| format!("the component panicked while declaring its parts: {}", message_of(&*panic)))?;
     match parts.iter().find(|(_, part)| matches!(part, Component::Composite(_))) {
         Some((part, inner)) => {
-            Err(format!("its part {part} is a {}, which is no kind of Terraform's", inner.kind().name()))
+            Err(format!("part {part} is a composite ({}); composites cannot be nested", inner.kind().name()))
         }
         None => Ok(parts),
     }

@@ -1,4 +1,4 @@
-//! What a component knows beside the values of a request.
+//! The request context that handlers receive.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use crate::model::{Model, ModelError};
 use crate::provider::ProviderData;
 use crate::typed::Failure;
 
-/// The circumstances of one operation on one component. Handlers change nothing through it.
+/// Read-only context for one operation: provider data, cancellation, logging and client capabilities.
 #[derive(Clone, Debug)]
 pub struct Context {
     call: Call,
@@ -46,8 +46,7 @@ impl Context {
         self
     }
 
-    /// The same circumstances for a component that knows another kind of [`Context::provider_data`]: one that another
-    /// component stands before.
+    /// Replaces the [`Context::provider_data`], for a component that delegates to another.
     #[must_use]
     pub fn with_provider_data(mut self, data: ProviderData) -> Self {
         self.provider_data = data;
@@ -76,57 +75,57 @@ impl Context {
         self
     }
 
-    /// Cancellation, deadline, log and subject. Cancelled by the asker or by StopProvider, whichever comes first.
+    /// Returns the cancellation token, deadline, log and subject. The client or `StopProvider` can cancel the call.
     #[must_use]
     pub fn call(&self) -> &Call {
         &self.call
     }
 
-    /// Terraform's name of the component.
+    /// Returns the component's type name, such as `example_thing`.
     #[must_use]
     pub fn type_name(&self) -> &str {
         &self.type_name
     }
 
-    /// What the provider's configure function returned; `None` before the provider is configured, and where it returned
-    /// another type.
+    /// Returns the result of the provider's configure function, or `None` if the provider is unconfigured or the result
+    /// is not a `T`.
     #[must_use]
     pub fn provider_data<T: Any + Send + Sync>(&self) -> Option<Arc<T>> {
         Arc::clone(self.provider_data.as_ref()?).downcast().ok()
     }
 
-    /// What the provider's configure function returned, for components that cannot work without it.
+    /// Returns the result of the provider's configure function, such as an API client.
     ///
     /// # Errors
-    /// The provider is not configured, or its configure function returns another type.
+    /// Fails if the provider is unconfigured or the result is not a `T`.
     pub fn data<T: Any + Send + Sync>(&self) -> Result<Arc<T>, Failure> {
         self.provider_data().ok_or_else(|| {
             let reason = match &self.provider_data {
                 None => "the provider is not configured".to_owned(),
                 Some(_) => format!(
-                    "configuring the provider does not make a {}, which is a fault of the provider",
+                    "the configure function did not return a value of type {}. This is a bug in the provider",
                     std::any::type_name::<T>()
                 ),
             };
-            Failure::new("", format!("{} needs the provider's connection, but {reason}.", self.type_name))
+            Failure::new("", format!("{} requires provider data, but {reason}.", self.type_name))
         })
     }
 
-    /// The module's `provider_meta` block; `None` when the provider has no such schema or the module no such block.
+    /// Returns the module's `provider_meta` block, if the provider declares one and the module sets it.
     #[must_use]
     pub fn provider_meta(&self) -> Option<&Value> {
         self.provider_meta.as_ref()
     }
 
-    /// The module's `provider_meta` block as a model; see [`crate::ProviderBuilder::meta`].
+    /// Returns the module's `provider_meta` block as a model. See [`crate::ProviderBuilder::meta`].
     ///
     /// # Errors
-    /// The model has no room for it.
+    /// Fails if the block cannot be converted to `M`.
     pub fn meta<M: Model>(&self) -> Result<Option<M>, ModelError> {
         self.provider_meta.as_ref().map(M::from_value).transpose()
     }
 
-    /// The object's identity as last known; `None` where the resource has none, or the asker knows none yet.
+    /// Returns the last known resource identity, if the resource has one and the client sent it.
     #[must_use]
     pub fn identity(&self) -> Option<&Value> {
         self.identity.as_ref()
@@ -138,7 +137,7 @@ impl Context {
         self.capability.as_deref()
     }
 
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     #[must_use]
     pub fn client_capabilities(&self) -> ClientCapabilities {
         self.client_capabilities

@@ -1,7 +1,7 @@
-//! Discovery: components that say themselves that they belong to a provider.
+//! Automatic component registration.
 //!
-//! An attribute with a name on a component's `impl` (and every `#[function]`) leaves a marker in the program. A provider
-//! that discovers makes and registers what is marked, in its own crate and in those that are linked with it:
+//! A component attribute with a `name`, and every `#[function]`, adds a marker to the binary. Discovery constructs and
+//! registers the marked components from all linked crates:
 //!
 //! ```
 //! use denobridge_framework::prelude::*;
@@ -30,9 +30,8 @@
 //! # let _ = provider;
 //! ```
 //!
-//! What cannot be made is left out with a warning, and the rest is served. To be sure what a provider consists of, register
-//! by hand (`add_data_source` and its kin), which is what providers do that are not large. Without the feature `discovery`
-//! markers cost nothing and nothing is found.
+//! A component that fails to construct is skipped with a warning. Prefer explicit registration, such as
+//! `add_data_source`, for small providers. Without the `discovery` feature, no markers are emitted.
 
 use std::panic::catch_unwind;
 
@@ -46,7 +45,7 @@ use crate::hub::{Component, ComponentKind, Hub, Registered, Registration};
 #[doc(hidden)]
 pub use inventory;
 
-/// That something in the program is a component. Left by the attributes.
+/// Marks a component for discovery. The attribute macros generate markers.
 pub struct Marker {
     kind: ComponentKind,
     name: &'static str,
@@ -55,11 +54,11 @@ pub struct Marker {
     make: fn() -> Result<Component, String>,
 }
 
-/// What tells markers apart: kind, name, module.
+/// Identifies a marker by kind, name and module.
 pub(crate) type MarkerKey = (ComponentKind, &'static str, &'static str);
 
 impl Marker {
-    /// A component of that name, marked in that module, and how it is made.
+    /// Creates a marker for a component that is declared in `module` and constructed by `make`.
     #[must_use]
     pub const fn new(
         kind: ComponentKind,
@@ -70,7 +69,7 @@ impl Marker {
         Self { kind, name, capability: None, module, make }
     }
 
-    /// The same as part of a capability.
+    /// Assigns the component to a capability.
     #[must_use]
     pub const fn of_capability(mut self, capability: &'static str) -> Self {
         self.capability = Some(capability);
@@ -88,10 +87,10 @@ impl Marker {
 
     fn register(&self, hub: &Hub) -> Result<Registered, String> {
         if self.name.is_empty() {
-            return Err("it has no name".to_owned());
+            return Err("the component name is empty".to_owned());
         }
         let component = catch_unwind(self.make)
-            .unwrap_or_else(|panic| Err(format!("it panicked while it was made: {}", message_of(&*panic))))?;
+            .unwrap_or_else(|panic| Err(format!("the constructor panicked: {}", message_of(&*panic))))?;
         let registration = Registration { component, capability: self.capability.map(Into::into) };
         hub.add(self.name.into(), registration).map_err(|error| error.to_string())
     }
@@ -100,7 +99,7 @@ impl Marker {
 #[cfg(feature = "discovery")]
 inventory::collect!(Marker);
 
-/// Leaves a marker in the program.
+/// Adds a marker to the binary.
 #[cfg(feature = "discovery")]
 #[doc(hidden)]
 #[macro_export]
@@ -110,7 +109,7 @@ macro_rules! mark {
     };
 }
 
-/// Leaves nothing.
+/// Expands to nothing, because discovery is disabled.
 #[cfg(not(feature = "discovery"))]
 #[doc(hidden)]
 #[macro_export]
@@ -118,28 +117,28 @@ macro_rules! mark {
     ($marker:expr) => {};
 }
 
-/// What a discovery came to.
+/// The result of discovery.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Discovery {
-    /// What was registered, such as `data source net_host`.
+    /// The registered components, such as `data source net_host`.
     pub added: Vec<String>,
-    /// What an earlier discovery of the hub had looked at.
+    /// The number of markers that the hub had already processed.
     pub known: usize,
-    /// What could not be registered, and why. The provider's schema comes with these as warnings.
+    /// The skipped components and the reasons. The schema response includes them as warnings.
     pub left_out: Vec<(String, String)>,
 }
 
 impl Discovery {
-    /// Tells of each component at debug, and of their number at info.
+    /// Logs each component at debug level and the totals at info level.
     pub fn log(&self, log: &dyn LogSink) {
         for component in &self.added {
-            log.log(LogLevel::Debug, "discovery", "found a component", &[("component", component)]);
+            log.log(LogLevel::Debug, "discovery", "discovered component", &[("component", component)]);
         }
         for (component, reason) in &self.left_out {
             log.log(
                 LogLevel::Warn,
                 "discovery",
-                "left out a component",
+                "skipped invalid component",
                 &[("component", component), ("reason", reason)],
             );
         }
@@ -150,15 +149,15 @@ impl Discovery {
 }
 
 impl Hub {
-    /// Registers what is marked within a module or crate (`module_path!()`); with "", everything in the program. What has
-    /// been looked at before is left alone, and one that does not work does not keep the others away.
+    /// Registers the marked components under a module path, or all of them if `module` is empty. Each marker is
+    /// processed once. An invalid component does not affect the others.
     pub fn discover(&self, module: &str) -> Discovery {
         self.discover_among(markers(), module)
     }
 
     pub(crate) fn discover_among<'m>(&self, markers: impl IntoIterator<Item = &'m Marker>, module: &str) -> Discovery {
         let mut wanted: Vec<&Marker> = markers.into_iter().filter(|marker| marker.is_within(module)).collect();
-        // The linker gives them in any order; what is told and which of two same names counts must not depend on it.
+        // Link order is arbitrary. Sort so that logs and duplicate resolution are deterministic.
         wanted.sort_by_key(|marker| marker.key());
         let mut discovery = Discovery::default();
         for marker in wanted {
@@ -173,7 +172,8 @@ impl Hub {
                     self.warn(Diagnostic::warning(
                         format!("The {component} is not available"),
                         format!(
-                            "It is marked in {}, but {reason}.\n\nPlease report this to the provider's developers.",
+                            "Failed to register the component declared in {}: {reason}.\n\nReport this to the \
+                             provider developers.",
                             marker.module
                         ),
                     ));

@@ -1,4 +1,4 @@
-//! A provider that could not be built, and says so to the host.
+//! Reports provider build errors to the host.
 
 use std::sync::Arc;
 
@@ -8,10 +8,10 @@ use denobridge_core::{Call, CallError, Diagnostic, Provider};
 
 use crate::provider::BuildError;
 
-/// What to serve: the provider, or one that answers the host's first question with why it could not be built.
+/// Returns the built provider, or a stub that reports the build error when the host requests the schema.
 ///
-/// A plugin that ends before its handshake tells nobody anything: Terraform does not show what it wrote, and supposes that
-/// it is a program for another processor. So the reason waits until the host asks for the schemas.
+/// If a plugin exits before the handshake, Terraform hides its output and suggests an architecture mismatch. Serving
+/// the stub lets the user see the real error.
 pub fn explained(built: Result<impl Provider + 'static, BuildError>) -> Arc<dyn Provider> {
     match built {
         Ok(provider) => Arc::new(provider),
@@ -28,8 +28,8 @@ impl Provider for Unbuilt {
         _: &Call,
         _: GetProviderSchemaRequest,
     ) -> Result<GetProviderSchemaResponse, CallError> {
-        let detail = format!("{}\n\nThis is a mistake in the provider; please tell its developers.", self.0);
-        let diagnostics = Diagnostic::error("The provider is not built as it should be", detail).into();
+        let detail = format!("{}\n\nThis is a bug in the provider. Report it to the provider developers.", self.0);
+        let diagnostics = Diagnostic::error("Invalid provider implementation", detail).into();
         Ok(GetProviderSchemaResponse { diagnostics, ..GetProviderSchemaResponse::default() })
     }
 }
@@ -50,6 +50,6 @@ mod tests {
         let provider = explained(builder.build());
         let answer = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
         let told = &answer.diagnostics.errors().next().unwrap().detail;
-        assert!(told.contains("2 faults") && told.contains("count!") && told.contains("Bad-Name"), "{told}");
+        assert!(told.contains("2 errors") && told.contains("count!") && told.contains("Bad-Name"), "{told}");
     }
 }

@@ -1,4 +1,4 @@
-//! Nothing that a component does ends the process: panics become diagnostics.
+//! Converts panics in component handlers to diagnostics.
 
 use std::any::Any;
 use std::future::Future;
@@ -7,41 +7,39 @@ use std::panic::AssertUnwindSafe;
 use denobridge_core::Diagnostic;
 use futures::FutureExt;
 
-/// Which handler runs, for messages: "the creation of example_thing".
+/// Names a running handler in diagnostics, as in "Failed to create example_thing".
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Operation<'n> {
-    /// What it does, as a noun: `creation`.
-    pub name: &'static str,
-    /// Terraform's name of the component.
+pub(crate) struct HandlerLabel<'n> {
+    /// The operation as a verb, such as `create`.
+    pub verb: &'static str,
+    /// The component's type name.
     pub component: &'n str,
 }
 
-impl Operation<'_> {
-    /// An error of the framework's own about a rule that the operation's result breaks.
-    pub fn broken(&self, violation: denobridge_core::planning::rules::Violation) -> Diagnostic {
+impl HandlerLabel<'_> {
+    /// Reports a result that violates a protocol rule.
+    pub fn violation(&self, violation: denobridge_core::planning::rules::Violation) -> Diagnostic {
         let path = violation.path.clone();
-        self.error(format_args!("Its result breaks a rule: {violation}.")).at(path)
+        self.error(format_args!("The provider returned an invalid result: {violation}.")).at(path)
     }
 
-    /// What a failure of it is called when nobody found better words.
+    /// The default summary for a failure.
     pub fn failed(&self) -> String {
-        format!("The {} of {} failed", self.name, self.component)
+        format!("Failed to {} {}", self.verb, self.component)
     }
 
-    /// An error of the framework's own about this operation.
+    /// Reports a provider bug in this handler.
     pub fn error(&self, what: impl std::fmt::Display) -> Diagnostic {
         Diagnostic::error(
             self.failed(),
-            format!(
-                "{what}\n\nThis is a fault of the provider, not of the configuration. Please report it to its developers."
-            ),
+            format!("{what}\n\nThis is a bug in the provider. Report it to the provider developers."),
         )
     }
 }
 
-/// Runs a handler to its end; a panic in it is returned as the diagnostic to show.
-pub(crate) async fn guarded<T>(operation: Operation<'_>, handler: impl Future<Output = T>) -> Result<T, Diagnostic> {
-    // What a handler leaves half changed when it panics is either its own, behind locks that notice, or dropped here.
+/// Runs a handler and converts a panic to a diagnostic.
+pub(crate) async fn guarded<T>(operation: HandlerLabel<'_>, handler: impl Future<Output = T>) -> Result<T, Diagnostic> {
+    // After a panic, partially updated data is either behind the handler's poisoned locks or dropped here.
     AssertUnwindSafe(handler)
         .catch_unwind()
         .await

@@ -1,8 +1,8 @@
-//! A hub: where components are registered before a provider is made of them.
+//! A registry of components.
 //!
-//! Macros, discovery and code that makes components at run time (from scripts, say) all meet here. There is one hub for
-//! the process, and any number of private ones. A hub takes components until a provider that was built on it serves its
-//! schema; from then on hosts rely on that schema, and registering is an error.
+//! Discovery and code that creates components at run time register them in a [`Hub`]. Use the process-wide hub or
+//! create a private one. After a provider first serves the hub's schema, hosts rely on that schema and further
+//! registration fails.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
@@ -23,12 +23,12 @@ macro_rules! kinds {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum ComponentKind {
             $($(#[$doc])* $kind,)*
-            /// A kind of the program's own, with what people call it; see [`Composite`].
+            /// A custom kind with its display name. See [`Composite`].
             Composite(&'static str),
         }
 
         impl ComponentKind {
-            /// What people call it: `data source`.
+            /// Returns the display name, such as `data source`.
             #[must_use]
             pub fn name(self) -> &'static str {
                 match self {
@@ -42,12 +42,12 @@ macro_rules! kinds {
         #[derive(Clone)]
         pub enum Component {
             $($(#[$doc])* $kind(Arc<dyn $component>),)*
-            /// A component of a kind of the program's own.
+            /// A component of a custom kind.
             Composite(Arc<dyn Composite>),
         }
 
         impl Component {
-            /// Its kind.
+            /// Returns the component's kind.
             #[must_use]
             pub fn kind(&self) -> ComponentKind {
                 match self {
@@ -56,7 +56,7 @@ macro_rules! kinds {
                 }
             }
 
-            /// Whether both are one and the same component, not just alike.
+            /// Returns whether both values refer to the same instance.
             #[must_use]
             pub fn is(&self, other: &Self) -> bool {
                 match (self, other) {
@@ -126,18 +126,18 @@ pub struct Registration {
     pub capability: Option<Arc<str>>,
 }
 
-/// What registering came to.
+/// The result of a registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Registered {
-    /// There was none of that kind and name.
+    /// The component was added.
     Added,
-    /// This very component was there already.
+    /// The same instance was already registered.
     Unchanged,
-    /// It took the place of another; the provider's schema comes with a warning about it.
+    /// The component replaced another one. The schema response includes a warning.
     Replaced,
 }
 
-/// Why a component cannot be registered.
+/// A registration error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum HubError {
     /// Another component has the name, and the hub is strict.
@@ -168,11 +168,11 @@ struct State {
     components: Components,
     warnings: Diagnostics,
     sealed: bool,
-    /// Which marked components have been looked at.
+    /// The markers that have been processed.
     discovered: BTreeSet<MarkerKey>,
 }
 
-/// Components by kind and name.
+/// A registry of components, indexed by kind and name.
 #[derive(Default)]
 pub struct Hub {
     strict: bool,
@@ -182,19 +182,19 @@ pub struct Hub {
 static PROCESS: LazyLock<Arc<Hub>> = LazyLock::new(Arc::default);
 
 impl Hub {
-    /// A private hub, in which the last component of a name counts.
+    /// Creates a hub in which the last registration of a name takes precedence.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// A private hub that refuses a second component of a name.
+    /// Creates a hub that rejects duplicate names.
     #[must_use]
     pub fn strict() -> Self {
         Self { strict: true, state: Mutex::default() }
     }
 
-    /// The hub of the process, to which macros register.
+    /// Returns the process-wide hub.
     #[must_use]
     pub fn process() -> &'static Arc<Hub> {
         &PROCESS
@@ -203,15 +203,15 @@ impl Hub {
     /// Registers a component.
     ///
     /// # Errors
-    /// The name is taken and the hub strict, or the schema has been served.
+    /// Fails if a strict hub already has the name, or if the schema has been served.
     pub fn register(&self, name: impl Into<Arc<str>>, component: impl Into<Component>) -> Result<Registered, HubError> {
         self.add(name.into(), Registration { component: component.into(), capability: None })
     }
 
-    /// Registers a component that belongs to a capability.
+    /// Registers a component in a capability. The capability must exist when the provider is built.
     ///
     /// # Errors
-    /// As for [`Hub::register`]. That the capability exists is checked when the provider is made.
+    /// See [`Hub::register`].
     pub fn register_in(
         &self,
         capability: impl Into<Arc<str>>,
@@ -221,12 +221,12 @@ impl Hub {
         self.add(name.into(), Registration { component: component.into(), capability: Some(capability.into()) })
     }
 
-    /// Whether this marked component has not been looked at yet; from now on it has.
+    /// Records a marker and returns whether it is new.
     pub(crate) fn first_time(&self, marker: MarkerKey) -> bool {
         self.state().discovered.insert(marker)
     }
 
-    /// What the provider's schema is to be accompanied by.
+    /// Adds a warning to the schema response.
     pub(crate) fn warn(&self, warning: Diagnostic) {
         self.state().warnings.push(warning);
     }
@@ -249,15 +249,18 @@ impl Hub {
         }
         if replaces {
             state.warnings.push(Diagnostic::warning(
-                "A component was replaced",
-                format!("The provider registered two {}s as {name}. The later one is in use.", kind.name()),
+                "Duplicate component registration",
+                format!(
+                    "The provider registered two {}s as {name}. The last registration takes precedence.",
+                    kind.name()
+                ),
             ));
         }
         state.components.insert((kind, name), registration);
         Ok(if replaces { Registered::Replaced } else { Registered::Added })
     }
 
-    /// The component of that kind and name.
+    /// Looks up a component by kind and name.
     #[must_use]
     pub fn get(&self, kind: ComponentKind, name: &str) -> Option<Component> {
         self.state().components.get(&(kind, Arc::from(name))).map(|registration| registration.component.clone())
@@ -271,14 +274,14 @@ impl Hub {
         wanted.map(|(key, registration)| (key.clone(), registration.component.clone())).collect()
     }
 
-    /// What is registered, and what there is to say about it.
+    /// Returns the registrations and warnings.
     pub(crate) fn contents(&self) -> (Vec<(Arc<str>, Registration)>, Diagnostics) {
         let state = self.state();
         let all = state.components.iter().map(|((_, name), registration)| (Arc::clone(name), registration.clone()));
         (all.collect(), state.warnings.clone())
     }
 
-    /// Takes no more components.
+    /// Rejects further registrations.
     pub(crate) fn seal(&self) {
         self.state().sealed = true;
     }

@@ -1,4 +1,4 @@
-//! The objects that a provider works on: one operation at a time on each, and a record of what became of it.
+//! Per-object locking and lifecycle tracking.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -9,33 +9,33 @@ use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::{Call, Diagnostics};
 use tokio::sync::{Mutex as Turn, OwnedMutexGuard};
 
-/// Most records that are kept; the ones that have not changed for longest go first.
+/// The maximum number of records. The least recently updated record is evicted first.
 pub const MAX_RECORDS: usize = 10_000;
 
-/// Where an object is in its life, as far as this process knows.
+/// The lifecycle phase of an object, as observed by this process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Phase {
-    /// Nothing is known of it.
+    /// No operation has been observed.
     #[default]
     Unknown,
     /// A change has been planned.
     Planned,
-    /// It is being made.
+    /// The object is being created.
     Creating,
-    /// It is there.
+    /// The object exists.
     Created,
-    /// It is being changed.
+    /// The object is being updated.
     Updating,
-    /// It is being removed.
+    /// The object is being deleted.
     Deleting,
-    /// It is gone.
+    /// The object no longer exists.
     Deleted,
     /// The last operation failed.
     Failed,
 }
 
 impl Phase {
-    /// The word for it in logs.
+    /// Returns the name used in logs.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -51,31 +51,31 @@ impl Phase {
     }
 }
 
-/// What became of an object.
+/// The latest lifecycle event of an object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// Where it is in its life.
+    /// The current phase.
     pub phase: Phase,
-    /// The last operation on it: `creation`.
+    /// The last operation, such as `creation`.
     pub operation: &'static str,
-    /// When that was.
+    /// The time of the event.
     pub changed: SystemTime,
-    /// Why it failed, if it did. No secret is in it.
+    /// The redacted error summary, if the operation failed.
     pub error: Option<String>,
 }
 
-/// An object: its resource type, and what tells it from others of that type.
+/// Identifies an object by resource type and key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Instance {
-    /// Terraform's name of the resource type.
+    /// The resource type name.
     pub type_name: Arc<str>,
-    /// Its identity, or else its `id`.
+    /// The object's identity, or its `id` if it has no identity.
     pub key: String,
 }
 
 impl Instance {
-    /// The object of that identity or, where there is none, with the `id` that its state has. `None` when neither tells,
-    /// as of an object that is yet to be made.
+    /// Identifies an object by its identity, falling back to its `id` attribute. Returns `None` if neither is known,
+    /// for example before creation.
     #[must_use]
     pub fn of(type_name: &Arc<str>, identity: Option<&Value>, state: &Value) -> Option<Self> {
         let identity = identity.filter(|identity| !identity.is_null() && identity.is_wholly_known());
@@ -93,18 +93,18 @@ impl Instance {
     }
 }
 
-/// Lets one operation at a time work on an object.
+/// Serializes operations on each object.
 #[derive(Default)]
 pub(crate) struct Turns(Mutex<HashMap<Instance, Weak<Turn<()>>>>);
 
 impl Turns {
-    /// Waits until no other operation works on the object. Objects of one type do not wait for each other.
+    /// Acquires the object's lock. Different objects never block each other.
     pub async fn take(&self, instance: Option<&Instance>) -> Option<OwnedMutexGuard<()>> {
         let turn = {
             let mut turns = self.0.lock().unwrap_or_else(PoisonError::into_inner);
             let instance = instance?;
             let turn = turns.get(instance).and_then(Weak::upgrade).unwrap_or_default();
-            // Objects that nobody works on leave the table whenever it would grow.
+            // Remove unused locks before the table grows.
             if turns.len() == turns.capacity() {
                 turns.retain(|_, turn| turn.strong_count() > 0);
             }
@@ -115,20 +115,20 @@ impl Turns {
     }
 }
 
-/// Records of what became of objects. Give one to [`crate::ProviderBuilder::lifecycle`] to look into it.
+/// Lifecycle records for objects. Pass one to [`crate::ProviderBuilder::lifecycle`] to inspect them.
 #[derive(Default)]
 pub struct Lifecycle(Mutex<Records>);
 
 #[derive(Default)]
 struct Records {
     by_instance: HashMap<Instance, (u64, Record)>,
-    /// Changes in order; the ones of records that have changed since are passed over.
+    /// Updates in order. Eviction skips superseded entries.
     order: VecDeque<(u64, Instance)>,
     next: u64,
 }
 
 impl Lifecycle {
-    /// What became of an object; [`Phase::Unknown`] objects have no record.
+    /// Returns an object's record. Objects in [`Phase::Unknown`] have none.
     #[must_use]
     pub fn record(&self, instance: &Instance) -> Option<Record> {
         self.records().by_instance.get(instance).map(|(_, record)| record.clone())

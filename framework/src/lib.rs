@@ -1,22 +1,23 @@
-//! Write a Terraform provider in Rust.
+//! A framework for writing Terraform providers in Rust. The same provider can be served to Pulumi.
 //!
-//! Layers, outermost first:
+//! Import the [`prelude`], derive a [`model::Model`], implement a trait such as [`typed::Resource`], and register it
+//! with a [`ProviderBuilder`]. The [`typed`] module has a short example, and `examples/minimal` is a complete plugin.
 //!
-//! - [`provider`]: the builder that puts a provider together, and the [`denobridge_core::Provider`] that comes out of it. It
-//!   decodes, checks and dispatches every request ([`server`]), so that components never see a wire value.
-//! - [`erased`]: what a component is to that server: object-safe traits with a run-time schema and values in and out.
-//!   Components made at run time (scripts) implement them directly.
-//! - [`typed`]: what a component is to who writes it in Rust: traits whose values are structs of their own ([`model`]), with
-//!   defaults for everything but the work itself. [`prelude`] has what such a provider needs, and
-//!   `examples/minimal` is one.
-//! - [`hub`]: where components are registered that are found ([`discovery`]) or made while the program runs.
-//! - [`composite`]: kinds of components that a program adds by itself. What it wants done around every call is a
-//!   [`denobridge_core::provider::Layer`] or [`denobridge_core::provider::Around`] of the whole provider.
-//! - [`schema`]: writing schemas down, and checking them.
-//! - [`documentation`]: Markdown pages for the Terraform registry, written from schemas.
+//! | Module | Purpose |
+//! |---|---|
+//! | [`typed`], [`model`] | Component traits whose values are Rust structs |
+//! | [`erased`] | Object-safe component traits for run-time schemas, such as those of scripts |
+//! | [`provider`] | Builds the [`denobridge_core::Provider`] that decodes, validates and dispatches requests |
+//! | [`schema`], [`plan`] | Schema builders, schema validation and plan modification |
+//! | [`hub`], [`discovery`], [`composite`] | Run-time registration, automatic registration and custom component kinds |
+//! | [`host`] | An in-process host for tests |
+//! | [`documentation`] | Generates Terraform Registry documentation |
 //!
-//! Whatever a component does (an error, a panic, an unknown value after apply), the process survives and the user gets a
-//! diagnostic that says which component and which operation it was.
+//! To add middleware, wrap the provider in a [`denobridge_core::provider::Layer`] or
+//! [`denobridge_core::provider::Around`].
+//!
+//! Errors, panics and invalid results in a component never terminate the process. They become diagnostics that name the
+//! component and the operation.
 
 // The derives refer to this crate by its name, in its own tests too.
 #[allow(unused_extern_crates)]

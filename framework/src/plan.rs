@@ -1,8 +1,10 @@
-//! How a change is planned, between the state that the host proposes and the resource's own last word.
+//! Plan modification. The framework transforms the host's proposed new state in this order:
 //!
-//! The order: fill in defaults; null out write-only attributes; if anything differs from the prior state, make computed
-//! attributes that the configuration leaves out unknown; attribute modifiers; the resource's `modify_plan`; sort what
-//! requires replacement.
+//! 1. Apply defaults and set write-only attributes to null.
+//! 2. If the plan differs from the prior state, mark unconfigured computed attributes as unknown and apply each
+//!    [`PlanModifier`].
+//! 3. Call the resource's `modify_plan`.
+//! 4. Sort and deduplicate the paths that require replacement.
 
 mod defaults;
 mod generated;
@@ -16,42 +18,41 @@ pub use generated::config_of;
 
 use crate::private::PrivateData;
 
-/// How one attribute is planned.
+/// Modifies the plan for one attribute.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PlanModifier {
-    /// A computed attribute that keeps its value for the life of the object, such as an id: once known it stays known in
-    /// plans.
+    /// Plans the prior value of a computed attribute instead of an unknown value. Use it for stable values such as IDs.
     KeepState(Path),
-    /// A change of the attribute cannot be made in place.
+    /// Forces replacement when the attribute changes.
     RequiresReplace(Path),
 }
 
-/// What a plan is for.
+/// The operation being planned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PlanKind {
-    /// There is no object yet.
+    /// The object does not exist yet.
     Create,
-    /// There is one, and there will be one.
+    /// The object exists and remains configured. The plan may be empty or force replacement.
     Update,
-    /// There will be none.
+    /// The object will be deleted.
     Delete,
 }
 
-/// A plan in the making, for a resource to change.
+/// A plan that a resource can edit in `modify_plan`.
 #[derive(Clone, Debug)]
 pub struct PlanEdit {
     kind: PlanKind,
     config: Value,
     prior: Value,
-    /// The private data that go with the plan to apply.
+    /// The private state to pass to apply.
     pub private: PrivateData,
     planned: Value,
     requires_replace: Vec<Path>,
-    /// Computed attributes that the configuration leaves out, and what makes them known again.
+    /// The schema and modifiers for recomputing unknown values.
     rules: Rules,
 }
 
-/// What of a schema planning needs.
+/// The schema information that planning needs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rules {
     block: std::sync::Arc<Block>,
@@ -65,7 +66,7 @@ impl Rules {
     }
 }
 
-/// The values that a plan starts from.
+/// The inputs of a plan.
 pub(crate) struct PlanInput {
     pub config: Value,
     pub prior: Value,
@@ -74,7 +75,7 @@ pub(crate) struct PlanInput {
 }
 
 impl PlanEdit {
-    /// A plan of another resource with that schema, up to that resource's own part: for a resource that stands before it.
+    /// Prepares a plan up to the `modify_plan` step, for a resource that delegates to another.
     #[must_use]
     pub fn of(
         block: &Block,
@@ -87,13 +88,13 @@ impl PlanEdit {
         Self::start(&Rules::new(block, modifiers), PlanInput { config, prior, proposed, private })
     }
 
-    /// The parts that were said to require replacement so far.
+    /// Returns the paths that require replacement so far.
     #[must_use]
     pub fn requires_replace(&self) -> &[Path] {
         &self.requires_replace
     }
 
-    /// Everything up to the resource's own part.
+    /// Runs the steps that precede `modify_plan`.
     pub(crate) fn start(rules: &Rules, input: PlanInput) -> Self {
         let PlanInput { config, prior, proposed, private } = input;
         let kind = match (prior.is_null(), proposed.is_null()) {
@@ -118,31 +119,31 @@ impl PlanEdit {
         (self.planned, paths, self.private)
     }
 
-    /// What the plan is for.
+    /// Returns whether this plan is a create, update or delete.
     #[must_use]
     pub fn kind(&self) -> PlanKind {
         self.kind
     }
 
-    /// The configuration, write-only attributes included; null for a deletion.
+    /// The configuration, including write-only attributes. Null for a delete.
     #[must_use]
     pub fn config(&self) -> &Value {
         &self.config
     }
 
-    /// The state before; null for a creation.
+    /// The prior state. Null for a create.
     #[must_use]
     pub fn prior(&self) -> &Value {
         &self.prior
     }
 
-    /// The state after, as far as known; null for a deletion.
+    /// The planned state, which may contain unknown values. Null for a delete.
     #[must_use]
     pub fn planned(&self) -> &Value {
         &self.planned
     }
 
-    /// Whether the planned state differs from the prior one, so that something would be done.
+    /// Returns whether the planned state differs from the prior state.
     #[must_use]
     pub fn has_changes(&self) -> bool {
         !same_value(&self.planned, &self.prior)
@@ -154,21 +155,20 @@ impl PlanEdit {
         self.planned = planned.with_attribute(attribute, value);
     }
 
-    /// Plans nothing: the state stays as it is.
+    /// Resets the plan to the prior state, so that nothing changes.
     pub fn keep_prior(&mut self) {
         self.planned = self.prior.clone();
         self.requires_replace.clear();
     }
 
-    /// A change of this part cannot be made in place. Has an effect only on updates, and only where the planned value
-    /// differs from the prior one, is unknown, or is write-only.
+    /// Forces replacement for `path`. This only affects updates in which the value changes, is unknown or is
+    /// write-only.
     pub fn require_replace(&mut self, path: Path) {
         self.requires_replace.push(path);
     }
 
-    /// Says that applying will do something, so that computed attributes which the configuration leaves out may get other
-    /// values. The framework does this itself when the configuration differs from the prior state; a resource that finds
-    /// another reason calls it before it sets what it knows.
+    /// Marks unconfigured computed attributes as unknown. The framework does this when the configuration differs from
+    /// the prior state. To force an update for another reason, call this before setting any planned values.
     pub fn expect_changes(&mut self) {
         if self.planned.is_null() {
             return;
@@ -197,8 +197,8 @@ impl PlanEdit {
                 let (prior, planned) = (path.find(&self.prior), path.find(&self.planned));
                 let differs = match (prior, planned) {
                     (Some(prior), Some(planned)) => !same_value(prior, planned),
-                    // What is inside of something unknown may turn out to differ. It must be said now: a plan that becomes
-                    // a replacement only when it is applied is refused.
+                    // A value inside an unknown parent may change. Declare the replacement now, because Terraform
+                    // rejects a plan that becomes a replacement during apply.
                     (_, None) if is_in_unknown(&self.planned, path) => true,
                     (prior, planned) => prior.is_some() != planned.is_some(),
                 };
@@ -210,7 +210,7 @@ impl PlanEdit {
     }
 }
 
-/// Whether the way along a path leads into something unknown.
+/// Whether the path passes through an unknown value.
 fn is_in_unknown(value: &Value, path: &Path) -> bool {
     let mut current = value;
     for step in path.steps() {
@@ -222,8 +222,8 @@ fn is_in_unknown(value: &Value, path: &Path) -> bool {
     false
 }
 
-/// The attributes whose annotations say that a change replaces, where a path can name them: at the root and inside single
-/// nested attributes.
+/// Collects attributes with the `replaces` annotation that have a fixed path: at the root or in single nested
+/// attributes.
 fn annotated_replacements(block: &Block, modifiers: &mut Vec<PlanModifier>) {
     fn walk(attributes: &[denobridge_core::schema::Attribute], path: &mut Path, found: &mut Vec<PlanModifier>) {
         for attribute in attributes {

@@ -1,4 +1,4 @@
-//! What a provider written in Rust needs: `use denobridge_framework::prelude::*;`.
+//! Common imports for providers: `use denobridge_framework::prelude::*;`.
 
 pub use denobridge_core::cty::{Number, Path, Value};
 pub use denobridge_core::{Diagnostic, Diagnostics};

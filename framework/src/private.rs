@@ -1,7 +1,7 @@
-//! Private data: what a provider remembers about an object without showing it.
+//! Private state: provider data that is stored with an object but hidden from users.
 //!
-//! Stored as terraform-plugin-framework stores it, one JSON object of key → base64 of a JSON value, so that providers
-//! can be rewritten in Rust without losing what is in people's states. Keys that start with a dot are the framework's.
+//! The format matches terraform-plugin-framework's, so a provider ported to Rust can read existing state. It is a JSON
+//! object that maps keys to base64-encoded JSON. Keys that start with a dot are reserved for the framework.
 
 use std::collections::BTreeMap;
 
@@ -12,28 +12,28 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 
-/// The private data of one object.
+/// The private state of one object.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct PrivateData {
     entries: BTreeMap<String, Vec<u8>>,
-    /// The bytes that this was read from, as long as nothing has changed: unchanged data go back byte for byte.
+    /// The original bytes, so that unmodified data round-trips exactly.
     original: Option<Bytes>,
 }
 
-/// Why private data cannot be used. Never quotes them.
+/// A private state error. Never includes a value.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum PrivateDataError {
-    /// The whole is not what this framework (or Go's) writes.
-    #[error("the private data are not a JSON object of base64 texts: {0}")]
+    /// The data is not in the expected format.
+    #[error("private state must be a JSON object of base64 strings: {0}")]
     Unreadable(String),
-    /// One value is not JSON of the type asked for.
-    #[error("the private value {key:?} has another form than expected")]
+    /// A value cannot be converted to or from the requested type.
+    #[error("private state value {key:?} has an unexpected format")]
     WrongForm {
-        /// Its key.
+        /// The key.
         key: String,
     },
     /// Keys with a leading dot belong to the framework.
-    #[error("the private key {key:?} starts with a dot, which is kept for the framework")]
+    #[error("invalid private state key {key:?}: keys that start with a dot are reserved for the framework")]
     Reserved {
         /// The key.
         key: String,
@@ -41,10 +41,10 @@ pub enum PrivateDataError {
 }
 
 impl PrivateData {
-    /// Reads what [`PrivateData::encode`] wrote; empty bytes are empty data.
+    /// Decodes the output of [`PrivateData::encode`]. Empty input yields empty data.
     ///
     /// # Errors
-    /// The bytes are something else.
+    /// Fails if the input has another format.
     pub fn decode(bytes: &Bytes) -> Result<Self, PrivateDataError> {
         if bytes.is_empty() {
             return Ok(Self::default());
@@ -61,7 +61,7 @@ impl PrivateData {
         Ok(Self { entries, original: Some(bytes.clone()) })
     }
 
-    /// The bytes to store; empty when there is nothing.
+    /// Encodes the data for storage. Empty data yields no bytes.
     #[must_use]
     pub fn encode(&self) -> Bytes {
         if let Some(original) = &self.original {
@@ -75,10 +75,10 @@ impl PrivateData {
         Bytes::from(serde_json::Value::Object(texts).to_string())
     }
 
-    /// The value of `key`, or `None` when there is none.
+    /// Returns the value of `key`, if present.
     ///
     /// # Errors
-    /// The value has another form.
+    /// Fails if the value cannot be deserialized as `T`.
     pub fn get<T: DeserializeOwned>(&self, key: &str) -> Result<Option<T>, PrivateDataError> {
         let Some(bytes) = self.entries.get(key) else { return Ok(None) };
         serde_json::from_slice(bytes).map(Some).map_err(|_| PrivateDataError::WrongForm { key: key.to_owned() })
@@ -87,7 +87,7 @@ impl PrivateData {
     /// Sets the value of `key`.
     ///
     /// # Errors
-    /// The key is the framework's, or the value has no JSON form.
+    /// Fails if the key is reserved or the value cannot be serialized as JSON.
     pub fn set<T: Serialize>(&mut self, key: &str, value: &T) -> Result<(), PrivateDataError> {
         if key.starts_with('.') {
             return Err(PrivateDataError::Reserved { key: key.to_owned() });
@@ -119,9 +119,9 @@ impl std::fmt::Debug for PrivateData {
     }
 }
 
-/// Where JSON is wrong, without the words around it.
+/// Describes the position of a JSON error without quoting the input.
 fn place_of(error: &serde_json::Error) -> String {
-    format!("wrong at line {} column {}", error.line(), error.column())
+    format!("parse error at line {} column {}", error.line(), error.column())
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Putting a provider together.
+//! Builds a provider from components.
 
 use std::any::Any;
 use std::future::Future;
@@ -20,7 +20,7 @@ use crate::instances::Lifecycle;
 use crate::schema::SchemaProblem;
 use crate::server::Server;
 
-/// What configuring a provider makes for its components: a client, a pool. `None` before it is configured.
+/// Shared data from the configure function, such as an API client. `None` until the provider is configured.
 pub type ProviderData = Option<Arc<dyn Any + Send + Sync>>;
 
 pub(crate) type Validate = Box<dyn Fn(&Value) -> Diagnostics + Send + Sync>;
@@ -30,55 +30,53 @@ pub(crate) type Defer = Box<dyn Fn(&Value) -> Option<Deferred> + Send + Sync>;
 pub(crate) type Configure =
     Box<dyn Fn(ConfigureContext) -> Pin<Box<dyn Future<Output = Configured> + Send>> + Send + Sync>;
 
-/// What configuring is given.
+/// The request for [`ProviderBuilder::configure`].
 #[derive(Clone, Debug)]
 pub struct ConfigureContext {
     /// Cancellation, deadline and log.
     pub call: Call,
-    /// The configuration, of the type of the schema that the builder was given. Parts may be unknown while planning.
+    /// The provider configuration. It may contain unknown values during planning.
     pub config: Value,
-    /// Version of the asker.
+    /// The client's Terraform version.
     pub terraform_version: String,
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     pub client_capabilities: ClientCapabilities,
 }
 
-/// What came of configuring.
+/// The result of configuring a provider.
 #[derive(Clone, Default)]
 pub struct Configured {
-    /// For [`crate::Context::provider_data`].
+    /// The data that [`crate::Context::provider_data`] returns.
     pub data: ProviderData,
-    /// Messages in order.
+    /// Errors and warnings, in the order they occurred.
     pub diagnostics: Diagnostics,
 }
 
-/// Why a provider cannot be built.
+/// An error from [`ProviderBuilder::build`].
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum BuildError {
     /// Two components of a kind have the same name.
-    #[error("provider {provider}: two {kind}s are called {name}")]
+    #[error("provider {provider}: duplicate {kind} name {name}")]
     Duplicate {
         /// The provider's name.
         provider: String,
         /// The kind of component.
         kind: &'static str,
-        /// Their name.
+        /// The duplicate name.
         name: String,
     },
-    /// The provider's configuration gets one setting from two sides.
-    #[error("provider {provider}: both {} and {} have a setting called {setting}", owners[0], owners[1])]
+    /// A provider setting is declared twice.
+    #[error("provider {provider}: both {} and {} declare the setting {setting}", owners[0], owners[1])]
     SettingClash {
         /// The provider's name.
         provider: String,
         /// The setting.
         setting: String,
-        /// Who has it.
+        /// The provider or capabilities that declare the setting.
         owners: [String; 2],
     },
-    /// A component belongs to a capability that is not there.
-    #[error(
-        "provider {provider}: {component} belongs to the capability {capability}, which the provider does not have"
-    )]
+    /// A component refers to an unregistered capability.
+    #[error("provider {provider}: {component} refers to the unregistered capability {capability}")]
     UnknownCapability {
         /// The provider's name.
         provider: String,
@@ -87,38 +85,38 @@ pub enum BuildError {
         /// The capability.
         capability: String,
     },
-    /// A component does not work as it is.
+    /// A component is invalid.
     #[error("provider {provider}: {component}: {reason}")]
     Component {
         /// The provider's name.
         provider: String,
         /// The component: `resource example_thing`.
         component: String,
-        /// What is wrong with it.
+        /// The cause.
         reason: String,
     },
-    /// Schemas that Terraform would refuse, or that would crash it later.
+    /// A schema would be rejected by Terraform or would crash it.
     #[error("provider {provider} has {} in its schemas:{}", count(.problems), listed(.problems))]
     Schema {
         /// The provider's name.
         provider: String,
-        /// Everything that is wrong, in all components.
+        /// All schema errors in all components.
         problems: Vec<SchemaProblem>,
     },
 }
 
 fn count(problems: &[SchemaProblem]) -> String {
-    if problems.len() == 1 { "one fault".to_owned() } else { format!("{} faults", problems.len()) }
+    if problems.len() == 1 { "1 error".to_owned() } else { format!("{} errors", problems.len()) }
 }
 
 fn listed(problems: &[SchemaProblem]) -> String {
     problems.iter().map(|problem| format!("\n  - {problem}")).collect()
 }
 
-/// Collects what a provider consists of. Components can be made at run time: schema and handlers are values.
+/// Builds a provider from its configuration and components, which may be created at run time.
 ///
-/// What is added here is fixed by [`ProviderBuilder::build`] and must be without fault. Components of a [`Hub`] may come
-/// until the schema is first served; one that does not work is left out with a warning, and the others are served.
+/// An invalid component that is added directly fails [`ProviderBuilder::build`]. A [`Hub`] accepts components until the
+/// schema is first served, and its invalid components are skipped with a warning.
 pub struct ProviderBuilder {
     pub(crate) name: String,
     pub(crate) config_schema: Schema,
@@ -146,7 +144,7 @@ macro_rules! adders {
 }
 
 impl ProviderBuilder {
-    /// A provider without configuration and components. The name is used in messages.
+    /// Creates a builder with no configuration or components. `name` appears in diagnostics.
     #[must_use]
     pub fn new(name: impl Into<String>) -> Self {
         Self {
@@ -163,22 +161,22 @@ impl ProviderBuilder {
         }
     }
 
-    /// What the provider's configuration looks like. Capabilities add their settings to it.
+    /// Sets the provider configuration schema. Capabilities add their settings to it.
     #[must_use]
     pub fn config_schema(mut self, schema: Schema) -> Self {
         self.config_schema = schema;
         self
     }
 
-    /// What the `provider_meta` block of modules looks like; see [`crate::Context::provider_meta`].
+    /// Sets the schema of `provider_meta` blocks. See [`crate::Context::provider_meta`].
     #[must_use]
     pub fn meta_schema(mut self, schema: Schema) -> Self {
         self.meta_schema = Some(schema);
         self
     }
 
-    /// What of the provider's configuration can be told to be wrong without doing anything, beyond what its schema says.
-    /// Parts may be unknown. Hosts validate before they configure, also where nothing is configured at all.
+    /// Sets a validator for the provider configuration. It runs after schema validation and before `configure`, even if
+    /// the provider is never configured. Values may be unknown. It must have no side effects.
     #[must_use]
     pub fn validate<F>(mut self, validate: F) -> Self
     where
@@ -188,8 +186,8 @@ impl ProviderBuilder {
         self
     }
 
-    /// What to do with the provider's configuration. A second configuration replaces the first: calls that are under way
-    /// keep what they began with. (The Terraform door refuses a second one, except in debug mode.)
+    /// Sets the function that creates the provider data from the configuration. Reconfiguring replaces the data for new
+    /// calls only. The Terraform protocol server rejects reconfiguration except in debug mode.
     #[must_use]
     pub fn configure<F, R>(mut self, configure: F) -> Self
     where
@@ -200,8 +198,8 @@ impl ProviderBuilder {
         self
     }
 
-    /// When the provider must put off everything, judged by its configuration. Then components are not asked at all, and
-    /// an asker that cannot wait is told so when it configures the provider.
+    /// Defers all operations while `defer` returns a reason for the provider configuration. Their handlers are then
+    /// skipped. Configuring fails if the client does not allow deferral.
     #[must_use]
     pub fn defer_while<F>(mut self, defer: F) -> Self
     where
@@ -212,21 +210,21 @@ impl ProviderBuilder {
     }
 
     adders! {
-        /// Adds a managed resource under Terraform's name for it, such as `example_thing`.
+        /// Adds an untyped managed resource with a full type name, such as `example_thing`.
         resource(ErasedResource);
-        /// Adds a data source under Terraform's name for it.
+        /// Adds an untyped data source with its full type name.
         data_source(ErasedDataSource);
         /// Adds a function, called as `provider::example::name`.
         function(ErasedFunction);
-        /// Adds an ephemeral resource under Terraform's name for it.
+        /// Adds an untyped ephemeral resource with its full type name.
         ephemeral_resource(ErasedEphemeralResource);
-        /// Adds an action under Terraform's name for it.
+        /// Adds an untyped action with its full type name.
         action(ErasedAction);
-        /// Adds a list resource under the name of the managed resource whose objects it finds.
+        /// Adds an untyped list resource. The name must match its managed resource.
         list_resource(ErasedListResource);
-        /// Adds a state store under Terraform's name for it.
+        /// Adds an untyped state store with its full type name.
         state_store(ErasedStateStore);
-        /// Adds a capability. Its name is for messages and for [`ProviderBuilder::component_of`].
+        /// Adds an untyped capability. Diagnostics and [`ProviderBuilder::component_of`] refer to it by name.
         capability(ErasedCapability);
     }
 
@@ -250,38 +248,38 @@ impl ProviderBuilder {
         self
     }
 
-    /// Adds what is or will be registered in a hub, such as [`Hub::process`].
+    /// Serves the components of a hub, such as [`Hub::process`], including those registered later.
     #[must_use]
     pub fn hub(mut self, hub: Arc<Hub>) -> Self {
         self.hub = Some(hub);
         self
     }
 
-    /// Adds everything in the program that is marked for it; see [`crate::discovery`]. It goes to the builder's hub, or to
-    /// one of its own, so what does not work is left out with a warning.
+    /// Registers all marked components in the builder's hub, creating one if needed. Invalid components are skipped
+    /// with a warning. See [`crate::discovery`].
     #[must_use]
     pub fn discover(self) -> Self {
         self.discover_in("")
     }
 
-    /// Adds what is marked within one module or crate: `discover_in(module_path!())`.
+    /// Registers the marked components of one module or crate: `discover_in(module_path!())`.
     #[must_use]
     pub fn discover_in(mut self, module: &'static str) -> Self {
         self.discover = Some(module);
         self
     }
 
-    /// Where to record what becomes of objects, for who wants to look into it.
+    /// Records object lifecycle events in `lifecycle`.
     #[must_use]
     pub fn lifecycle(mut self, lifecycle: Arc<Lifecycle>) -> Self {
         self.lifecycle = lifecycle;
         self
     }
 
-    /// The provider.
+    /// Validates all components and builds the provider.
     ///
     /// # Errors
-    /// Components do not fit together, or schemas are not what Terraform accepts; then all faults of all schemas are told.
+    /// Fails if components conflict or schemas are invalid. All schema errors are reported together.
     pub fn build(self) -> Result<impl Provider + use<>, BuildError> {
         Server::new(self)
     }

@@ -1,10 +1,10 @@
-//! Whether a configuration is what a schema asks for. Unknown values pass: their turn comes at apply.
+//! Validates a configuration against a schema. Unknown values are skipped until apply.
 
 use denobridge_core::cty::{Path, PathStep, Value};
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedBlock, Nesting};
 use denobridge_core::{Diagnostic, Diagnostics};
 
-/// Everything that is wrong with the configuration `value` of a component with this block, all at once.
+/// Returns all schema violations in a configuration.
 #[must_use]
 pub fn configuration(block: &Block, value: &Value) -> Diagnostics {
     let mut found = Diagnostics::new();
@@ -90,7 +90,7 @@ fn each_object(nesting: Nesting, value: &Value, path: &mut Path, visit: &mut dyn
     }
 }
 
-/// Whether it is one of the values that the attribute may have, or not known yet.
+/// Whether the value is allowed or unknown.
 fn allowed(attribute: &Attribute, value: &Value) -> bool {
     let values = attribute.annotations.as_ref().map(|annotations| &annotations.enum_values);
     values.is_none_or(|values| values.is_empty() || !value.is_wholly_known() || values.contains(value))
@@ -110,7 +110,7 @@ fn missing(path: &Path) -> Diagnostic {
 fn read_only(path: &Path) -> Diagnostic {
     Diagnostic::error(
         "Value for a read-only attribute",
-        format!("\"{path}\" is decided by the provider and cannot be set. Remove it from the configuration."),
+        format!("\"{path}\" is computed by the provider and cannot be set. Remove it from the configuration."),
     )
     .at(path.clone())
 }

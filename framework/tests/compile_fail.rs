@@ -1,4 +1,4 @@
-//! What the derive refuses, and with which words (F2).
+//! Tests the derive's compile errors (F2).
 
 #[test]
 fn faulty_models_do_not_compile() {

@@ -1,5 +1,5 @@
-//! The pages of a provider that has something of everything. What they must look like is in `tests/documentation/docs`: read
-//! the difference after `UPDATE_DOCS=1 cargo test -p denobridge-framework --test documentation`.
+//! Snapshot tests for `tests/documentation/docs`. To update, run `UPDATE_DOCS=1 cargo test -p denobridge-framework
+//! --test documentation`.
 #![allow(clippy::unwrap_used)]
 
 use std::path::Path;

@@ -1,5 +1,4 @@
-//! F5: what a program adds to the framework from outside: something around every procedure of a provider, and a kind of
-//! component of its own.
+//! F5: tests external middleware and custom component kinds.
 #![allow(clippy::unwrap_used)]
 
 use std::future::Future;
@@ -131,7 +130,7 @@ fn f5_a_kind_of_ones_own_is_registered_like_any_other() {
 fn f5_parts_are_held_to_the_rules_of_their_kinds() {
     let twice = ProviderBuilder::new("demo").add_switch("demo_lamp", Lamp::default());
     let twice = twice.add_data_source("demo_lamp", Look(Arc::new(Lamp::default()))).build().err().unwrap();
-    assert_eq!(twice.to_string(), "provider demo: two data sources are called demo_lamp");
+    assert_eq!(twice.to_string(), "provider demo: duplicate data source name demo_lamp");
     let homeless = ProviderBuilder::new("demo").component_of("power", "demo_lamp", wired(Lamp::default()));
     let homeless = homeless.build().err().unwrap();
     assert!(matches!(homeless, BuildError::UnknownCapability { .. }), "{homeless}");
@@ -157,8 +156,8 @@ async fn f5_what_cannot_be_taken_apart_is_told_and_the_others_are_served() {
     let panics: Parts = |_| panic!("a piece is missing");
     let nests: Parts = |name| vec![(name.into(), wired(Lamp::default()).into())];
     for (parts, reason) in [
-        (panics, "it panicked while describing itself: a piece is missing"),
-        (nests, "its part demo_puzzle is a switch, which is no kind of Terraform's"),
+        (panics, "the component panicked while declaring its parts: a piece is missing"),
+        (nests, "part demo_puzzle is a composite (switch); composites cannot be nested"),
     ] {
         let puzzle = || -> Box<dyn Composite> { Box::new(Broken(parts)) };
         let refused = ProviderBuilder::new("demo").component("demo_puzzle", puzzle()).build().err().unwrap();
@@ -176,7 +175,7 @@ async fn f5_what_cannot_be_taken_apart_is_told_and_the_others_are_served() {
     }
 }
 
-/// Writes down every procedure, and answers none of those that are locked.
+/// Records every RPC and rejects the locked ones.
 struct Watch<P> {
     inner: P,
     seen: Arc<Mutex<Vec<&'static str>>>,

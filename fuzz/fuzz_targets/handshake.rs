@@ -1,4 +1,4 @@
-//! What a plugin prints first, and how a host finds one that runs already.
+//! Fuzzes plugin handshake lines and reattach configurations.
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| denobridge_properties::handshake(data));

@@ -1,4 +1,4 @@
-//! Values in JSON, of whatever type.
+//! Fuzzes the JSON value decoder.
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| denobridge_properties::json(data));

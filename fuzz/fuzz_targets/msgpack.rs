@@ -1,4 +1,4 @@
-//! Values in MessagePack, of whatever type.
+//! Fuzzes the MessagePack value decoder.
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| denobridge_properties::msgpack(data));

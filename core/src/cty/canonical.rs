@@ -1,4 +1,4 @@
-//! What the decoders share: collections in canonical form.
+//! Builds canonical collections for the decoders.
 
 use std::sync::Arc;
 
@@ -16,15 +16,14 @@ pub(super) fn set(element: &Type, mut items: Vec<Value>) -> Value {
     Value::set(element, items)
 }
 
-/// A map of decoded elements by normalised key; of entries with the same key the last one stays.
+/// A map of decoded elements by normalised key. The last duplicate key wins.
 pub(super) fn map(element: &Type, mut entries: Vec<(Arc<str>, Value)>) -> Value {
     let element = settle(element, &mut entries.iter_mut().map(|(_, value)| value));
     ValueKind::Map(element, Arc::new(entries.into_iter().collect())).into()
 }
 
-/// The element type of a collection: a dynamic one is settled by the elements if they agree, as in go-cty, where nulls
-/// and unknowns of no type of their own take that type. go-cty panics when elements disagree; here the element type stays
-/// dynamic and each element keeps its own.
+/// Infers a dynamic element type from the elements, as go-cty does. Untyped nulls and unknowns take that type. If the
+/// elements differ, go-cty panics; here the element type stays dynamic and each element keeps its own type.
 fn settle(declared: &Type, items: &mut dyn Iterator<Item = &mut Value>) -> Type {
     if !declared.has_dynamic() {
         return declared.clone();

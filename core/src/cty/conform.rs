@@ -1,4 +1,4 @@
-//! Whether a value or type has the shape a type asks for, and what to say when not.
+//! Type conformance checks and their errors.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use super::failure::Failure;
 use super::{ObjectType, Type, Value, canonical};
 
 impl Type {
-    /// Whether a value of this type is one of `wanted` without conversion: equal, or `wanted` is dynamic where they differ.
+    /// Whether this type matches `wanted` without conversion. Dynamic parts of `wanted` match anything.
     #[must_use]
     pub fn conforms_to(&self, wanted: &Type) -> bool {
         match (self, wanted) {
@@ -31,7 +31,7 @@ impl Type {
         }
     }
 
-    /// How many levels of collections and structures it nests; none for a primitive.
+    /// The nesting depth, which is 0 for a primitive.
     #[must_use]
     pub fn depth(&self) -> usize {
         match self {
@@ -43,12 +43,12 @@ impl Type {
     }
 }
 
-/// The failure of a value that is of another type than wanted. It names types, never the value.
+/// A type mismatch error. It names the types but never the value.
 pub(super) fn kind_mismatch(value: &Value, wanted: &Type) -> Failure {
     Failure::new(format!("{wanted} required, but received {}", value.ty()))
 }
 
-/// The failure of an object whose attribute names are not those of its type.
+/// The error for an object whose attribute names do not match its type.
 pub(super) fn missing_or_unsupported(attributes: &BTreeMap<Arc<str>, Value>, object: &ObjectType) -> Failure {
     match attributes.keys().find(|name| !object.attributes.contains_key(*name)) {
         Some(name) => Failure::new(format!("unsupported attribute {name:?}")),

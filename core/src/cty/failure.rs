@@ -1,13 +1,13 @@
-//! The error that walkers of this module build while they unwind.
+//! The internal error type for value traversals.
 
 use super::{Path, PathStep};
 
-/// What is wrong, with the steps to it from the innermost outwards. Nothing is recorded on the way down, so a walk that
-/// succeeds pays nothing for paths.
+/// An error with its path in reverse order. The path is built while unwinding, so successful traversals do not pay for
+/// it.
 #[derive(Debug)]
 pub(super) struct Failure {
     steps: Vec<PathStep>,
-    /// What is wrong; never quotes a value.
+    /// The error message. Never includes a value.
     pub(super) message: String,
 }
 
@@ -16,7 +16,7 @@ impl Failure {
         Self { steps: Vec::new(), message: message.into() }
     }
 
-    /// The same failure seen from one level further out.
+    /// Prepends a step to the path.
     pub(super) fn within(mut self, step: PathStep) -> Self {
         self.steps.push(step);
         self
@@ -27,7 +27,7 @@ impl Failure {
         self.within(PathStep::Index(i64::try_from(index).unwrap_or(i64::MAX)))
     }
 
-    /// Where it is, and what.
+    /// Returns the path and message.
     pub(super) fn into_parts(self) -> (Path, String) {
         (self.steps.into_iter().rev().collect(), self.message)
     }

@@ -1,7 +1,7 @@
-//! Values as JSON, directed by their type, as Terraform stores state.
+//! The type-directed JSON encoding that Terraform uses for state.
 //!
-//! The shapes are those of the wire ([`super::msgpack`]); a dynamic value is `{"value": …, "type": …}`. Unknown values have
-//! no form. Text is parsed by serde_json, whose own limit of depth is [`MAX_DEPTH`] levels of JSON.
+//! The structure matches [`super::msgpack`]. A dynamic value is `{"value": …, "type": …}`. Unknown values cannot be
+//! encoded. serde_json limits parsing to [`MAX_DEPTH`] levels of JSON.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,13 +15,13 @@ use super::value::normalize;
 use super::{Number, NumberError, ObjectType, Path, PathStep, Type, Value, ValueKind, canonical, type_json};
 use crate::limits::MAX_DEPTH;
 
-/// Why JSON is not a value of a type, or a value has no JSON form.
+/// A JSON encoding or decoding error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{}{message}", super::msgpack::at(path))]
 pub struct JsonError {
-    /// Where in the value.
+    /// The attribute path.
     pub path: Path,
-    /// What is wrong there; never quotes the value.
+    /// The error message. Never includes a value.
     pub message: String,
 }
 
@@ -32,12 +32,12 @@ impl From<Failure> for JsonError {
     }
 }
 
-/// Reads a value of type `ty` from JSON text.
+/// Decodes a value of type `ty` from JSON text.
 ///
 /// # Errors
-/// The text is not such a value, or exceeds [`crate::limits`].
+/// Fails if the input is invalid for `ty` or exceeds [`crate::limits`].
 pub fn decode(bytes: &[u8], ty: &Type) -> Result<Value, JsonError> {
-    // The parser's message says where in the text, and quotes none of it beyond a character.
+    // The parser's message has a position and quotes at most one character.
     let json: Json = serde_json::from_str(&super::utf8::repaired(bytes))
         .map_err(|error| Failure::new(format!("invalid JSON: {error}")))?;
     from_json(&json, ty)
@@ -52,15 +52,15 @@ pub fn from_json(json: &Json, ty: &Type) -> Result<Value, JsonError> {
     Ok(read(json, &ty.to_value_type(), MAX_DEPTH)?)
 }
 
-/// The JSON of a value as type `ty`, keys in order. Marks are dropped.
+/// Encodes a value as type `ty`, with sorted keys. Marks are dropped.
 ///
 /// # Errors
-/// The value does not conform to the type or is not wholly known.
+/// Fails if the value does not conform to the type or contains unknown values.
 pub fn to_json(value: &Value, ty: &Type) -> Result<Json, JsonError> {
     Ok(write(value, ty, MAX_DEPTH)?)
 }
 
-/// The type that JSON would have if nothing else is known of it: objects and tuples, as Terraform's `jsondecode`.
+/// Infers a type from JSON, using objects and tuples like Terraform's `jsondecode`.
 #[must_use]
 pub fn implied_type(json: &Json) -> Type {
     match json {
@@ -182,7 +182,7 @@ fn read_dynamic(entries: &serde_json::Map<String, Json>, depth: usize) -> Result
     }
     let ty = entries.get("type").ok_or_else(|| Failure::new("missing type in dynamically-typed value"))?;
     let value = entries.get("value").ok_or_else(|| Failure::new("missing value in dynamically-typed value"))?;
-    // Types are small; going through their text keeps a single reader of them.
+    // Types are small, so serialize them again to reuse the type parser.
     let ty =
         type_json::decode_within(ty.to_string().as_bytes(), depth).map_err(|error| Failure::new(error.to_string()))?;
     read(value, &ty.to_value_type(), depth)
@@ -230,7 +230,7 @@ fn write_number(number: &Number) -> Result<Json, Failure> {
     }
     // The text of a number is always JSON, so this cannot fail.
     let number: serde_json::Number =
-        number.to_string().parse().map_err(|_| Failure::new("the number has no JSON form"))?;
+        number.to_string().parse().map_err(|_| Failure::new("the number cannot be represented in JSON"))?;
     Ok(Json::Number(number))
 }
 

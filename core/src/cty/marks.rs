@@ -1,4 +1,4 @@
-//! Marks: facts about a value that travel with it inside the process and never reach a wire or a state file.
+//! In-process metadata on values. Marks are never sent on the wire or written to state.
 
 /// A set of marks on one value. Encoders drop them; conversions and path edits keep them.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
@@ -12,7 +12,7 @@ impl Marks {
     /// Pulumi's secret: encrypted in state and wrapped on the wire.
     pub const SECRET: Self = Self(2);
 
-    /// Both sets together.
+    /// Returns the union of both sets.
     #[must_use]
     pub const fn union(self, other: Self) -> Self {
         Self(self.0 | other.0)

@@ -1,10 +1,10 @@
-//! Numbers: exact decimals.
+//! Exact decimal numbers.
 //!
-//! go-cty holds 512-bit binary floats, which keep about 154 significant decimal digits; longer texts it rounds, and here
-//! they stay exact (up to [`MAX_NUMBER_DIGITS`]), so a number that passes through unchanged is written as it was read.
+//! go-cty uses 512-bit floats and rounds to about 154 significant digits. These numbers stay exact up to
+//! [`MAX_NUMBER_DIGITS`], so unmodified values round-trip.
 //!
-//! There is no infinity. go-cty can carry one in MessagePack, but Terraform's language cannot write it, JSON state cannot
-//! store it, and no provider can mean it; it is refused where it enters instead of failing when the state is saved.
+//! Infinity is rejected on input instead of when state is saved. go-cty can encode it in MessagePack, but neither the
+//! Terraform language nor JSON state can represent it.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -28,14 +28,14 @@ enum Repr {
     Big(Arc<BigDecimal>),
 }
 
-/// Why a text is not a number.
+/// An error from parsing a number.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum NumberError {
     /// The text is not a decimal number.
     #[error("a number is required")]
     NotANumber,
     /// Written in full the number would need more digits than [`MAX_NUMBER_DIGITS`].
-    #[error("the number needs more than {MAX_NUMBER_DIGITS} digits")]
+    #[error("the number exceeds the limit of {MAX_NUMBER_DIGITS} digits")]
     TooLong,
 }
 
@@ -59,9 +59,8 @@ impl Number {
         Ok(Self(Repr::Big(Arc::new(decimal.normalized()))))
     }
 
-    /// The number that a double was most likely written as: the shortest decimal that reads back as this double, except
-    /// that integers within 64 bits are exact. This is also how go-cty prints and compares numbers that arrive as doubles,
-    /// so that the double 0.1 equals the text "0.1". `None` for NaN and the infinities.
+    /// Converts a double to the shortest decimal that round-trips. Integers within 64 bits are exact. go-cty prints and
+    /// compares doubles the same way, so the double 0.1 equals "0.1". Returns `None` for NaN and infinities.
     #[must_use]
     pub fn from_f64(value: f64) -> Option<Self> {
         if !value.is_finite() {
@@ -75,7 +74,7 @@ impl Number {
         format!("{value:e}").parse().ok()
     }
 
-    /// The integer, if it is one and fits.
+    /// Returns the number if it is an integer in range.
     #[must_use]
     pub fn to_i64(&self) -> Option<i64> {
         match &self.0 {
@@ -89,7 +88,7 @@ impl Number {
     pub fn to_f64(&self) -> f64 {
         match &self.0 {
             Repr::Small(value) => *value as f64,
-            // The standard library's parser rounds correctly and turns what is too large into an infinity.
+            // The standard parser rounds correctly and overflows to infinity.
             Repr::Big(value) => value.to_scientific_notation().parse().unwrap_or(f64::NAN),
         }
     }
@@ -107,7 +106,8 @@ impl Number {
         (BigDecimal::try_from(double).ok()? == *decimal).then_some(double)
     }
 
-    /// The double as which MessagePack has it in Terraform's protocol; `None` for a whole number and for what no double is exactly.
+    /// The double to send in MessagePack. Returns `None` for integers and for numbers that no double represents
+    /// exactly.
     #[must_use]
     pub fn to_wire_f64(&self) -> Option<f64> {
         if self.is_integer() { None } else { self.to_f64_exact() }
@@ -143,8 +143,8 @@ impl Number {
 impl FromStr for Number {
     type Err = NumberError;
 
-    /// Decimal text with an optional sign, fraction and exponent: `-1.5e3`, `.5`, `5.`. As in go-cty there is no other
-    /// base, no separator and no space; unlike there `Inf` is refused too.
+    /// Parses a decimal with an optional sign, fraction and exponent: `-1.5e3`, `.5`, `5.`. As in go-cty, other bases,
+    /// separators and spaces are invalid. Unlike go-cty, this also rejects `Inf`.
     fn from_str(text: &str) -> Result<Self, NumberError> {
         if let Ok(small) = text.parse::<i64>() {
             return Ok(Self(Repr::Small(small)));
@@ -152,11 +152,11 @@ impl FromStr for Number {
         if !is_decimal(text) {
             return Err(NumberError::NotANumber);
         }
-        // Reading digits takes time that grows with their square, so the bound comes first.
+        // Parsing takes quadratic time, so check the length first.
         if text.len() > MAX_NUMBER_DIGITS * 2 {
             return Err(NumberError::TooLong);
         }
-        // What remains to fail is an exponent that does not even fit 64 bits.
+        // Only an exponent that overflows 64 bits can fail here.
         Self::from_decimal(BigDecimal::from_str(text).map_err(|_| NumberError::TooLong)?)
     }
 }
@@ -216,7 +216,7 @@ impl PartialOrd for Number {
 }
 
 impl std::fmt::Display for Number {
-    /// In full, without exponent: what Terraform sends for numbers that no integer or double holds.
+    /// Prints all digits without an exponent, as Terraform does for numbers that fit no integer or double.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match &self.0 {
             Repr::Small(value) => write!(f, "{value}"),

@@ -1,4 +1,4 @@
-//! Paths: where in a value something is.
+//! Attribute paths.
 
 use std::sync::Arc;
 
@@ -13,8 +13,8 @@ pub enum PathStep {
     Key(Arc<str>),
     /// An element of a list or tuple by its position.
     Index(i64),
-    /// An element of a set, by itself: sets have no other way to name one. The wire has no form for this step, so an
-    /// encoder ends the path before it.
+    /// A set element, identified by its value. The protocol cannot represent this step, so encoders truncate the path
+    /// before it.
     Element(Box<Value>),
 }
 
@@ -23,31 +23,31 @@ pub enum PathStep {
 pub struct Path(Vec<PathStep>);
 
 impl Path {
-    /// The whole value.
+    /// The empty path, which refers to the whole value.
     #[must_use]
     pub const fn root() -> Self {
         Self(Vec::new())
     }
 
-    /// This path and then an attribute.
+    /// Appends an attribute step.
     #[must_use]
     pub fn attribute(self, name: impl Into<Arc<str>>) -> Self {
         self.then(PathStep::Attribute(name.into()))
     }
 
-    /// This path and then a map key.
+    /// Appends a map key step.
     #[must_use]
     pub fn key(self, key: impl Into<Arc<str>>) -> Self {
         self.then(PathStep::Key(key.into()))
     }
 
-    /// This path and then a list or tuple position.
+    /// Appends a list or tuple index step.
     #[must_use]
     pub fn index(self, index: i64) -> Self {
         self.then(PathStep::Index(index))
     }
 
-    /// This path and then one more step.
+    /// Appends a step.
     #[must_use]
     pub fn then(mut self, step: PathStep) -> Self {
         self.0.push(step);
@@ -60,17 +60,17 @@ impl Path {
         &self.0
     }
 
-    /// Adds a step in place, for walkers that go down and up again.
+    /// Appends a step in place.
     pub fn push(&mut self, step: PathStep) {
         self.0.push(step);
     }
 
-    /// Takes the last step off, for walkers that go down and up again.
+    /// Removes the last step.
     pub fn pop(&mut self) -> Option<PathStep> {
         self.0.pop()
     }
 
-    /// Whether this is the whole value.
+    /// Whether the path is empty.
     #[must_use]
     pub fn is_root(&self) -> bool {
         self.0.is_empty()
@@ -100,7 +100,7 @@ impl FromIterator<PathStep> for Path {
 }
 
 impl std::fmt::Display for Path {
-    /// As users write it: `props.rules[0].ports["http"]`.
+    /// Uses configuration syntax: `props.rules[0].ports["http"]`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         for (position, step) in self.0.iter().enumerate() {
             match step {

@@ -1,4 +1,4 @@
-//! Refinements: what is known of a value that is not known yet.
+//! Refinements: constraints on unknown values.
 
 use std::sync::Arc;
 
@@ -8,16 +8,16 @@ use super::{Number, Type, Value};
 /// gigabytes. go-cty has no such bound.
 const LONGEST_PLACEHOLDER: u64 = 1024;
 
-/// Bounds on an unknown value. The default says nothing. A refinement in a plan must hold at apply.
+/// Constraints on an unknown value. The default has none. A refinement in a plan must hold after apply.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Refinement {
     /// The value will not be null.
     pub not_null: bool,
-    /// The text will start so.
+    /// The string will start with this prefix.
     pub string_prefix: Option<Arc<str>>,
-    /// The number will not be below this; `true` when the bound itself is possible.
+    /// The lower bound, and whether it is inclusive.
     pub number_min: Option<(Number, bool)>,
-    /// The number will not be above this; `true` when the bound itself is possible.
+    /// The upper bound, and whether it is inclusive.
     pub number_max: Option<(Number, bool)>,
     /// The collection will have at least this many elements.
     pub length_min: Option<u64>,
@@ -32,7 +32,7 @@ impl Refinement {
         Self { not_null: true, ..Self::default() }
     }
 
-    /// Whether no value at all can be meant, so that whoever wrote it made a mistake.
+    /// Whether the constraints are contradictory.
     #[must_use]
     pub fn excludes_all(&self) -> bool {
         let numbers = match (&self.number_min, &self.number_max) {
@@ -45,7 +45,7 @@ impl Refinement {
         numbers || lengths
     }
 
-    /// The parts that can be said of a value of `ty`; a lower bound of no elements says nothing.
+    /// Drops constraints that do not apply to `ty`, and a minimum length of zero.
     pub(super) fn applicable_to(self, ty: &Type) -> Self {
         let not_null = self.not_null;
         match ty {
@@ -66,7 +66,7 @@ impl Refinement {
         }
     }
 
-    /// The value that is meant when only one is left, as go-cty finds it.
+    /// Returns the only value that satisfies the constraints, if go-cty would infer one.
     pub(super) fn only_value(&self, ty: &Type) -> Option<Value> {
         if !self.not_null {
             return None;
@@ -86,7 +86,7 @@ impl Refinement {
         }
     }
 
-    /// Whether this says nothing at all.
+    /// Whether there are no constraints.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()

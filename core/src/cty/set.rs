@@ -1,17 +1,16 @@
-//! The order of set elements, which is go-cty's: a set looks the same on every wire.
+//! Orders set elements like go-cty, so that both encode a set identically.
 //!
-//! Known elements come first, then unknown ones, then null. Text is ordered by its bytes, numbers by value, `false` before
-//! `true`. Elements of other types go-cty orders by a text that it also hashes them by; [`sort_key`] writes the same text.
-//! Where go-cty's order depends on the order of insertion (equal texts: numbers that agree in their first ten digits,
-//! several unknowns) ours falls back on a total order of values, so that equal sets are always equal vectors.
+//! Known elements come first, then unknown ones, then null. Strings sort by bytes, numbers by value, and `false` before
+//! `true`. Other types sort by go-cty's hash string, which [`sort_key`] reproduces. go-cty breaks ties (numbers with
+//! the same first ten digits, several unknowns) by insertion order. This module uses a total order instead, so equal
+//! sets are always equal vectors.
 
 use std::cmp::Ordering;
 use std::fmt::Write;
 
 use super::{Number, Value, ValueKind};
 
-/// Sorted without duplicates. Elements that are not wholly known stay apart even when they look the same: they may turn
-/// out to differ.
+/// Sorts and deduplicates. Elements with unknown values are never merged, because they may turn out to differ.
 pub(super) fn canonical(mut items: Vec<Value>) -> Vec<Value> {
     if items.len() < 2 {
         return items;
@@ -127,7 +126,7 @@ fn kind_order(value: &Value) -> u8 {
     }
 }
 
-/// The text that go-cty hashes and orders an element by.
+/// The string that go-cty uses to hash and order an element.
 fn sort_key(value: &Value) -> String {
     let mut text = String::new();
     append_sort_key(value, &mut text);

@@ -1,4 +1,4 @@
-//! Types: what a value may be.
+//! Terraform types.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +19,7 @@ pub enum Type {
     List(Arc<Type>),
     /// Unordered, no duplicates, elements of one type.
     Set(Arc<Type>),
-    /// Text keys, elements of one type.
+    /// String keys, elements of one type.
     Map(Arc<Type>),
     /// Named attributes, each with its own type.
     Object(Arc<ObjectType>),
@@ -101,7 +101,7 @@ impl Type {
         }
     }
 
-    /// Whether `dynamic` occurs anywhere inside, so that the type of a value is not yet settled by it.
+    /// Whether the type contains `dynamic` at any depth.
     #[must_use]
     pub fn has_dynamic(&self) -> bool {
         match self {
@@ -124,7 +124,7 @@ impl Type {
         }
     }
 
-    /// As [`Type::without_optional`], built anew only where there is something to take out.
+    /// Like [`Type::without_optional`], but allocates only if there are optional attributes.
     pub(crate) fn to_value_type(&self) -> Cow<'_, Type> {
         if self.has_optional() { Cow::Owned(self.without_optional()) } else { Cow::Borrowed(self) }
     }
@@ -146,7 +146,7 @@ impl Type {
 }
 
 impl std::fmt::Display for Type {
-    /// As Terraform writes type constraints: `list(string)`, `object({name = string})`.
+    /// Uses Terraform's type constraint syntax: `list(string)`, `object({name = string})`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::String => f.write_str("string"),

@@ -1,7 +1,7 @@
-//! Types as JSON: `"string"`, `["list","string"]`, `["object",{"name":"string"},["name"]]`.
+//! The JSON encoding of types: `"string"`, `["list","string"]`, `["object",{"name":"string"},["name"]]`.
 //!
-//! The reader is written by hand, since each level of an object type is two levels of JSON and general parsers count
-//! those: a type is refused by the same depth here as everywhere else.
+//! Each object level takes two JSON levels, so a general parser would reach its depth limit too early. This parser
+//! applies the same limit as the other decoders.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,11 +11,11 @@ use thiserror::Error;
 use super::{ObjectType, Type, value::normalize};
 use crate::limits::MAX_DEPTH;
 
-/// Why JSON is not a type.
+/// An error from parsing a type.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("not a type: {message}")]
+#[error("invalid type: {message}")]
 pub struct TypeJsonError {
-    /// What is wrong.
+    /// The error message.
     pub message: String,
 }
 
@@ -33,12 +33,12 @@ pub fn decode(bytes: &[u8]) -> Result<Type, TypeJsonError> {
 
 /// Reads a type that nests at most `depth` levels.
 pub(super) fn decode_within(bytes: &[u8], depth: usize) -> Result<Type, TypeJsonError> {
-    let text = std::str::from_utf8(bytes).map_err(|_| failure("not UTF-8"))?;
+    let text = std::str::from_utf8(bytes).map_err(|_| failure("invalid UTF-8"))?;
     let mut reader = Reader { text, position: 0 };
     let ty = reader.read_type(depth)?;
     match reader.peek() {
         None => Ok(ty),
-        Some(_) => Err(failure("extra data after the type")),
+        Some(_) => Err(failure("unexpected trailing data after the type")),
     }
 }
 
@@ -77,7 +77,7 @@ struct Reader<'t> {
 }
 
 impl Reader<'_> {
-    /// The next byte that is no white space, not consumed.
+    /// Peeks at the next non-whitespace byte.
     fn peek(&mut self) -> Option<u8> {
         let rest = &self.text.as_bytes()[self.position..];
         let blank = rest.iter().take_while(|byte| matches!(byte, b' ' | b'\t' | b'\n' | b'\r')).count();
@@ -96,29 +96,29 @@ impl Reader<'_> {
         if self.take(byte) {
             Ok(())
         } else {
-            Err(failure(format!("'{}' expected at byte {}", char::from(byte), self.position)))
+            Err(failure(format!("expected '{}' at byte {}", char::from(byte), self.position)))
         }
     }
 
     fn read_string(&mut self) -> Result<String, TypeJsonError> {
         if self.peek() != Some(b'"') {
-            return Err(failure(format!("a name in quotes expected at byte {}", self.position)));
+            return Err(failure(format!("expected a quoted name at byte {}", self.position)));
         }
         let start = self.position;
         let bytes = self.text.as_bytes();
         let mut end = start + 1;
         loop {
             match bytes.get(end) {
-                None => return Err(failure("a name without closing quote")),
+                None => return Err(failure("unterminated string")),
                 Some(b'"') => break,
-                // Whatever is escaped, a quote above all, does not end the name.
+                // An escaped quote does not end the string.
                 Some(b'\\') => end += 2,
                 Some(_) => end += 1,
             }
         }
         self.position = end + 1;
-        let literal = self.text.get(start..self.position).ok_or_else(|| failure("a name with a broken escape"))?;
-        serde_json::from_str(literal).map_err(|_| failure(format!("an invalid name at byte {start}")))
+        let literal = self.text.get(start..self.position).ok_or_else(|| failure("invalid escape sequence"))?;
+        serde_json::from_str(literal).map_err(|_| failure(format!("invalid name at byte {start}")))
     }
 
     fn read_type(&mut self, depth: usize) -> Result<Type, TypeJsonError> {
@@ -128,7 +128,7 @@ impl Reader<'_> {
                 "number" => Ok(Type::Number),
                 "bool" => Ok(Type::Bool),
                 "dynamic" => Ok(Type::Dynamic),
-                other => Err(failure(format!("no type is named {other:?}"))),
+                other => Err(failure(format!("unknown primitive type {other:?}"))),
             };
         }
         let Some(depth) = depth.checked_sub(1) else {
@@ -142,7 +142,7 @@ impl Reader<'_> {
             "map" => Type::map(self.read_type(depth)?),
             "object" => self.read_object(depth)?,
             "tuple" => Type::tuple(self.read_elements(|reader| reader.read_type(depth))?),
-            other => return Err(failure(format!("no kind of type is named {other:?}"))),
+            other => return Err(failure(format!("unknown complex type {other:?}"))),
         };
         self.expect(b']')?;
         Ok(ty)
@@ -168,7 +168,7 @@ impl Reader<'_> {
             BTreeSet::new()
         };
         match optional.iter().find(|name| !attributes.contains_key(*name)) {
-            Some(name) => Err(failure(format!("{name:?} is optional but not an attribute"))),
+            Some(name) => Err(failure(format!("optional attribute {name:?} is not declared in the object type"))),
             None => Ok(Type::Object(Arc::new(ObjectType { attributes, optional }))),
         }
     }
@@ -240,8 +240,7 @@ fn write_separated<T>(items: impl Iterator<Item = T>, out: &mut Vec<u8>, write: 
     }
 }
 
-/// A JSON string as Go's encoder writes it, which also escapes what HTML or JavaScript would trip over: types are
-/// compared as bytes in places.
+/// Writes a string with Go's HTML-safe JSON escaping, because encoded types are sometimes compared as bytes.
 fn write_string(text: &str, out: &mut Vec<u8>) {
     let escaped = serde_json::Value::from(text).to_string();
     for character in escaped.chars() {

@@ -1,4 +1,4 @@
-//! The most general type that several types convert to, as go-cty finds it.
+//! Type unification, following go-cty.
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
@@ -7,13 +7,13 @@ use std::sync::Arc;
 use super::convert::{Mode, convertible};
 use super::{ObjectType, Type};
 
-/// Finds the type; `unsafe_conversions` allows those that may fail for some values. There is none of no types.
+/// Finds the most general common type, if any. `unsafe_conversions` allows conversions that can fail.
 #[must_use]
 pub fn unify(types: &[Type], unsafe_conversions: bool) -> Option<Type> {
     unify_in(types.iter(), if unsafe_conversions { Mode::Unsafe } else { Mode::Safe })
 }
 
-/// As [`unify`]. Repeated types are looked at once, since the time grows with the square of their number.
+/// Like [`unify`]. Deduplicates the types first, because the search takes quadratic time.
 pub(super) fn unify_in<'t>(types: impl Iterator<Item = &'t Type>, mode: Mode) -> Option<Type> {
     let mut seen = BTreeSet::new();
     let types: Vec<&Type> = types.filter(|ty| seen.insert(*ty)).collect();
@@ -26,22 +26,22 @@ pub(super) fn unify_in<'t>(types: impl Iterator<Item = &'t Type>, mode: Mode) ->
     }
 }
 
-/// What came of building a type from types of one kind.
+/// The result of unifying types of one kind.
 enum Attempt {
-    /// This is the answer, or there is none.
+    /// The final result.
     Settled(Option<Type>),
-    /// Look for the answer among the given types.
+    /// Continue searching among the given types.
     Open,
 }
 
 impl Attempt {
-    /// A type that was found is the answer; otherwise the search goes on.
+    /// Stops the search if a type was found.
     fn if_found(found: Option<Type>) -> Self {
         found.map_or(Self::Open, |ty| Self::Settled(Some(ty)))
     }
 }
 
-/// Types of one kind, or of two that often stand for each other, unify to a type that need not be among them.
+/// Types of the same or compatible kinds may unify to a new type.
 fn unify_kind(types: &[&Type], mode: Mode) -> Attempt {
     let count = |is: fn(&Type) -> bool| types.iter().filter(|ty| is(ty)).count();
     let maps = count(|ty| matches!(ty, Type::Map(_)));
@@ -51,7 +51,7 @@ fn unify_kind(types: &[&Type], mode: Mode) -> Attempt {
     let tuples = count(|ty| matches!(ty, Type::Tuple(_)));
     let dynamics = count(|ty| matches!(ty, Type::Dynamic));
     let only = |kinds: usize| kinds + dynamics == types.len();
-    // Once the dynamic ones are known, anything may come out.
+    // The result depends on the concrete types of the dynamic values.
     let or_dynamic =
         |unify: &dyn Fn() -> Option<Type>| Attempt::Settled(if dynamics > 0 { Some(Type::Dynamic) } else { unify() });
     if maps > 0 && only(maps) {
@@ -186,12 +186,12 @@ fn by_generality<'t>(types: &[&'t Type]) -> Vec<&'t Type> {
     order.into_iter().map(|index| types[index]).collect()
 }
 
-/// Which of two types is preferred as the more general one (`Less`: the left). `Equal` also where nothing can be said.
+/// Returns `Less` if the left type is more general, and `Equal` if neither is preferred.
 fn generality(left: &Type, right: &Type) -> Ordering {
     use Type::{Dynamic, List, Map, Object, Set, String, Tuple};
     match (left, right) {
         (Dynamic, Dynamic) => Ordering::Equal,
-        // Everything converts to dynamic, but the hope is that it will turn out to be the same as its neighbours.
+        // Prefer concrete types, expecting a dynamic value to match the others.
         (_, Dynamic) => Ordering::Less,
         (Dynamic, _) => Ordering::Greater,
         (String, String) => Ordering::Equal,

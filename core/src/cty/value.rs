@@ -14,12 +14,12 @@ pub struct Value {
     marks: Marks,
 }
 
-/// What a value is.
+/// The content of a value.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub enum ValueKind {
-    /// Absent, of a type.
+    /// A typed null.
     Null(Type),
-    /// Not known until apply, of a type, with what is known of it (`None`: nothing).
+    /// Unknown until apply, with a type and optional refinement.
     Unknown(Type, Option<Arc<Refinement>>),
     /// A bool.
     Bool(bool),
@@ -52,15 +52,14 @@ impl Value {
         ValueKind::Null(ty).into()
     }
 
-    /// An unknown of `ty` of which nothing is known.
+    /// An unknown of `ty` without refinements.
     #[must_use]
     pub fn unknown(ty: Type) -> Self {
         ValueKind::Unknown(ty, None).into()
     }
 
-    /// An unknown of `ty` with a refinement, of which only what can be said of `ty` is kept. When the refinement leaves
-    /// one value (a number from 5 to 5, a collection of no elements) the result is that value; a list of known length is
-    /// a list of unknown elements. Both as in go-cty, so that there is one form for each state of knowledge.
+    /// An unknown of `ty` with the refinements that apply to that type. As in go-cty, the result is canonical: if only
+    /// one value is possible, that value is returned, and a list of known length becomes a list of unknown elements.
     #[must_use]
     pub fn unknown_refined(ty: Type, refinement: Refinement) -> Self {
         let refinement = refinement.applicable_to(&ty);
@@ -73,7 +72,7 @@ impl Value {
         }
     }
 
-    /// Text, brought to normalisation form C as Terraform requires.
+    /// A string, normalised to NFC as Terraform requires.
     #[must_use]
     pub fn string(text: impl AsRef<str>) -> Self {
         let text = text.as_ref();
@@ -98,8 +97,8 @@ impl Value {
         ValueKind::List(element, Arc::new(items.into_iter().collect())).into()
     }
 
-    /// A set: sorted, duplicates dropped. Marks of elements move to the whole set, as in go-cty, since an element's
-    /// place in a set already tells what it is.
+    /// A sorted, deduplicated set. As in go-cty, element marks move to the whole set, because an element's position
+    /// reveals information about it.
     #[must_use]
     pub fn set(element: Type, items: impl IntoIterator<Item = Value>) -> Self {
         let mut marks = Marks::NONE;
@@ -133,13 +132,13 @@ impl Value {
         ValueKind::Tuple(Arc::new(items.into_iter().collect())).into()
     }
 
-    /// What the value is.
+    /// Returns the content.
     #[must_use]
     pub fn kind(&self) -> &ValueKind {
         &self.kind
     }
 
-    /// What the value is, by ownership; marks of the value itself are lost.
+    /// Unwraps the content, dropping the top-level marks.
     #[must_use]
     pub fn into_kind(self) -> ValueKind {
         self.kind
@@ -151,7 +150,7 @@ impl Value {
         self.marks
     }
 
-    /// The same value with `marks` added.
+    /// Adds `marks`.
     #[must_use]
     pub fn with_marks(mut self, marks: Marks) -> Self {
         self.marks = self.marks.union(marks);
@@ -164,7 +163,7 @@ impl Value {
         self.children().fold(self.marks, |marks, child| marks.union(child.marks_deep()))
     }
 
-    /// The same value with no mark anywhere.
+    /// Removes all marks recursively.
     #[must_use]
     pub fn without_marks_deep(self) -> Self {
         if self.marks_deep().is_empty() {
@@ -272,7 +271,7 @@ impl Value {
         }
     }
 
-    /// The same object with one attribute set; any other kind of value is returned as it is.
+    /// Sets one attribute of an object. Other values are returned unchanged.
     #[must_use]
     pub fn with_attribute(self, name: impl Into<Arc<str>>, value: Value) -> Self {
         match self.kind {
@@ -284,7 +283,7 @@ impl Value {
         }
     }
 
-    /// The direct parts of a known collection or structure, in order; nothing for every other value.
+    /// Iterates over the direct children of a known collection or structure. Other values have none.
     pub fn children(&self) -> Box<dyn Iterator<Item = &Value> + '_> {
         match &self.kind {
             ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items) => Box::new(items.iter()),
@@ -293,7 +292,7 @@ impl Value {
         }
     }
 
-    /// The part one step away, if there is one.
+    /// Returns the child at `step`, if any.
     #[must_use]
     pub fn step(&self, step: &PathStep) -> Option<&Value> {
         match (step, &self.kind) {
@@ -308,7 +307,7 @@ impl Value {
     }
 }
 
-/// Text in normalisation form C; already normal text, which is nearly all, is not copied twice.
+/// Normalises a string to NFC, avoiding an extra copy if it is already normalised.
 pub(super) fn normalize(text: &str) -> Arc<str> {
     if is_nfc(text) { Arc::from(text) } else { Arc::from(text.nfc().collect::<String>()) }
 }
@@ -322,7 +321,7 @@ fn strip_entries(entries: &BTreeMap<Arc<str>, Value>) -> BTreeMap<Arc<str>, Valu
 }
 
 impl std::fmt::Debug for Value {
-    /// For logs and test failures: compact, and a marked value never shows what it is.
+    /// A compact format for logs and test failures. Marked values are redacted.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if !self.marks.is_empty() {
             return f.write_str("(sensitive)");

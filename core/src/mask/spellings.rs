@@ -102,8 +102,8 @@ fn unicode_escaped(text: &str, is_selected: fn(char) -> bool) -> String {
     escaped
 }
 
-/// The text as Deno's `console.log` and Node's `util.inspect` write it between quotes. They choose quotes that the text
-/// does not have, so that it has some to escape only if it has all of them.
+/// Escapes a string like Deno's `console.log` and Node's `util.inspect`. They pick a quote character that the string
+/// lacks, so they escape quotes only if it contains every kind.
 fn printed(text: &str, quote: Option<char>) -> String {
     let mut printed = String::with_capacity(text.len() + 8);
     for character in text.chars() {
@@ -127,7 +127,7 @@ fn printed(text: &str, quote: Option<char>) -> String {
     printed
 }
 
-/// The text as `encodeURIComponent` or, with fewer characters that stay, a form writes it.
+/// Percent-encodes a string, leaving the characters in `stays` unescaped.
 fn percent_encoded(text: &str, stays: &[u8]) -> String {
     let mut encoded = String::with_capacity(text.len());
     for byte in text.bytes() {
@@ -157,7 +157,7 @@ mod tests {
     #[test]
     fn json_and_javascript() {
         assert_eq!(of("a\"b"), [r#"a%22b"#, r#"a\"b"#, r#"a\\"b"#, r#"a\\\"b"#]);
-        // What `JSON.stringify`, `console.log`, and either of the two do to what the first has written.
+        // The output of `JSON.stringify` and `console.log`, alone and applied to JSON.
         let all = of("q'd\"b`\\\u{1b}\u{b}");
         for spelling in [
             r#"q'd\"b`\\\u001b\u000b"#,

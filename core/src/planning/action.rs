@@ -1,14 +1,14 @@
-//! What a plan amounts to.
+//! Determines the action of a plan.
 
 use super::compare::{apply_path, certainly_equal};
 use super::rules::{Rule, Violation};
 use crate::cty::{Path, PathStep, Value};
 use crate::schema::{Attribute, AttributeType, Block, NestedBlock};
 
-/// What apply will do to a resource instance.
+/// The planned action for a resource instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Nothing.
+    /// No change.
     NoOp,
     /// Create an object.
     Create,
@@ -32,21 +32,21 @@ impl std::fmt::Display for Action {
     }
 }
 
-/// An action and what led to it.
+/// A planned action and its causes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Decision {
-    /// What apply will do.
+    /// The planned action.
     pub action: Action,
     /// Those of the provider's `requires_replace` paths that have an effect, without duplicates.
     pub requires_replace: Vec<Path>,
-    /// Paths that exist in neither state (rule R7).
+    /// Errors for paths that exist in neither state.
     pub violations: Vec<Violation>,
 }
 
-/// Decides from the states before and after, and the paths whose change the provider says needs a replacement (R7).
+/// Determines the action from the prior state, the planned state and the provider's `requires_replace` paths.
 ///
-/// Such a path counts only where its value changes, or may change since it is not known yet, or is write-only: then
-/// there is no value to compare, and the provider must be believed. On create and delete all of them are ignored.
+/// A path forces replacement only if its value changes, is unknown, or is write-only and so cannot be compared. Creates
+/// and deletes ignore all paths.
 #[must_use]
 pub fn decide_action(block: &Block, prior: &Value, planned: &Value, requires_replace: &[Path]) -> Decision {
     let certain = |action| Decision { action, requires_replace: Vec::new(), violations: Vec::new() };
@@ -68,7 +68,7 @@ pub fn decide_action(block: &Block, prior: &Value, planned: &Value, requires_rep
             (before, after) => {
                 let changes = match (&before, &after) {
                     (Some(before), Some(after)) => !certainly_equal(before, after),
-                    // Where only one of them has such a part, its absence is a null.
+                    // Treat a path that is missing on one side as null.
                     (Some(part), None) | (None, Some(part)) => !part.is_null(),
                     (None, None) => false,
                 };
@@ -90,8 +90,8 @@ pub fn decide_action(block: &Block, prior: &Value, planned: &Value, requires_rep
     Decision { action, requires_replace: effective, violations }
 }
 
-/// The attribute that a path ends in; none where it ends in a block, or inside the value of an attribute. Steps to an
-/// element are passed over: all elements have one schema.
+/// Returns the attribute at a path, or `None` if the path ends at a block or inside a value. Element steps are skipped,
+/// because all elements share a schema.
 fn attribute_at<'s>(
     attributes: &'s [Attribute],
     blocks: &'s [NestedBlock],

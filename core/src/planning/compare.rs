@@ -1,11 +1,10 @@
-//! Taking values apart and comparing them, as the rules need it.
+//! Value traversal and comparison for the planning rules.
 
 use std::sync::Arc;
 
 use crate::cty::{Path, PathStep, Type, Value, ValueKind};
 
-/// The attribute or block `name` of an object; a part of an unknown object is unknown, a part of anything else that has
-/// no such part is null.
+/// Returns an attribute or block. The result is unknown for an unknown object, and null if it is missing.
 pub(super) fn member(object: &Value, name: &str, ty: impl FnOnce() -> Type) -> Value {
     match object.kind() {
         ValueKind::Unknown(..) => Value::unknown(ty()),
@@ -52,8 +51,8 @@ fn index_step(index: usize) -> PathStep {
     PathStep::Index(i64::try_from(index).unwrap_or(i64::MAX))
 }
 
-/// Whether two values are the same in type and content, unknown parts included. Marks and refinements do not count:
-/// neither is part of what a provider promises by repeating a value.
+/// Whether two values have the same type and content, including unknowns. Marks and refinements are ignored, because
+/// providers need not preserve them.
 #[must_use]
 pub fn same_value(left: &Value, right: &Value) -> bool {
     match (left.kind(), right.kind()) {
@@ -71,7 +70,7 @@ pub fn same_value(left: &Value, right: &Value) -> bool {
                 && if left.is_wholly_known() && right.is_wholly_known() {
                     same_items(left_items, right_items)
                 } else {
-                    // Without their refinements, elements may fall together and stand in another order.
+                    // Removing refinements can merge and reorder set elements.
                     unrefined(left).into_kind() == unrefined(right).into_kind()
                 }
         }
@@ -106,7 +105,7 @@ fn unrefined(value: &Value) -> Value {
     })
 }
 
-/// The value with each unknown part replaced by null: what can be stored of an answer that should have been known.
+/// Replaces unknown values with null, so that an invalid response can still be stored.
 #[must_use]
 pub fn unknowns_as_null(value: &Value) -> Value {
     if value.is_wholly_known() {
@@ -127,7 +126,7 @@ fn map_leaves(value: &Value, change: &impl Fn(&Value) -> Value) -> Value {
     }
 }
 
-/// Where a value is unknown.
+/// Returns the paths of all unknown values.
 #[must_use]
 pub fn unknown_paths(value: &Value) -> Vec<Path> {
     fn walk(value: &Value, path: &mut Path, found: &mut Vec<Path>) {
@@ -151,8 +150,8 @@ pub(super) fn certainly_equal(left: &Value, right: &Value) -> bool {
         || (left.is_wholly_known() && right.is_wholly_known() && same_value(left, right))
 }
 
-/// The part of `value` at `path`, as Terraform applies the paths that providers send: parts of unknown values are unknown,
-/// and maps accept attribute steps as objects accept keys, since the wire does not always tell the two apart.
+/// Resolves a provider's path like Terraform. Children of unknown values are unknown. Attribute and key steps are
+/// interchangeable, because the protocol does not always distinguish them.
 pub(super) fn apply_path(value: &Value, path: &Path) -> Option<Value> {
     let mut current = value;
     for step in path.steps() {

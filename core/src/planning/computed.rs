@@ -1,4 +1,4 @@
-//! What a provider may still compute: the plan that can be made without asking it.
+//! Approximates a plan without calling the provider.
 
 use std::sync::Arc;
 
@@ -6,8 +6,7 @@ use super::compare::with_elements;
 use crate::cty::Value;
 use crate::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
 
-/// The value of a block with everything unknown that is null and that the provider may compute: for who has to plan
-/// although the provider cannot be asked.
+/// Marks every null computed attribute as unknown. Use this to plan when the provider cannot be called.
 #[must_use]
 pub fn computed_unknown(block: &Block, value: &Value) -> Value {
     if value.is_null() || !value.is_known() {

@@ -1,4 +1,4 @@
-//! From what a user wrote, loosely typed, to a configuration that fits a schema: what core's decoder does with a block.
+//! Converts loosely typed user input to a configuration, like Terraform's block decoder.
 
 use std::sync::Arc;
 
@@ -8,33 +8,32 @@ use super::empty::empty_nested_block;
 use crate::cty::{Path, PathStep, Type, Value, ValueKind, convert};
 use crate::schema::{Attribute, AttributeType, Block, NestedBlock, NestedObject, Nesting};
 
-/// One thing that is wrong with what a user wrote.
+/// An error in a configuration.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{}{message}", if path.is_root() { String::new() } else { format!("{path}: ") })]
 pub struct ConfigProblem {
-    /// Where in the configuration.
+    /// The attribute path.
     pub path: Path,
-    /// One line, as Terraform says it.
+    /// A one-line summary.
     pub summary: &'static str,
-    /// What is wrong. Never quotes a value.
+    /// The error message. Never includes a value.
     pub message: String,
 }
 
-/// Makes a configuration of `block` from a loosely typed object: converts values to the types of their attributes, fills
-/// in null for what is left out, and checks that what is required is there and that nothing else is.
+/// Converts a loosely typed object to a configuration for `block`. Converts attribute types, sets omitted attributes to
+/// null, and rejects missing required or undeclared ones.
 ///
-/// Unlike core's decoder this also refuses values for attributes that only the provider may set; for core's configurations
-/// the provider SDKs do that.
+/// It also rejects values for read-only attributes, which Terraform leaves to the provider SDKs.
 ///
 /// # Errors
-/// Everything that is wrong, in the order of the schema.
+/// Returns all problems, in schema order.
 pub fn conform_config(block: &Block, value: &Value) -> Result<Value, Vec<ConfigProblem>> {
     let mut reader = Reader { path: Path::root(), problems: Vec::new() };
     let config = reader.block(block, value);
     if reader.problems.is_empty() { Ok(config) } else { Err(reader.problems) }
 }
 
-/// Reads on after a problem, with nulls in the place of what was wrong, to find all of them in one go.
+/// Replaces invalid values with null and continues, to report all problems at once.
 struct Reader {
     path: Path,
     problems: Vec<ConfigProblem>,
@@ -57,7 +56,7 @@ impl Reader {
             return retyped(value, block.implied_type());
         }
         let Some(given) = value.as_entries() else {
-            self.problem("Unsuitable value type", format!("an object is required, but this is {}", a(&value.ty())));
+            self.problem("Unsuitable value type", format!("expected an object, found {}", a(&value.ty())));
             return Value::null(block.implied_type());
         };
         let mut content = self.attributes(&block.attributes, value);
@@ -103,7 +102,7 @@ impl Reader {
         if attribute.computed && !attribute.optional && !attribute.required {
             self.problem(
                 "Value for a read-only attribute",
-                format!("{:?} is decided by the provider and cannot be set", attribute.name),
+                format!("{:?} is computed by the provider and cannot be set", attribute.name),
             );
             return Value::null(attribute.implied_type());
         }
@@ -161,8 +160,7 @@ impl Reader {
         })
     }
 
-    /// Reads the elements of any collection that has the shape which `nesting` asks for, and puts them together again.
-    /// Where the elements may differ in type no collection can hold them, and a tuple or object does.
+    /// Converts the elements of a collection for `nesting`. Returns a tuple or object if their types may differ.
     fn collection(
         &mut self,
         nesting: Nesting,

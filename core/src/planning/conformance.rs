@@ -1,4 +1,4 @@
-//! Whether a value is of the type that its schema says.
+//! Checks that values match their schema's type.
 
 use std::sync::Arc;
 
@@ -6,13 +6,13 @@ use super::compare::elements;
 use crate::cty::{Path, PathStep, Type, Value, ValueKind};
 use crate::schema::{Block, NestedBlock, Nesting};
 
-/// One place where a value does not have the type it should have.
+/// A type mismatch at one path.
 pub(super) struct Mismatch {
     pub(super) path: Path,
     pub(super) message: String,
 }
 
-/// Everything in which `value` is not a value of `block`. Null is a value of every block.
+/// Returns all mismatches between `value` and `block`. Null matches every block.
 pub(super) fn block_mismatches(block: &Block, value: &Value) -> Vec<Mismatch> {
     let mut found = Found { path: Path::root(), mismatches: Vec::new() };
     if !value.is_null() {
@@ -21,7 +21,7 @@ pub(super) fn block_mismatches(block: &Block, value: &Value) -> Vec<Mismatch> {
     found.mismatches
 }
 
-/// Everything in which `value` is not of type `want`.
+/// Returns all mismatches between `value` and `want`.
 pub(super) fn type_mismatches(value: &Value, want: &Type) -> Vec<Mismatch> {
     let mut found = Found { path: Path::root(), mismatches: Vec::new() };
     if !value.is_null() {

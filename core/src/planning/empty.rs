@@ -1,4 +1,4 @@
-//! What a block is when the configuration says nothing: all attributes null, no nested blocks.
+//! Empty block values: null attributes and no nested blocks.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ pub fn empty_block(block: &Block) -> Value {
     Value::object(attributes.chain(blocks))
 }
 
-/// The value of a nested block that is not there at all.
+/// The value of an omitted nested block.
 pub(super) fn empty_nested_block(nested: &NestedBlock) -> Value {
     let content = nested.block.implied_type();
     match nested.nesting {
@@ -31,8 +31,7 @@ pub(super) fn empty_nested_block(nested: &NestedBlock) -> Value {
     }
 }
 
-/// The configuration as it goes to the provider: computed blocks that the configuration leaves out are null instead of
-/// empty, which is how a provider knows that it may fill them (protocol 6.11).
+/// Sets omitted computed blocks to null instead of empty, which allows the provider to set them (protocol 6.11).
 #[must_use]
 pub fn unset_computed_blocks(block: &Block, config: &Value) -> Value {
     if !has_computed_blocks(block) || config.is_null() || !config.is_known() {
@@ -57,7 +56,7 @@ pub fn unset_computed_blocks(block: &Block, config: &Value) -> Value {
 }
 
 fn type_of(value: &Value, nested: &NestedBlock) -> Type {
-    // The schema's type where it is settled; blocks with dynamic attributes are typed by their value.
+    // Use the schema's type if it is concrete. Blocks with dynamic attributes are typed by their value.
     match nested.implied_type() {
         Type::Dynamic => value.ty(),
         settled => settled,

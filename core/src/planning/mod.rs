@@ -1,15 +1,13 @@
-//! What Terraform core does around a provider's answers: the proposed new state it sends, and the rules it holds every
-//! answer to. The embedded hosts (the Pulumi door, `denobridge try`, the test kit) do the same.
+//! Terraform Core's planning logic, for the Pulumi protocol server, `denobridge try` and the test host.
 //!
-//! Everything here is a pure function of a schema and values, and none of it can panic: a value that does not conform to
-//! its schema is an input like any other, since it is what a faulty provider sends.
+//! All functions are pure and never panic, even on the nonconforming values that a buggy provider can return.
 //!
-//! - [`conform_config`]: from what a user wrote to a configuration that fits a schema.
-//! - [`unset_computed_blocks`], [`proposed_new_state`]: what a plan request carries.
-//! - [`computed_unknown`]: the plan that can be made without asking.
-//! - [`decide_action`]: what a plan amounts to.
-//! - [`rules`]: what is wrong with an answer.
-//! - [`mark_sensitive`]: what of a value must not be shown.
+//! - [`conform_config`] converts user input to a configuration.
+//! - [`unset_computed_blocks`] and [`proposed_new_state()`] prepare a plan request.
+//! - [`computed_unknown`] approximates a plan without the provider.
+//! - [`decide_action`] determines the planned action.
+//! - [`rules`] validates responses.
+//! - [`mark_sensitive`] marks the values to hide.
 
 mod action;
 mod compare;

@@ -1,26 +1,24 @@
-//! The proposed new state: the configuration merged into the prior state, which core sends with every plan request so
-//! that a provider starts from "nothing changes that nobody asked for".
+//! The proposed new state: the configuration merged into the prior state, as the starting point of every plan.
 //!
-//! The branches are those of Terraform core's `objchange.ProposedNew` (1.17), its peculiarities included: providers are
-//! written against what core really sends.
+//! The behaviour matches Terraform 1.17's `objchange.ProposedNew`, including its quirks, because providers depend on
+//! them.
 
 use super::compare::{elements, member, same_value, with_elements};
 use super::empty::empty_block;
 use crate::cty::{PathStep, Type, Value, ValueKind};
 use crate::schema::{Attribute, AttributeType, Block, NestedBlock, NestedObject, Nesting};
 
-/// Merges a configuration into a prior state, both values of `block`.
+/// Merges a configuration into a prior state. Both are values of `block`.
 ///
-/// - An attribute that the configuration sets is the configuration's, unknown included.
-/// - A computed attribute that the configuration leaves out keeps its prior value; unless it is an optional nested
-///   attribute whose prior value holds something that only a configuration can have put there: then somebody has
-///   removed it from the configuration, and it is null.
-/// - Every other attribute is null where the configuration leaves it out.
-/// - Nested blocks and nested attributes are merged one by one: lists by position, maps by key, sets with the first
-///   prior element that differs from the configured one in nothing but what the provider computed.
+/// - A configured attribute takes the configured value, even if unknown.
+/// - An omitted computed attribute keeps its prior value. The exception is an optional nested attribute whose prior
+///   value contains non-computed values: the user removed it, so it becomes null.
+/// - Any other omitted attribute is null.
+/// - Nested lists merge by index and maps by key. A set element merges with the first prior element that differs only
+///   in computed attributes.
 ///
-/// Both null gives null. A prior state of null is taken as an empty block. Computed blocks are the caller's affair
-/// ([`super::unset_computed_blocks`]). Marks of the configuration stay on what comes from it.
+/// The result is null if both inputs are null. Otherwise, a null prior state counts as an empty block. The caller
+/// handles computed blocks with [`super::unset_computed_blocks`]. Configured values keep their marks.
 #[must_use]
 pub fn proposed_new_state(block: &Block, prior: &Value, config: &Value) -> Value {
     if config.is_null() && prior.is_null() {
@@ -95,7 +93,7 @@ fn objects(nesting: Nesting, value: &Value) -> Vec<&Value> {
 }
 
 fn proposed_nested_block(nested: &NestedBlock, prior: &Value, config: &Value) -> Value {
-    // An unknown block stands for a dynamic block whose number is not known yet.
+    // An unknown block represents a dynamic block with an unknown count.
     if !config.is_known() {
         return config.clone();
     }
@@ -122,7 +120,7 @@ fn proposed_nested_attribute(nested: &NestedObject, prior: &Value, config: &Valu
     }
 }
 
-/// What the elements of a collection are made of.
+/// The schema of a collection's elements.
 #[derive(Clone, Copy)]
 enum Content<'s> {
     Block(&'s Block),
@@ -155,7 +153,7 @@ impl<'s> Content<'s> {
     }
 }
 
-/// By position. An element without a prior one is taken as it is.
+/// Merges by index. New elements are unchanged.
 fn proposed_list(content: Content<'_>, prior: &Value, config: &Value) -> Value {
     let proposed = elements(config)
         .into_iter()
@@ -168,7 +166,7 @@ fn proposed_list(content: Content<'_>, prior: &Value, config: &Value) -> Value {
     with_elements(config, proposed)
 }
 
-/// By key, in maps and in the objects that stand for maps of blocks with dynamic attributes.
+/// Merges by key. Maps of blocks with dynamic attributes are represented as objects.
 fn proposed_map(content: Content<'_>, prior: &Value, config: &Value) -> Value {
     let prior_of = |step: &PathStep, element: &Value| {
         if !prior.is_known() {
@@ -185,7 +183,7 @@ fn proposed_map(content: Content<'_>, prior: &Value, config: &Value) -> Value {
     with_elements(config, proposed)
 }
 
-/// By likeness: each prior element is used at most once, in the set's own order.
+/// Merges matching elements in set order, using each prior element at most once.
 fn proposed_set(content: Content<'_>, prior: &Value, config: &Value) -> Value {
     let mut unused: Vec<Option<&Value>> = prior.children().map(Some).collect();
     let proposed = config
@@ -204,9 +202,8 @@ fn proposed_set(content: Content<'_>, prior: &Value, config: &Value) -> Value {
     with_elements(config, proposed)
 }
 
-/// Whether `prior` can be what a provider made of `config`: equal but for computed attributes that the configuration
-/// leaves out. Only what the prior element holds is looked at. Sets inside must be equal, since there is no telling which
-/// of their elements belong together.
+/// Whether `prior` equals `config` apart from omitted computed attributes. Only values in `prior` are compared. Nested
+/// sets must be equal, because their elements cannot be correlated.
 fn may_have_become(content: Content<'_>, config: &Value, prior: &Value) -> bool {
     if same_value(config, prior) || prior.is_null() || !prior.is_known() {
         return true;

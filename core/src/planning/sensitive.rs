@@ -1,4 +1,4 @@
-//! Which parts of a value a schema calls sensitive.
+//! Marks values that a schema declares sensitive.
 
 use std::sync::Arc;
 
@@ -17,8 +17,7 @@ pub fn is_sensitive(attribute: &Attribute) -> bool {
         }
 }
 
-/// The value of a block with every part marked that its schema calls sensitive or write-only, so that nothing which
-/// shows the value shows those. Null parts are left unmarked: that nothing is there is no secret.
+/// Marks all sensitive and write-only attributes so that output hides them. Null values stay unmarked.
 #[must_use]
 pub fn mark_sensitive(block: &Block, value: &Value) -> Value {
     let value = block.attributes.iter().filter(|attribute| is_sensitive(attribute)).fold(value.clone(), mark_attribute);

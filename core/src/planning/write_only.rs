@@ -6,7 +6,7 @@ use super::compare::{elements, with_elements};
 use crate::cty::{Path, Value};
 use crate::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
 
-/// The paths of all write-only attributes that `value`, a value of `block`, has room for.
+/// Returns the paths of all write-only attributes in `value`.
 #[must_use]
 pub fn write_only_paths(block: &Block, value: &Value) -> Vec<Path> {
     let mut found = Vec::new();
@@ -52,8 +52,8 @@ fn each_object(nesting: Nesting, value: &Value, path: &mut Path, visit: &mut imp
     }
 }
 
-/// The value of a block with every write-only attribute null: what may be planned and stored of a configuration. A null
-/// that is configured stays as it is: OpenTofu refuses a plan in which it has another type.
+/// Sets all write-only attributes to null for plan and state. Existing nulls are preserved, because OpenTofu rejects a
+/// plan that changes their type.
 #[must_use]
 pub fn write_only_nulled(block: &Block, value: &Value) -> Value {
     let value = null_in_attributes(&block.attributes, value);

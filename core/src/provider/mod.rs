@@ -1,9 +1,8 @@
-//! The seam: what a provider is, whoever asks and whoever does the work.
+//! The [`Provider`] trait, which connects protocol servers to provider implementations.
 //!
-//! [`Provider`] has one method per procedure of Terraform's protocol 6.11 with that protocol's meaning. A method that a
-//! provider does not have answers [`CallError::Unimplemented`]. [`Layer`] wraps a provider in another and forwards what
-//! it does not change; [`Around`] does one thing around every procedure. All of them come from the one table below, so a
-//! procedure cannot be forgotten in any.
+//! It has one method per RPC of Terraform protocol 6.11. Methods return [`CallError::Unimplemented`] by default.
+//! [`Layer`] is middleware that overrides selected methods, and [`Around`] wraps every call. One macro generates all
+//! three from the same table, so they always cover the same RPCs.
 
 mod messages;
 pub mod reencode;
@@ -31,8 +30,8 @@ pub async fn schema_of(call: &Call, provider: &dyn Provider) -> Result<Arc<Provi
     }
 }
 
-/// The same thing around every procedure of a provider: counting, timing, a limit. What looks into requests or answers is a
-/// [`Layer`].
+/// Middleware that treats all RPCs alike, for example to count, time or limit them. Use a [`Layer`] to inspect requests
+/// or responses.
 ///
 /// ```
 /// use std::future::Future;
@@ -69,11 +68,10 @@ pub async fn schema_of(call: &Call, provider: &dyn Provider) -> Result<Arc<Provi
 /// # let _ = counted;
 /// ```
 pub trait Around: Send + Sync {
-    /// The provider inside.
+    /// The wrapped provider.
     fn inner(&self) -> &dyn Provider;
 
-    /// What happens around one call. `procedure` is one of [`PROCEDURES`]; nothing is asked before `answer` is awaited, and
-    /// nothing at all if it is dropped.
+    /// Wraps one call. `procedure` is one of [`PROCEDURES`]. The provider is called only when `answer` is awaited.
     fn around<T: Send>(
         &self,
         procedure: &'static str,
@@ -84,10 +82,10 @@ pub trait Around: Send + Sync {
 
 macro_rules! procedures {
     ($($(#[$doc:meta])* $method:ident $name:literal ($request:ident) -> $response:ident;)*) => {
-        /// A provider: the worker behind the seam, or a layer around one.
+        /// A provider with the semantics of Terraform protocol 6.
         ///
-        /// Every method returns what the provider has to say, errors included, as diagnostics inside the response; a
-        /// response can hold state *and* diagnostics. `Err` means that there was no answer at all.
+        /// Methods report errors as diagnostics in the response, which can contain both state and diagnostics. `Err`
+        /// means that there was no response.
         #[async_trait]
         pub trait Provider: Send + Sync {
             $(
@@ -99,10 +97,10 @@ macro_rules! procedures {
             )*
         }
 
-        /// A provider around a provider. Override what the layer looks at; the rest goes through untouched.
+        /// Provider middleware. Methods that are not overridden forward to the wrapped provider.
         #[async_trait]
         pub trait Layer: Send + Sync {
-            /// The provider inside.
+            /// The wrapped provider.
             fn inner(&self) -> &dyn Provider;
             $(
                 $(#[$doc])*
@@ -112,7 +110,7 @@ macro_rules! procedures {
             )*
         }
 
-        /// A [`Layer`] as the [`Provider`] that it makes.
+        /// Adapts a [`Layer`] to a [`Provider`].
         pub struct Layered<L>(pub L);
 
         #[async_trait]
@@ -127,7 +125,7 @@ macro_rules! procedures {
         /// The names of all procedures, as the protocol spells them.
         pub const PROCEDURES: &[&str] = &[$($name),*];
 
-        /// [`Around`] as the [`Provider`] that it makes.
+        /// Adapts an [`Around`] to a [`Provider`].
         pub struct Surrounded<A>(pub A);
 
         #[async_trait]
@@ -155,29 +153,29 @@ procedures! {
     get_metadata "GetMetadata" (GetMetadataRequest) -> GetMetadataResponse;
     /// The whole schema, resource identities and functions included.
     get_provider_schema "GetProviderSchema" (GetProviderSchemaRequest) -> GetProviderSchemaResponse;
-    /// Brings a stored identity to the current version.
+    /// Upgrades a stored identity to the current version.
     upgrade_resource_identity "UpgradeResourceIdentity" (UpgradeResourceIdentityRequest) -> UpgradeResourceIdentityResponse;
     /// Checks the provider's configuration; unknown values are possible.
     validate_provider_config "ValidateProviderConfig" (ValidateProviderConfigRequest) -> ValidateProviderConfigResponse;
-    /// Hands the provider its configuration.
+    /// Configures the provider.
     configure_provider "ConfigureProvider" (ConfigureProviderRequest) -> ConfigureProviderResponse;
-    /// Asks the provider to end running work soon. The caller also cancels the calls themselves.
+    /// Requests cancellation of running operations. The caller also cancels the individual calls.
     stop_provider "StopProvider" (StopProviderRequest) -> StopProviderResponse;
     /// Checks a resource's configuration. Called often: must be pure and cheap.
     validate_resource_config "ValidateResourceConfig" (ValidateResourceConfigRequest) -> ValidateResourceConfigResponse;
-    /// Brings stored state to the current version; called for every stored object, also at the same version.
+    /// Upgrades stored state. Called for every stored object, even at the current version.
     upgrade_resource_state "UpgradeResourceState" (UpgradeResourceStateRequest) -> UpgradeResourceStateResponse;
-    /// Looks at the real object. Null new state: it is gone.
+    /// Refreshes an object. A null state means that it no longer exists.
     read_resource "ReadResource" (ReadResourceRequest) -> ReadResourceResponse;
-    /// Says what apply would do.
+    /// Plans a create, update or delete.
     plan_resource_change "PlanResourceChange" (PlanResourceChangeRequest) -> PlanResourceChangeResponse;
     /// Creates (prior null), updates or deletes (planned null).
     apply_resource_change "ApplyResourceChange" (ApplyResourceChangeRequest) -> ApplyResourceChangeResponse;
-    /// Finds an existing object by id or identity.
+    /// Imports an existing object by ID or identity.
     import_resource_state "ImportResourceState" (ImportResourceStateRequest) -> ImportResourceStateResponse;
-    /// Writes configuration for an existing object.
+    /// Generates configuration for an existing object.
     generate_resource_config "GenerateResourceConfig" (GenerateResourceConfigRequest) -> GenerateResourceConfigResponse;
-    /// Takes over the state of another resource type.
+    /// Moves state from another resource type.
     move_resource_state "MoveResourceState" (MoveResourceStateRequest) -> MoveResourceStateResponse;
     /// Checks a data source's configuration.
     validate_data_resource_config "ValidateDataResourceConfig" (ValidateDataResourceConfigRequest) -> ValidateDataResourceConfigResponse;
@@ -187,7 +185,7 @@ procedures! {
     validate_ephemeral_resource_config "ValidateEphemeralResourceConfig" (ValidateEphemeralResourceConfigRequest) -> ValidateEphemeralResourceConfigResponse;
     /// Opens an ephemeral resource.
     open_ephemeral_resource "OpenEphemeralResource" (OpenEphemeralResourceRequest) -> OpenEphemeralResourceResponse;
-    /// Keeps an ephemeral resource open.
+    /// Renews an ephemeral resource.
     renew_ephemeral_resource "RenewEphemeralResource" (RenewEphemeralResourceRequest) -> RenewEphemeralResourceResponse;
     /// Closes an ephemeral resource.
     close_ephemeral_resource "CloseEphemeralResource" (CloseEphemeralResourceRequest) -> CloseEphemeralResourceResponse;
@@ -199,13 +197,13 @@ procedures! {
     list_resource "ListResource" (ListResourceRequest) -> ListResourceResponse;
     /// Checks an action's configuration.
     validate_action_config "ValidateActionConfig" (ValidateActionConfigRequest) -> ValidateActionConfigResponse;
-    /// Says whether an action could run.
+    /// Plans an action.
     plan_action "PlanAction" (PlanActionRequest) -> PlanActionResponse;
     /// Runs an action.
     invoke_action "InvokeAction" (InvokeActionRequest) -> InvokeActionResponse;
     /// Checks a state store's configuration.
     validate_state_store_config "ValidateStateStoreConfig" (ValidateStateStoreConfigRequest) -> ValidateStateStoreConfigResponse;
-    /// Hands a state store its configuration.
+    /// Configures a state store.
     configure_state_store "ConfigureStateStore" (ConfigureStateStoreRequest) -> ConfigureStateStoreResponse;
     /// Reads a state in chunks.
     read_state_bytes "ReadStateBytes" (ReadStateBytesRequest) -> ReadStateBytesResponse;

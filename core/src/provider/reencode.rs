@@ -1,8 +1,7 @@
-//! A layer for tests: every value that crosses the seam is encoded and handed on as bytes.
+//! A test layer that encodes every request and response value.
 //!
-//! A call that stays in the process hands over values as they are, marks and all, which could hide that a worker or a
-//! door relies on something that Terraform's wire does not carry. With this layer in between, nothing but the wire form
-//! gets through, in either direction.
+//! In-process calls pass values with their marks, which can hide a dependency on data that Terraform's protocol does
+//! not carry. This layer passes only the wire encoding, in both directions.
 
 use std::sync::Arc;
 
@@ -23,7 +22,7 @@ use crate::cty::Type;
 use crate::dynamic_value::DynamicValue;
 use crate::schema::ProviderSchema;
 
-/// See the module.
+/// Test middleware that passes values in their wire encoding.
 pub struct Reencode {
     inner: Arc<dyn Provider>,
 }
@@ -36,7 +35,7 @@ impl Reencode {
     }
 
     async fn schema(&self, call: &Call) -> Result<Arc<ProviderSchema>, CallError> {
-        // The question itself must not be cancelled half-way by a caller that only wants its own answer sooner.
+        // The schema request is shared, so one caller must not cancel it.
         let call = call.clone().with_cancellation(CancellationToken::new());
         Ok(self.inner.get_provider_schema(&call, GetProviderSchemaRequest::default()).await?.schema)
     }
@@ -46,13 +45,12 @@ impl Reencode {
     }
 }
 
-/// Encodes in place. A component that the schema lacks has no type to encode by: its values pass as they are and the
-/// provider answers that it does not know the component.
+/// Encodes in place. Values for undeclared components pass through, so that the provider reports the error.
 fn encode(value: &mut DynamicValue, ty: Option<&Type>) -> Result<(), CallError> {
     let (Some(ty), DynamicValue::Value(_)) = (ty, &*value) else { return Ok(()) };
     let bytes = value
         .to_msgpack(ty)
-        .map_err(|error| CallError::Internal { message: format!("a value does not fit its schema: {error}") })?;
+        .map_err(|error| CallError::Internal { message: format!("a value does not match its schema: {error}") })?;
     *value = DynamicValue::MessagePack(bytes);
     Ok(())
 }

@@ -1,18 +1,18 @@
-//! Where two recorded messages differ.
+//! Compares recorded messages.
 
 use serde_json::Value as Json;
 
 use super::placeholders::HIDDEN;
 use crate::cty::Number;
 
-/// One place where two messages are not the same.
+/// A difference between two messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// Where, as in `config.tags["a"]`; empty for the whole.
+    /// The path, such as `config.tags["a"]`. Empty for the whole message.
     pub path: String,
-    /// What is recorded there; none if nothing is.
+    /// The recorded value, if any.
     pub recorded: Option<Json>,
-    /// What is there now; none if nothing is.
+    /// The current value, if any.
     pub now: Option<Json>,
 }
 
@@ -24,8 +24,8 @@ impl std::fmt::Display for Difference {
     }
 }
 
-/// The places where two messages differ, as deep inside as can be said. Numbers are compared as numbers, and text that holds
-/// a JSON object by what it holds. What was hidden when it was recorded is the same as anything but nothing.
+/// Returns the differences at their most specific paths. Numbers are compared numerically, and strings that contain
+/// JSON objects structurally. A hidden recorded value matches any value that is present.
 #[must_use]
 pub fn differences(recorded: &Json, now: &Json) -> Vec<Difference> {
     let mut found = Vec::new();

@@ -1,7 +1,7 @@
-//! What passes both doors, as it is recorded: one JSON object a line, without secrets, such that it can be played again.
+//! The recording format for both protocols: replayable JSON Lines with secrets redacted.
 //!
-//! This is the form, and what must not be in it. Who records decides where lines go; the doors bring their messages into
-//! JSON. `docs/recording.md` describes the form for people.
+//! The protocol servers convert their messages to JSON, and the caller chooses the output. See `docs/recording.md` for
+//! the format.
 
 mod compare;
 mod placeholders;
@@ -21,24 +21,23 @@ use crate::CallError;
 use crate::cty::Value;
 pub use crate::mask::carry_marks;
 
-/// Version of the form. One that a reader does not know is refused.
+/// The format version. Readers reject unsupported versions.
 pub const FORMAT: u64 = 1;
 
-/// Fields of messages that say what a request is about. The tools show them in clear, and a recording in which they are
-/// not could not be played.
+/// Fields that identify a request's subject. Both tools show them in plaintext, and replay requires them.
 pub const STRUCTURAL: [&str; 7] = ["type_name", "action_type", "target_type_name", "urn", "type", "tok", "schema"];
 
-/// Which of the two protocols a call is of.
+/// The protocol of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Side {
-    /// The tool asks us, in Pulumi's protocol.
+    /// A Pulumi protocol call to denobridge.
     Door,
-    /// We ask the provider, in Terraform's.
+    /// A Terraform protocol call to the provider.
     Seam,
 }
 
 impl Side {
-    /// The word for it in a recording.
+    /// The name used in recordings.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -59,24 +58,24 @@ pub struct Begun {
     at: Instant,
 }
 
-/// One call with its answer.
+/// A request and its response.
 #[derive(Clone, Debug)]
 pub struct Exchange {
-    /// Of which protocol.
+    /// The protocol.
     pub side: Side,
-    /// The protocol's name of the procedure.
+    /// The RPC name.
     pub procedure: String,
-    /// The type of resource, function or other component that it is about.
+    /// The component's type name.
     pub resource: Option<String>,
-    /// The address or URN of the one resource that it is about.
+    /// The resource address or URN.
     pub subject: Option<String>,
-    /// What was asked.
+    /// The request.
     pub request: Json,
-    /// What was answered, or the error that there was instead.
+    /// The response or error.
     pub answer: Result<Json, Json>,
 }
 
-/// Makes the lines of one process. Several processes may share a file: each line names its own.
+/// Records the calls of one process. Each line names its process, so several processes can share a file.
 pub struct Recorder {
     process: String,
     began: Instant,
@@ -92,8 +91,8 @@ impl std::fmt::Debug for Recorder {
 }
 
 impl Recorder {
-    /// A recorder for the process of that name, which must be its own in the file. `write` gets whole lines, each with its
-    /// end, and must keep them whole.
+    /// Creates a recorder. `process` must be unique in the file. `write` receives newline-terminated lines and must
+    /// write each one atomically.
     #[must_use]
     pub fn new(process: String, write: impl Fn(&str) + Send + Sync + 'static) -> Self {
         Self {
@@ -105,19 +104,19 @@ impl Recorder {
         }
     }
 
-    /// What stands for the secrets.
+    /// The placeholders for secrets.
     #[must_use]
     pub fn placeholders(&self) -> &Placeholders {
         &self.placeholders
     }
 
-    /// Notes that a call begins. The numbers tell in which order calls began, and with the times which of them overlapped.
+    /// Starts a call. Sequence numbers and timestamps record the order and overlap of calls.
     pub fn begin(&self) -> Begun {
         Begun { number: self.calls.fetch_add(1, Ordering::Relaxed), at: Instant::now() }
     }
 
-    /// Records a call that has ended. Whatever in it is a secret by its place must have been told to
-    /// [`Self::placeholders`] before; other places where the same text stands are looked for here.
+    /// Records a finished call. Register its sensitive values with [`Self::placeholders`] first. This method redacts
+    /// other copies of them.
     pub fn end(&self, begun: Begun, exchange: Exchange) {
         let mut line = self.line(exchange.side.name());
         line.insert("call".to_owned(), begun.number.into());
@@ -140,7 +139,7 @@ impl Recorder {
         self.put(line);
     }
 
-    /// Records what is no call, such as which package is served.
+    /// Records metadata, such as the package being served.
     pub fn note(&self, kind: &str, facts: Map<String, Json>) {
         let mut line = self.line(kind);
         let mut facts = Json::Object(facts);
@@ -171,7 +170,7 @@ impl Recorder {
     }
 }
 
-/// A call error as it is recorded.
+/// Serializes a call error.
 #[must_use]
 pub fn error_to_json(error: &CallError) -> Json {
     let (kind, facts): (_, &[(&str, &str)]) = match error {
@@ -185,7 +184,7 @@ pub fn error_to_json(error: &CallError) -> Json {
     Json::Object([("kind".to_owned(), Json::from(kind))].into_iter().chain(facts).collect())
 }
 
-/// The call error that was recorded.
+/// Deserializes a call error.
 #[must_use]
 pub fn error_from_json(json: &Json) -> CallError {
     let text = |name: &str| json[name].as_str().unwrap_or_default().to_owned();

@@ -1,7 +1,7 @@
-//! What stands for secrets in a recording.
+//! Placeholders for secrets in recordings.
 //!
-//! The same secret has the same placeholder wherever it stands, so that a recording can be played, and a placeholder tells
-//! nothing of its secret: it only says in which order they were found. Placeholders have the type of what they stand for.
+//! Equal secrets get equal placeholders of the same type, so recordings can be replayed. A placeholder reveals only the
+//! order in which its secret was first seen.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -16,16 +16,16 @@ use super::substitution::{PREFIX, Substitutions, placeholder_length};
 use crate::cty::{Number, Type, Value};
 use crate::mask::rules::{self, SHORTEST_IN_WORD, is_long};
 
-/// Placeholders of numbers count from here: integers that every number type holds, and that rarely mean anything.
+/// The first numeric placeholder. It fits every number type and is unlikely to occur in real data.
 const FIRST_NUMBER: u64 = 900_000_001;
 
-/// Members that say what kind of value an object is, and hold none. The last is Pulumi's signature of special objects.
+/// Fields that contain type tags rather than data. The last is Pulumi's signature key.
 const OF_THE_FORM: [&str; 3] = ["$unknown", "$type", "4dabf18193072939515e22adb298388d"];
 
-/// The member of the object that stands for what is hidden: `{"$hidden": true}`.
+/// The key that marks a hidden value: `{"$hidden": true}`.
 pub(super) const HIDDEN: &str = "$hidden";
 
-/// The secrets of a process and what stands for them.
+/// Maps the secrets of a process to placeholders.
 #[derive(Default)]
 pub struct Placeholders(Mutex<Known>);
 
@@ -43,24 +43,24 @@ struct Known {
     attribute_names: HashSet<Arc<str>>,
     /// Keys of maps, which are data even if they look like attribute names.
     map_keys: HashSet<Arc<str>>,
-    /// What stands for numbers, and for the doubles that are nearest to them.
+    /// Placeholders for numbers and their nearest doubles.
     numbers: HashMap<Number, u64>,
-    /// How many placeholders of numbers there are.
+    /// The number of numeric placeholders.
     number_count: u64,
-    /// Hashes of the texts that were recorded as they are, but for secrets in them. Where two have the same hash, a part of a
-    /// secret whole is hidden without being looked for elsewhere.
+    /// Hashes of strings recorded in plaintext. After a collision, part of a secret value is hidden in place but not
+    /// redacted elsewhere.
     clear: HashSet<u64>,
-    /// Which of the two stands for false: the first secret that is a bool does.
+    /// The first secret boolean, whose placeholder is `false`.
     first_bool: Option<bool>,
 }
 
 impl Placeholders {
-    /// The placeholder of a text, which is a secret from now on. Nothing is the placeholder of nothing.
+    /// Registers a secret string and returns its placeholder. The empty string maps to itself.
     pub fn text(&self, secret: &str) -> String {
         self.known().secret_text(secret)
     }
 
-    /// The placeholder of bytes that are a secret as a whole.
+    /// Registers secret bytes and returns their placeholder.
     pub fn bytes(&self, secret: &[u8]) -> String {
         match std::str::from_utf8(secret) {
             Ok(text) => self.text(text),
@@ -68,13 +68,13 @@ impl Placeholders {
         }
     }
 
-    /// Replaces everything in `json` that could tell something: it is all one secret.
+    /// Treats all of `json` as secret and replaces its contents.
     pub fn replace(&self, json: &mut Json) {
         self.known().replace(json);
     }
 
-    /// Replaces the secrets that are known, wherever else they stand: also as a part of longer texts, inside of JSON text
-    /// and in base64. Members of these names are left as they are, at the top.
+    /// Replaces copies of known secrets, including substrings, embedded JSON and base64. Skips the top-level fields in
+    /// `except`.
     pub fn mask(&self, json: &mut Json, except: &[&str]) {
         let mut known = self.known();
         let short = known.all_short();
@@ -101,9 +101,9 @@ impl Placeholders {
         self.known().classify_keys(value, ty);
     }
 
-    /// Replaces a part of an answer that is called secret as a whole because something in it is. What is known to be secret
-    /// has its placeholder, and a text that was never recorded in clear gets one. Of the rest nobody can say whether it is
-    /// the secret or stands beside it: it is [`HIDDEN`] here, and as it is elsewhere.
+    /// Redacts a response value that is secret because it contains a secret. Known secrets, and strings never recorded
+    /// in plaintext, get placeholders. The rest may or may not be secret, so it becomes `{"$hidden": true}` here and is
+    /// not redacted elsewhere.
     pub fn hide_part(&self, json: &mut Json) {
         let mut known = self.known();
         match json {
@@ -115,7 +115,7 @@ impl Placeholders {
         }
     }
 
-    /// A text without the secrets that are known.
+    /// Redacts known secrets from a string.
     #[must_use]
     pub fn masked(&self, text: &str) -> String {
         let known = self.known();
@@ -123,7 +123,7 @@ impl Placeholders {
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
-        // Whatever has panicked, the maps are whole.
+        // The maps remain consistent after a panic.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -165,7 +165,7 @@ impl Known {
         }
     }
 
-    /// The placeholder of JSON text is JSON with placeholders in it: whoever gets it may read what is in it.
+    /// Replaces the values inside a JSON string, so that consumers can still parse it.
     fn json_text(&mut self, secret: &str) -> Option<String> {
         let mut json = rules::document(secret)?;
         self.replace(&mut json);
@@ -190,14 +190,14 @@ impl Known {
         }
     }
 
-    /// The placeholder of a text, and those of the pieces by which messages quote it.
+    /// Registers placeholders for a string and for the fragments that messages may quote.
     fn secret_text(&mut self, secret: &str) -> String {
         let placeholder = self.text(secret);
         rules::pieces(secret).for_each(|piece| drop(self.text(piece)));
         placeholder
     }
 
-    /// What is no text stands in texts in base64 only.
+    /// Binary data can appear in strings only as base64.
     fn bytes(&mut self, secret: &[u8]) -> String {
         let encoded = STANDARD.encode(secret);
         let placeholder = self.texts.get(&encoded).cloned().unwrap_or_else(|| self.next_placeholder());
@@ -219,7 +219,7 @@ impl Known {
         if let Some(placeholder) = self.numbers.get(&secret) {
             return *placeholder;
         }
-        // Pulumi has doubles where providers have all digits: both are the same secret.
+        // Pulumi rounds numbers to doubles, so treat both as the same secret.
         let double = Number::from_f64(secret.to_f64());
         let known = double.as_ref().and_then(|double| self.numbers.get(double)).copied();
         let placeholder = known.unwrap_or(next);
@@ -337,8 +337,7 @@ impl Known {
     }
 }
 
-/// Whether a text is a number that stands in too many other places by chance, such as the version of a schema, to be looked
-/// for there.
+/// Whether a string is a short number, such as a schema version, that is too common to redact elsewhere.
 fn is_short_number(text: &str) -> bool {
     text.len() < SHORTEST_IN_WORD && text.parse::<Number>().is_ok()
 }

@@ -1,12 +1,12 @@
-//! Values as they are recorded: JSON that people can read, with what JSON cannot say as objects of members that begin with
-//! `$`. Members of values that begin with `$` have another one before it.
+//! The readable JSON encoding of recorded values. Special values use keys that start with `$`. Data keys that start
+//! with `$` are escaped with a second `$`.
 //!
-//! | value | JSON |
+//! | Value | JSON |
 //! |---|---|
 //! | unknown | `{"$unknown": true}` |
-//! | unknown, but something is known of it | `{"$unknown": "…"}`: its MessagePack in base64 |
-//! | of a type that only the value tells | `{"$type": "string", "$value": …}`, the type as Terraform writes it |
-//! | number | a number with all its digits |
+//! | refined unknown | `{"$unknown": "…"}`, with base64-encoded MessagePack |
+//! | dynamic | `{"$type": "string", "$value": …}`, with Terraform's type encoding |
+//! | number | a number with full precision |
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use super::Placeholders;
 use crate::cty::{self, Type, Value, ValueKind, type_json};
 use crate::limits::MAX_DEPTH;
 
-/// The value as it is recorded, as type `ty`. Where it has a mark, placeholders stand for all of it.
+/// Encodes a value as type `ty`, replacing marked values with placeholders.
 #[must_use]
 pub fn to_json(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
     placeholders.classify_keys(value, ty);
@@ -70,16 +70,16 @@ fn unmasked(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
     }
 }
 
-/// The value of type `ty` that was recorded.
+/// Decodes a recorded value of type `ty`.
 ///
 /// # Errors
-/// The JSON is no such value; says where.
+/// Fails if the JSON does not match the type. The error includes the path.
 pub fn from_json(json: &Json, ty: &Type) -> Result<Value, String> {
     read(json, ty, MAX_DEPTH)
 }
 
 fn read(json: &Json, ty: &Type, depth: usize) -> Result<Value, String> {
-    let depth = depth.checked_sub(1).ok_or("it is nested too deeply")?;
+    let depth = depth.checked_sub(1).ok_or("the value is nested too deeply")?;
     let each = |items: &[Json], element: &Type| -> Result<Vec<Value>, String> {
         let item = |(index, item)| read(item, element, depth).map_err(|error| format!("[{index}]: {error}"));
         items.iter().enumerate().map(item).collect()
@@ -107,7 +107,7 @@ fn read(json: &Json, ty: &Type, depth: usize) -> Result<Value, String> {
         (Type::Bool | Type::Number | Type::String, Json::Bool(_) | Json::Number(_) | Json::String(_)) => {
             cty::json::from_json(json, ty).map_err(|error| error.to_string())
         }
-        _ => Err(format!("this is no value of type {ty}")),
+        _ => Err(format!("expected a value of type {ty}")),
     }
 }
 

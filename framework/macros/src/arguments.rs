@@ -1,11 +1,11 @@
-//! What is written in the parentheses of the attributes that register a component.
+//! Parses the arguments of the component attribute macros.
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
 use syn::parse::Parser;
 use syn::{Error, Expr, LitStr, Result};
 
-/// Everything that such an attribute may say.
+/// The arguments of a component attribute.
 #[derive(Default)]
 pub struct Arguments {
     pub name: Option<LitStr>,
@@ -27,7 +27,11 @@ impl Arguments {
                 "capability" => arguments.capability = Some(meta.value()?.parse()?),
                 "summary" => arguments.summary = Some(meta.value()?.parse()?),
                 "deprecated" => arguments.deprecated = Some(meta.value()?.parse()?),
-                _ => return Err(meta.error("unknown word; see the documentation of the attribute")),
+                _ => {
+                    return Err(
+                        meta.error("unknown argument; expected `name`, `new`, `capability`, `summary` or `deprecated`")
+                    );
+                }
             }
             arguments.words.push(meta.path.clone());
             Ok(())
@@ -36,15 +40,17 @@ impl Arguments {
         Ok(arguments)
     }
 
-    /// Refuses words that mean nothing to this kind of component.
+    /// Rejects arguments that this component kind does not support.
     pub fn only(&self, allowed: &[&str]) -> Result<()> {
         match self.words.iter().find(|word| !allowed.iter().any(|allowed| word.is_ident(allowed))) {
-            Some(word) => Err(Error::new_spanned(word, format!("here, only {} mean something", allowed.join(", ")))),
+            Some(word) => {
+                Err(Error::new_spanned(word, format!("unsupported argument; expected one of: {}", allowed.join(", "))))
+            }
             None => Ok(()),
         }
     }
 
-    /// What makes the component known to discovery. `make` is an expression of type `Result<Component, String>`.
+    /// Generates the discovery marker. `make` is an expression of type `Result<Component, String>`.
     pub fn marker(&self, kind: &str, name: &str, make: &TokenStream) -> TokenStream {
         let kind = format_ident!("{kind}");
         let capability = self.capability.iter().map(|capability| quote!(.of_capability(#capability)));

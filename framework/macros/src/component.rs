@@ -1,4 +1,4 @@
-//! What can be told from the `impl` of a component's trait, and how discovery finds the component.
+//! Completes a component's trait `impl` and registers it for discovery.
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
@@ -6,22 +6,22 @@ use syn::{Error, ImplItem, ItemImpl, Result, parse_quote};
 
 use crate::arguments::Arguments;
 
-/// A kind of component that is an `impl` of a trait.
+/// A component kind that is defined by a trait `impl`.
 pub struct Kind {
-    /// The trait, which is also what the kind is called in the hub.
+    /// The name of the trait and of the `ComponentKind` variant.
     pub of_trait: &'static str,
     /// The constructor of `hub::Component`.
     pub make: &'static str,
-    /// Associated types that are `()` where they are left out.
+    /// Associated types that default to `()`.
     pub nothing_unless_written: &'static [&'static str],
-    /// Constants that say whether a method is written.
+    /// Constants that record whether a method is implemented.
     pub written: &'static [(&'static str, &'static str)],
-    /// Whether the provider is given a value, rather than the type, which makes its values itself.
+    /// Whether the component is registered as a value rather than as a type.
     pub is_value: bool,
 }
 
 impl Kind {
-    /// A kind of which nothing can be filled in.
+    /// A kind with no inferred items.
     pub const fn plain(of_trait: &'static str, make: &'static str) -> Self {
         Self { of_trait, make, nothing_unless_written: &[], written: &[], is_value: true }
     }
@@ -31,7 +31,7 @@ pub fn expand(kind: &Kind, arguments: &Arguments, mut item: ItemImpl) -> Result<
     arguments.only(if kind.is_value { &["name", "new", "capability"] } else { &["name", "capability"] })?;
     let of_trait = item.trait_.as_ref().and_then(|(_, path, _)| path.segments.last());
     if of_trait.is_none_or(|segment| segment.ident != kind.of_trait) {
-        let message = format!("this attribute goes on an `impl {} for …`", kind.of_trait);
+        let message = format!("this attribute must be applied to an `impl {} for …` block", kind.of_trait);
         return Err(Error::new_spanned(&item.self_ty, message));
     }
     fill_in(kind, &mut item);
@@ -66,7 +66,7 @@ fn marker(kind: &Kind, arguments: &Arguments, item: &ItemImpl) -> Result<TokenSt
         if arguments.new.is_some() || arguments.capability.is_some() {
             return Err(Error::new_spanned(
                 ty,
-                "without a name the component is not found, so nothing else means anything",
+                "`new` and `capability` require `name`, because only named components are discovered",
             ));
         }
         return Ok(TokenStream::new());

@@ -1,11 +1,11 @@
-//! What `#[tf(…)]` says.
+//! Parses `#[tf(…)]` options.
 
 use proc_macro2::{Span, TokenStream};
 use quote::quote;
 use syn::meta::ParseNestedMeta;
 use syn::{Attribute, Error, Expr, ExprArray, ExprLit, Lit, LitInt, LitStr, Meta, Path, Result};
 
-/// A description and how it is written.
+/// A description and its format.
 #[derive(Default)]
 pub struct Description {
     pub text: String,
@@ -13,7 +13,7 @@ pub struct Description {
 }
 
 impl Description {
-    /// The method of a definition that sets it; nothing when there is no text.
+    /// Generates the builder call that sets the description, unless it is empty.
     pub fn call(&self) -> TokenStream {
         let text = &self.text;
         match (text.is_empty(), self.markdown) {
@@ -24,7 +24,7 @@ impl Description {
     }
 }
 
-/// The names of the ways to nest.
+/// Nesting modes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Nesting {
     List,
@@ -56,7 +56,7 @@ impl Nesting {
     }
 }
 
-/// Everything that a field's attributes say.
+/// The options of a field.
 #[derive(Default)]
 pub struct Options {
     pub name: Option<String>,
@@ -79,7 +79,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// Reads the attributes of a field or, with fewer words, of the struct.
+    /// Parses the options of a field, or the subset that structs support.
     pub fn read(attributes: &[Attribute], of_struct: bool) -> Result<Self> {
         let mut options = Self { description: documentation(attributes), ..Self::default() };
         for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("tf")) {
@@ -95,7 +95,7 @@ impl Options {
             "computed" => self.computed = true,
             "description" => self.description = Description { text: text(meta)?.value(), markdown: false },
             "deprecated" => self.deprecated = Some(text(meta)?.value()),
-            _ => return Err(meta.error("a model knows only computed, description and deprecated")),
+            _ => return Err(meta.error("unknown struct option; expected `computed`, `description` or `deprecated`")),
         }
         Ok(())
     }
@@ -119,45 +119,43 @@ impl Options {
             "name" => self.name = Some(text(meta)?.value()),
             "description" => self.description = Description { text: text(meta)?.value(), markdown: false },
             "deprecated" => self.deprecated = Some(text(meta)?.value()),
-            _ => return Err(meta.error("unknown word; see the documentation of the derive")),
+            _ => return Err(meta.error("unknown field option; see the documentation of `#[derive(Model)]`")),
         }
         Ok(())
     }
 
-    /// What contradicts itself, told where it is written rather than when the provider starts.
+    /// Rejects conflicting options at compile time instead of at provider startup.
     pub fn refuse_contradictions(&self, span: Span) -> Result<()> {
         let refuse = |message: &str| Err(Error::new(span, message));
         if self.blocks.is_some() {
             let flags = [self.required, self.optional, self.keep, self.replace, self.sensitive, self.write_only];
             if flags.contains(&true) || self.default.is_some() || self.one_of.is_some() || self.nested.is_some() {
-                return refuse("blocks have no flags of attributes; use min and max to require them");
+                return refuse("attribute options cannot be used with `blocks`; use `min` and `max` to require blocks");
             }
             return Ok(());
         }
         if self.min.is_some() || self.max.is_some() {
-            return refuse("only blocks have min and max");
+            return refuse("`min` and `max` can only be used with `blocks`");
         }
         if self.required && self.computed {
-            return refuse("it cannot be both required and computed: the configuration decides, or the provider does");
+            return refuse("an attribute cannot be both `required` and `computed`");
         }
         if self.write_only && self.computed {
-            return refuse("it cannot be both write_only and computed: nothing of it may be stored");
+            return refuse("an attribute cannot be both `write_only` and `computed`");
         }
         if self.default.is_some() {
             if self.required {
-                return refuse("it is required, so its default would never be used");
+                return refuse("a `required` attribute cannot have a default");
             }
             if self.write_only {
-                return refuse("it is write_only, and a default would be planned and stored");
+                return refuse("a `write_only` attribute cannot have a default, because defaults are stored in state");
             }
             if self.computed && !self.optional {
-                return refuse(
-                    "it is computed only, so there is no configuration for which its default could stand in",
-                );
+                return refuse("a `computed` attribute cannot have a default unless it is also `optional`");
             }
         }
         if self.keep && !self.computed {
-            return refuse("only what is computed can keep its state");
+            return refuse("`keep` requires `computed`");
         }
         Ok(())
     }
@@ -181,7 +179,7 @@ fn text(meta: &ParseNestedMeta<'_>) -> Result<LitStr> {
     meta.value()?.parse()
 }
 
-/// The documentation comment, without the space that each line begins with.
+/// Returns the doc comment without the leading space of each line.
 pub fn documentation(attributes: &[Attribute]) -> Description {
     let lines: Vec<String> = attributes
         .iter()

@@ -1,4 +1,4 @@
-//! A function of a provider out of a Rust function.
+//! Generates a provider function from a Rust function.
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
@@ -11,13 +11,13 @@ use crate::field::documentation;
 
 /// How a parameter takes its argument.
 enum Way {
-    /// `context: &Context`, which is no parameter of the function that users see.
+    /// `context: &Context`, which is not part of the Terraform signature.
     Context,
     /// By value.
     Value(Box<Type>),
     /// `&str`, or a reference to anything else.
     Reference(Box<Type>),
-    /// `&[T]` at the end: all further arguments.
+    /// A trailing `&[T]`: the variadic parameter.
     Rest(Box<Type>),
 }
 
@@ -31,10 +31,7 @@ struct Parameter {
 pub fn expand(arguments: &Arguments, mut function: ItemFn) -> Result<TokenStream> {
     arguments.only(&["name", "summary", "deprecated", "capability"])?;
     if let Some(parameter) = function.sig.generics.params.first() {
-        return Err(Error::new(
-            parameter.span(),
-            "a function of a provider has one signature, so it cannot have parameters",
-        ));
+        return Err(Error::new(parameter.span(), "provider functions cannot be generic"));
     }
     let parameters = parameters(&mut function)?;
     let ident = &function.sig.ident;
@@ -42,7 +39,7 @@ pub fn expand(arguments: &Arguments, mut function: ItemFn) -> Result<TokenStream
     let signature = signature(arguments, &function, &parameters);
     let body = body(&function, &parameters);
     let visibility = &function.vis;
-    let documentation = format!("The function `{name}` of a provider, for `add_function`.");
+    let documentation = format!("The provider function `{name}`. Pass this type to `add_function`.");
     let marker = arguments.marker(
         "Function",
         &name,
@@ -80,26 +77,31 @@ pub fn expand(arguments: &Arguments, mut function: ItemFn) -> Result<TokenStream
     })
 }
 
-/// What the parameters are. Takes their documentation away, which the compiler does not allow there.
+/// Parses the parameters and strips their doc comments, which rustc does not allow there.
 fn parameters(function: &mut ItemFn) -> Result<Vec<Parameter>> {
     let last = function.sig.inputs.len().saturating_sub(1);
     let mut read = Vec::new();
     for (position, input) in function.sig.inputs.iter_mut().enumerate() {
         let FnArg::Typed(PatType { attrs, pat, ty, .. }) = input else {
-            return Err(Error::new(input.span(), "a function of a provider has no `self`"));
+            return Err(Error::new(input.span(), "provider functions cannot take `self`"));
         };
         let way = way(ty, position == last);
         if matches!(way, Way::Context) && position > 0 {
-            return Err(Error::new(ty.span(), "the context comes first"));
+            return Err(Error::new(ty.span(), "`&Context` must be the first parameter"));
         }
         let description = documentation(attrs).text;
         attrs.retain(|attribute| !attribute.path().is_ident("doc"));
         let ident = match &**pat {
             Pat::Ident(pattern) => pattern.ident.unraw(),
             Pat::Wild(_) if matches!(way, Way::Context) => format_ident!("context"),
-            _ => return Err(Error::new(pat.span(), "a parameter needs a name, which users see")),
+            _ => {
+                return Err(Error::new(
+                    pat.span(),
+                    "provider function parameters must be named; patterns are not supported",
+                ));
+            }
         };
-        // An underscore says that the body does not use it; users see the name without.
+        // A leading underscore only marks the parameter as unused, so hide it from users.
         let name = ident.to_string().trim_start_matches('_').to_owned();
         read.push(Parameter { ident, name, description, way });
     }
@@ -162,7 +164,7 @@ fn signature(arguments: &Arguments, function: &ItemFn, parameters: &[Parameter])
     }
 }
 
-/// The `Result` that the function returns, or that stands for what it returns.
+/// The function's return type, wrapped in `Result` if necessary.
 fn returned(output: &ReturnType) -> TokenStream {
     match output {
         ReturnType::Type(_, ty) if is_result(ty) => quote!(#ty),
@@ -209,7 +211,7 @@ fn body(function: &ItemFn, parameters: &[Parameter]) -> TokenStream {
     }
 }
 
-/// A name for the argument that nothing in the body hides.
+/// A local variable name that cannot be shadowed.
 fn local(parameter: &Parameter) -> Ident {
     format_ident!("argument_{}", parameter.ident)
 }

@@ -1,4 +1,5 @@
-//! Derives and attributes of the provider framework. Use them through `denobridge_framework`, which the code they make refers to.
+//! Derive and attribute macros for the provider framework. Use the re-exports in `denobridge_framework`, because the
+//! generated code refers to that crate.
 
 mod arguments;
 mod component;
@@ -12,27 +13,27 @@ use syn::{DeriveInput, ItemFn, ItemImpl, parse_macro_input};
 use arguments::Arguments;
 use component::Kind;
 
-/// Makes a struct a model: the schema of a component, or of a block or nested attribute in one, and the reading and writing
-/// of its values. Documentation comments become descriptions (Markdown).
+/// Derives a schema and value conversions for a struct. The struct can describe a component, a nested block or a nested
+/// attribute. Doc comments become Markdown descriptions.
 ///
-/// On fields, `#[tf(…)]` with any of
+/// Fields accept these options in `#[tf(…)]`:
 ///
-/// | | |
+/// | Option | Effect |
 /// |---|---|
-/// | `required`, `optional`, `computed` | who sets it; none of them means optional |
-/// | `default = …` | what is planned when the configuration says nothing; makes it optional and computed |
-/// | `keep` | computed, and once known it stays known in plans |
-/// | `replace` | a change replaces the object |
-/// | `sensitive`, `write_only` | never shown; never stored |
-/// | `check = "function"` | `fn(&T) -> Result<(), impl Display>`; may be given more than once. The message completes the sentence "*name* …" and must not quote a secret |
-/// | `one_of = […]` | the only values allowed |
-/// | `blocks = "list"` | nested blocks instead of an attribute: `list`, `set`, `map`, `single` or `group`, with `min` and `max` |
-/// | `nested = "set"` | how models are nested where the Rust type does not say it: `list`, `set`, or `object` for a plain object type |
-/// | `name = "…"` | the attribute's name where it is not the field's |
-/// | `description = "…"` | a description in plain text |
-/// | `deprecated = "…"` | that it should not be used, and what to use instead |
+/// | `required`, `optional`, `computed` | Whether the configuration or the provider sets the value. Defaults to optional. |
+/// | `default = …` | Planned when the configuration omits the attribute. Implies optional and computed. |
+/// | `keep` | Plans the prior value of a computed attribute instead of an unknown value. |
+/// | `replace` | Changing the value forces replacement. |
+/// | `sensitive`, `write_only` | Hides the value in output, or omits it from plan and state, respectively. |
+/// | `check = "function"` | A repeatable validator, `fn(&T) -> Result<(), impl Display>`. The message follows the attribute name and must not contain secrets. |
+/// | `one_of = […]` | Restricts the allowed values. |
+/// | `blocks = "list"` | Declares nested blocks: `list`, `set`, `map`, `single` or `group`. `min` and `max` limit their count. |
+/// | `nested = "set"` | Overrides the nesting mode: `list`, `set`, or `object` for a plain object type. |
+/// | `name = "…"` | Overrides the attribute name. |
+/// | `description = "…"` | Sets a plain-text description. |
+/// | `deprecated = "…"` | Deprecates the attribute with this message. |
 ///
-/// On the struct, `deprecated = "…"`, `description = "…"` and, for blocks that the provider may fill, `computed`.
+/// The struct accepts `deprecated = "…"`, `description = "…"` and, for blocks that the provider may set, `computed`.
 #[proc_macro_derive(Model, attributes(tf))]
 pub fn model(input: TokenStream) -> TokenStream {
     model::expand(&parse_macro_input!(input as DeriveInput)).unwrap_or_else(syn::Error::into_compile_error).into()
@@ -46,11 +47,12 @@ fn component(kind: &Kind, arguments: TokenStream, item: TokenStream) -> TokenStr
         .into()
 }
 
-/// On an `impl Resource`: fills in what can be told from it. `UPDATES` and `GENERATES_CONFIG` are whether it has an `update`
-/// and a `generate_config`; `Private` and `Identity`, where they are left out, are `()`.
+/// Completes an `impl Resource`. Sets `UPDATES` and `GENERATES_CONFIG` according to whether `update` and
+/// `generate_config` are implemented. `Private` and `Identity` default to `()`.
 ///
-/// With `name = "…"`, Terraform's name for it, `ProviderBuilder::discover` finds it. Then also `new = …`, an expression that
-/// makes it or a `Result` of it, where that is not its `Default`; and `capability = "…"` to which it belongs.
+/// - `name = "…"` registers the resource for `ProviderBuilder::discover` under this type name.
+/// - `new = …` constructs the resource, or a `Result` of it, instead of `Default`. Requires `name`.
+/// - `capability = "…"` assigns the resource to a capability. Requires `name`.
 #[proc_macro_attribute]
 pub fn resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let kind = Kind {
@@ -61,65 +63,64 @@ pub fn resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
     component(&kind, arguments, item)
 }
 
-/// On an `impl DataSource`: with `name = "…"`, `ProviderBuilder::discover` finds it. The words are those of `#[resource]`.
+/// Registers an `impl DataSource` for discovery if `name` is set. Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn data_source(arguments: TokenStream, item: TokenStream) -> TokenStream {
     component(&Kind::plain("DataSource", "data_source"), arguments, item)
 }
 
-/// On an `impl EphemeralResource`: `Private`, where it is left out, is `()`. With `name = "…"`, `ProviderBuilder::discover`
-/// finds it. The words are those of `#[resource]`.
+/// Completes an `impl EphemeralResource`: `Private` defaults to `()`. Registers it for discovery if `name` is set.
+/// Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn ephemeral_resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let kind = Kind { nothing_unless_written: &["Private"], ..Kind::plain("EphemeralResource", "ephemeral_resource") };
     component(&kind, arguments, item)
 }
 
-/// On an `impl Action`: with `name = "…"`, `ProviderBuilder::discover` finds it. The words are those of `#[resource]`.
+/// Registers an `impl Action` for discovery if `name` is set. Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn action(arguments: TokenStream, item: TokenStream) -> TokenStream {
     component(&Kind::plain("Action", "action"), arguments, item)
 }
 
-/// On an `impl ListResource`: with `name = "…"`, that of its managed resource, `ProviderBuilder::discover` finds it. The
-/// words are those of `#[resource]`.
+/// Registers an `impl ListResource` for discovery if `name` is set to the name of its managed resource. Takes the
+/// arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn list_resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
     component(&Kind::plain("ListResource", "list_resource"), arguments, item)
 }
 
-/// On an `impl StateStore`: with `name = "…"`, `ProviderBuilder::discover` finds it. The words are those of `#[resource]`,
-/// but for `new`: a state store is made by its `configure`.
+/// Registers an `impl StateStore` for discovery if `name` is set. Takes the arguments of `#[resource]` except `new`,
+/// because `configure` constructs a state store.
 #[proc_macro_attribute]
 pub fn state_store(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let kind = Kind { is_value: false, ..Kind::plain("StateStore", "state_store") };
     component(&kind, arguments, item)
 }
 
-/// On an `impl Capability`: with `name = "…"`, `ProviderBuilder::discover` finds it. The words are those of `#[resource]`.
+/// Registers an `impl Capability` for discovery if `name` is set. Takes the arguments of `#[resource]`.
 #[proc_macro_attribute]
 pub fn capability(arguments: TokenStream, item: TokenStream) -> TokenStream {
     component(&Kind::plain("Capability", "capability"), arguments, item)
 }
 
-/// Makes a Rust function a function of a provider. Its signature says everything:
+/// Defines a provider function from a Rust function.
 ///
-/// | | |
+/// | Rust | Provider function |
 /// |---|---|
-/// | name and documentation | those of the provider's function; the first paragraph is its summary |
-/// | `text: String`, `text: &str`, … | a parameter; its type is one that a field of a model can have |
-/// | `Option<T>` | null may be passed |
-/// | `Tf<T>` | null and what is not known yet may be passed |
-/// | `&[T]` at the end | takes all further arguments |
-/// | `context: &Context` at the beginning | is no parameter: cancellation and log |
-/// | documentation of a parameter | its description |
-/// | `async` | may wait |
-/// | `-> T`, `-> Result<T, FunctionFailure>` | the result |
+/// | Name and doc comment | Name and description. The first paragraph is the summary. |
+/// | `text: String`, `text: &str`, … | A parameter of any type that model fields support |
+/// | `Option<T>` | A parameter that allows null |
+/// | `Tf<T>` | A parameter that allows null and unknown values |
+/// | Trailing `&[T]` | The variadic parameter |
+/// | Leading `context: &Context` | Not a parameter. Provides cancellation and logging. |
+/// | Doc comment on a parameter | The parameter's description |
+/// | `-> T`, `-> Result<T, FunctionFailure>` | The return type |
 ///
-/// In parentheses: `name = "…"` where it is not the Rust function's, `summary = "…"`, `deprecated = "…"`, and
-/// `capability = "…"` to which it belongs.
+/// The function may be `async`. The optional arguments are `name = "…"`, `summary = "…"`, `deprecated = "…"` and
+/// `capability = "…"`.
 ///
-/// The function stays callable as it is. A type of the same name stands for it in `add_function::<…>()`.
+/// The Rust function remains callable. The macro adds a type with the same name for `add_function::<…>()`.
 #[proc_macro_attribute]
 pub fn function(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let item = parse_macro_input!(item as ItemFn);

@@ -1,4 +1,4 @@
-//! The derive for models.
+//! Implements `#[derive(Model)]`.
 
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
@@ -17,7 +17,7 @@ struct Field<'f> {
 
 pub fn expand(input: &DeriveInput) -> Result<TokenStream> {
     if let Some(parameter) = input.generics.params.first() {
-        return Err(Error::new(parameter.span(), "a model has one schema, so it cannot have parameters"));
+        return Err(Error::new(parameter.span(), "`Model` cannot be derived for generic types"));
     }
     let fields = fields(input)?;
     let options = Options::read(&input.attrs, true)?;
@@ -40,10 +40,10 @@ pub fn expand(input: &DeriveInput) -> Result<TokenStream> {
 
 fn fields(input: &DeriveInput) -> Result<Vec<Field<'_>>> {
     let Data::Struct(data) = &input.data else {
-        return Err(Error::new(input.span(), "only structs can be models"));
+        return Err(Error::new(input.span(), "`Model` can only be derived for structs"));
     };
     let Fields::Named(fields) = &data.fields else {
-        return Err(Error::new(input.span(), "a model needs named fields: their names are those of its attributes"));
+        return Err(Error::new(input.span(), "`Model` can only be derived for structs with named fields"));
     };
     let mut read = Vec::new();
     for field in &fields.named {
@@ -56,7 +56,7 @@ fn fields(input: &DeriveInput) -> Result<Vec<Field<'_>>> {
     Ok(read)
 }
 
-/// What a field's type must be able to hold for its flags to be true, checked by the compiler.
+/// Generates compile-time assertions that a field's type supports its options.
 fn promises(field: &Field<'_>) -> TokenStream {
     let Field { ty, name, options, .. } = field;
     let promise =
@@ -69,7 +69,10 @@ fn promises(field: &Field<'_>) -> TokenStream {
         let optional = nesting == Nesting::Single && options.min.is_none();
         let models = promise(
             quote!(matches!(<#ty as ModelValue>::MODELS, Some(#around))),
-            format!("`{name}`: blocks need a field of a model, or for list, set and map a collection of a model"),
+            format!(
+                "`{name}` must be a model for single and group blocks, or a collection of models for list, set and \
+                 map blocks"
+            ),
         );
         let null = optional.then(|| {
             promise(
@@ -81,7 +84,7 @@ fn promises(field: &Field<'_>) -> TokenStream {
     }
     let attribute = promise(
         quote!(!<#ty as ModelValue>::HAS_BLOCKS),
-        format!("`{name}` holds a model with blocks, which can only be a block itself"),
+        format!("`{name}` contains a model with nested blocks, so it must be declared with `blocks`"),
     );
     let decided = options.required || options.default.is_some();
     let null = (!decided || options.write_only).then(|| {
@@ -93,7 +96,7 @@ fn promises(field: &Field<'_>) -> TokenStream {
     let unknown = options.computed.then(|| {
         promise(
             quote!(<#ty as ModelValue>::HOLDS_UNKNOWN),
-            format!("`{name}` is computed, so it is not known while planning: its type must be Tf<_>"),
+            format!("`{name}` is computed and may be unknown during planning: its type must be Tf<_>"),
         )
     });
     quote!(#attribute #null #unknown)
@@ -109,7 +112,7 @@ fn held(field: &Field<'_>) -> TokenStream {
     }
 }
 
-/// Reading, writing and checking.
+/// Generates the conversion and validation code.
 fn values(ident: &Ident, fields: &[Field<'_>]) -> TokenStream {
     let writes = fields.iter().map(|field| {
         let (name, field_ident, held) = (&field.name, field.ident, held(field));

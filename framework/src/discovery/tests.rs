@@ -234,7 +234,11 @@ async fn f24_what_cannot_be_made_is_a_warning_and_the_others_are_served() {
     assert_eq!(served.schema.data_sources.keys().map(|name| &**name).collect::<Vec<_>>(), ["all_whole"]);
     let told: Vec<String> = served.diagnostics.into_iter().map(|warning| warning.detail).collect();
     assert_eq!(told.len(), 3, "{told:?}");
-    assert!(told.iter().any(|detail| detail.starts_with("It is marked in here, but the file is not there.")));
-    assert!(told.iter().any(|detail| detail.contains("it panicked while it was made: deliberate")));
-    assert!(told.iter().any(|detail| detail.contains("it has no name")));
+    assert!(
+        told.iter()
+            .any(|detail| detail
+                .starts_with("Failed to register the component declared in here: the file is not there."))
+    );
+    assert!(told.iter().any(|detail| detail.contains("the constructor panicked: deliberate")));
+    assert!(told.iter().any(|detail| detail.contains("the component name is empty")));
 }

@@ -1,4 +1,4 @@
-//! Documentation on disk.
+//! Writes and checks documentation files.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use super::page::MARK;
 use super::{Error, Page, PageKind};
 
-/// Writes the pages below `root`, and removes pages that were generated once and no longer are. Other files stay.
+/// Writes the pages under `root` and removes stale generated pages. Other files are preserved.
 ///
 /// # Errors
-/// A file cannot be written or removed.
+/// Fails if a file cannot be written or removed.
 pub fn write(root: &Path, pages: &[Page]) -> Result<(), Error> {
     for page in pages {
         let path = root.join(&page.path);
@@ -25,20 +25,20 @@ pub fn write(root: &Path, pages: &[Page]) -> Result<(), Error> {
     Ok(())
 }
 
-/// Compares the pages with what is below `root`.
+/// Compares the pages with the files under `root`.
 ///
 /// # Errors
-/// They differ, or a file cannot be read.
+/// Fails if they differ or a file cannot be read.
 pub fn check(root: &Path, pages: &[Page]) -> Result<(), Error> {
     let mut differences = Vec::new();
     for page in pages {
         match read(&root.join(&page.path))? {
             None => differences.push(format!("{}: missing", page.path)),
             Some(text) if text == page.text => {}
-            Some(text) => differences.push(format!("{}: differs from line {}", page.path, line(&text, &page.text))),
+            Some(text) => differences.push(format!("{}: differs at line {}", page.path, line(&text, &page.text))),
         }
     }
-    differences.extend(left_over(root, pages)?.into_iter().map(|page| format!("{page}: documents nothing")));
+    differences.extend(left_over(root, pages)?.into_iter().map(|page| format!("{page}: no matching component")));
     if differences.is_empty() { Ok(()) } else { Err(Error::NotCurrent { differences }) }
 }
 
@@ -47,7 +47,7 @@ fn line(one: &str, other: &str) -> usize {
     one.lines().zip(other.lines()).take_while(|(one, other)| one == other).count() + 1
 }
 
-/// Generated pages on disk that are none of `pages`.
+/// Finds generated files that are not in `pages`.
 fn left_over(root: &Path, pages: &[Page]) -> Result<BTreeSet<String>, Error> {
     let mut found = BTreeSet::new();
     for kind in PageKind::ALL {
@@ -68,7 +68,7 @@ fn left_over(root: &Path, pages: &[Page]) -> Result<BTreeSet<String>, Error> {
     Ok(found)
 }
 
-/// The text of a file, with the line ends of pages. `None`: there is no such file.
+/// Reads a file and normalizes its line endings. Returns `None` if it does not exist.
 fn read(path: &Path) -> Result<Option<String>, Error> {
     match fs::read_to_string(path) {
         Ok(text) => Ok(Some(text.replace("\r\n", "\n"))),
@@ -77,7 +77,7 @@ fn read(path: &Path) -> Result<Option<String>, Error> {
     }
 }
 
-/// Written aside and renamed, so that a site that watches the folder never shows half a page.
+/// Writes atomically, so that a file watcher never sees a partial page.
 fn replace(path: &Path, text: &str) -> std::io::Result<()> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;

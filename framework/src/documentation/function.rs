@@ -4,7 +4,7 @@ use denobridge_core::schema::{FunctionParameter, FunctionSignature};
 
 use super::types;
 
-/// The sections on signature and arguments.
+/// Renders the Signature and Arguments sections.
 pub(super) fn markdown(name: &str, signature: &FunctionSignature) -> String {
     let mut text = format!("## Signature\n\n```text\n{}\n```\n", line(name, signature));
     if signature.parameters.is_empty() && signature.variadic.is_none() {

@@ -1,6 +1,6 @@
-//! Kinds of pages: where each goes, what it is called, and where its examples are.
+//! Page kinds, with their titles, paths and example locations.
 
-/// What a page documents.
+/// The kind of component that a page documents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PageKind {
     /// The provider and its configuration.
@@ -47,7 +47,7 @@ impl PageKind {
         }
     }
 
-    /// What titles call it.
+    /// The name used in page titles.
     pub(super) fn title(self) -> &'static str {
         match self {
             Self::Provider => "Provider",
@@ -61,13 +61,13 @@ impl PageKind {
         }
     }
 
-    /// How the names of its example files begin.
+    /// The prefix of example file names.
     pub(super) fn example_prefix(self) -> &'static str {
         let folder = self.folder();
         folder.strip_suffix('s').unwrap_or(folder)
     }
 
-    /// How the names of its example files end.
+    /// The suffix of example file names.
     pub(super) fn example_suffix(self) -> &'static str {
         match self {
             Self::ListResource => ".tfquery.hcl",
@@ -75,7 +75,7 @@ impl PageKind {
         }
     }
 
-    /// The path of the page, below the provider's folder. Names in paths go without the provider's, functions have none.
+    /// The page path, relative to the provider's root. File names omit the provider prefix.
     pub(super) fn page_path(self, provider: &str, name: &str) -> String {
         if self == Self::Provider {
             return "docs/index.md".to_owned();
@@ -91,7 +91,7 @@ impl PageKind {
         }
     }
 
-    /// The folder of the component's examples, with a slash at its end.
+    /// The component's example directory, with a trailing slash.
     pub(super) fn example_folder(self, name: &str) -> String {
         match self {
             Self::Provider => "examples/provider/".to_owned(),

@@ -1,8 +1,8 @@
-//! Markdown documentation of a provider, written from its schema, in the folder layout of the Terraform registry.
+//! Generates Markdown documentation from a provider schema, in the Terraform Registry layout.
 //!
-//! [`Documentation::generate`] is pure: a [`ProviderSchema`] and the texts that people wrote ([`Sources`]: examples, pages of
-//! their own) give pages. Any provider can be documented, also one that was not written with this framework.
-//! [`keep_current`] is the one line for a provider's own tests:
+//! [`Documentation::generate`] turns a [`ProviderSchema`] and optional [`Sources`] (examples and custom pages) into
+//! pages without doing IO. It also works for providers that do not use this framework. Call [`keep_current`] from a
+//! test to keep the files up to date:
 //!
 //! ```no_run
 //! # async fn example(provider: &dyn denobridge_core::Provider) -> Result<(), denobridge_framework::documentation::Error> {
@@ -13,9 +13,9 @@
 //! # }
 //! ```
 //!
-//! Paths, front matter, headings, anchors and marks are those of HashiCorp's `tfplugindocs` (terraform-plugin-docs 0.25), on
-//! which links into the documentation and tools that read it rely. What only this framework's schemas know (defaults, allowed
-//! values, replacement, the text of a deprecation) is told beside it.
+//! Paths, front matter, headings, anchors and labels match HashiCorp's `tfplugindocs` (terraform-plugin-docs 0.25), so
+//! existing links and tools keep working. Pages also show defaults, allowed values, replacement and deprecation
+//! messages.
 
 mod escape;
 mod folder;
@@ -43,34 +43,34 @@ pub use self::kind::PageKind;
 pub use self::problem::{Error, Problem};
 pub use self::sources::Sources;
 
-/// The registry shows no page of this size or more, in bytes.
+/// The registry requires pages to be smaller than this many bytes.
 const LARGEST_PAGE: usize = 500_000;
 
-/// The registry takes no more pages than this.
+/// The registry's page limit.
 const MOST_PAGES: usize = 2_000;
 
-/// Set to anything but the empty text, it makes [`keep_current`] write.
+/// The environment variable that makes [`keep_current`] write files when it is non-empty.
 pub const UPDATE_VARIABLE: &str = "UPDATE_DOCS";
 
 /// One file of the documentation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Page {
-    /// Its path below the provider's folder, with slashes: `docs/resources/thing.md`.
+    /// The slash-separated path relative to the provider's root, such as `docs/resources/thing.md`.
     pub path: String,
-    /// Its content.
+    /// The Markdown content.
     pub text: String,
 }
 
-/// What came of generating.
+/// The result of [`Documentation::generate`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Generated {
     /// All pages, by path.
     pub pages: Vec<Page>,
-    /// What is wrong with the sources or with the outcome. The pages are usable all the same.
+    /// Problems with the sources or pages. The pages are still usable.
     pub problems: Vec<Problem>,
 }
 
-/// The documentation of one provider, before it is written.
+/// A documentation generator for one provider.
 #[derive(Clone, Debug)]
 pub struct Documentation {
     provider: String,
@@ -81,7 +81,7 @@ pub struct Documentation {
 }
 
 impl Documentation {
-    /// Documents the provider that configurations call `provider` (`example`, whose resources are `example_…`).
+    /// Creates a generator. `provider` is the type name prefix, such as `example` for `example_thing`.
     #[must_use]
     pub fn new(provider: impl Into<String>, schema: Arc<ProviderSchema>) -> Self {
         Self {
@@ -93,28 +93,28 @@ impl Documentation {
         }
     }
 
-    /// Takes examples and pages from these files.
+    /// Sets the examples and custom pages.
     #[must_use]
     pub fn with_sources(mut self, sources: Sources) -> Self {
         self.sources = sources;
         self
     }
 
-    /// Lists a component under a heading of its own in the registry's navigation.
+    /// Sets a component's subcategory in the registry's navigation.
     #[must_use]
     pub fn with_subcategory(mut self, kind: PageKind, component: &str, subcategory: &str) -> Self {
         self.subcategories.insert((kind, component.to_owned()), subcategory.to_owned());
         self
     }
 
-    /// Leaves out components that are deprecated as a whole.
+    /// Omits deprecated components.
     #[must_use]
     pub fn without_deprecated(mut self) -> Self {
         self.with_deprecated = false;
         self
     }
 
-    /// All pages, one per component and one for the provider.
+    /// Generates one page for the provider and one for each component.
     #[must_use]
     pub fn generate(&self) -> Generated {
         let mut generated = Generated::default();
@@ -157,7 +157,7 @@ impl Documentation {
         subjects
     }
 
-    /// `templates/**/*.md` are copied, guides for instance; one with the path of a generated page takes its place.
+    /// Copies `templates/**/*.md`. A custom page overrides a generated page with the same path.
     fn copy_pages_of_people(&self, pages: &mut Vec<Page>) {
         for (path, text) in self.sources.pages_of_people() {
             pages.retain(|page| page.path != path);
@@ -166,10 +166,10 @@ impl Documentation {
     }
 }
 
-/// What one page is about.
+/// The subject of a page.
 struct Subject<'s> {
     kind: PageKind,
-    /// The component's whole name; for the provider, the provider's.
+    /// The full name of the component or provider.
     name: &'s str,
     content: Content<'s>,
 }
@@ -188,12 +188,12 @@ impl Content<'_> {
     }
 }
 
-/// Holds the documentation below `root` (`docs/`, from `examples/` and `templates/` beside it) to what the provider's schema
-/// says. Where the environment has [`UPDATE_VARIABLE`], writes it instead.
+/// Checks that `docs/` under `root` matches the provider schema, `examples/` and `templates/`. If [`UPDATE_VARIABLE`]
+/// is set, regenerates the files instead.
 ///
 /// # Errors
-/// The provider tells no schema, files cannot be read or written, a source has a [`Problem`], or the documentation is not
-/// current; then every page that differs is named.
+/// Fails if the schema is unavailable, file access fails, a source has a [`Problem`], or pages are out of date. The
+/// error lists every outdated page.
 pub async fn keep_current(provider: &dyn Provider, name: &str, root: impl AsRef<Path>) -> Result<(), Error> {
     let root = root.as_ref();
     let answer = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest::default()).await;

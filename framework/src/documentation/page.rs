@@ -1,4 +1,4 @@
-//! One page: front matter, and the sections of its kind.
+//! Renders a page's front matter and sections.
 
 use denobridge_core::schema::{Description, DescriptionKind};
 
@@ -6,10 +6,10 @@ use super::escape::contained;
 use super::sources::Example;
 use super::{Content, Documentation, Page, PageKind, Problem, Subject, function, plain, schema};
 
-/// In the front matter of every generated page: pages that people wrote are never removed.
+/// Identifies generated pages on disk. Only pages with this exact line are ever removed.
 pub(super) const MARK: &str = "# Generated from the provider's schema. Changes are lost; write them into the schema.";
 
-/// The page on `subject`, with what is wrong with its examples added to `problems`.
+/// Renders the page for `subject` and adds invalid examples to `problems`.
 pub(super) fn page(documentation: &Documentation, subject: &Subject<'_>, problems: &mut Vec<Problem>) -> Page {
     let writer = PageWriter { documentation, subject };
     let mut sections = vec![writer.front_matter(), writer.title()];
@@ -146,12 +146,12 @@ fn as_plain(description: &Description) -> String {
     }
 }
 
-/// A text in YAML's double quotes.
+/// Formats a double-quoted YAML string.
 fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
-/// A text of any number of lines as YAML: a literal block, in which nothing has a meaning.
+/// Formats a YAML literal block, which needs no escaping.
 fn block_text(text: &str) -> String {
     if text.is_empty() {
         return "\"\"".to_owned();

@@ -1,6 +1,6 @@
-//! Markdown as plain text, for the front matter: the registry shows it in search results and page previews.
+//! Converts Markdown to plain text for the front matter, which the registry shows in search results and previews.
 
-/// Takes the marks of Markdown off: headings, emphasis, code, and links, whose target is kept where it leads elsewhere.
+/// Strips headings, emphasis, code markers and links. External link targets are preserved.
 pub(super) fn plain(markdown: &str) -> String {
     let mut lines = Vec::new();
     let mut in_code = false;
@@ -33,13 +33,13 @@ fn without_marks(line: &str) -> String {
     text
 }
 
-/// What stands between backticks.
+/// Parses an inline code span.
 fn code(rest: &str) -> Option<(String, &str)> {
     let (inside, after) = rest.strip_prefix('`')?.split_once('`')?;
     Some((inside.to_owned(), after))
 }
 
-/// `[text](target)` as `text target`, without a target that is on the same site. Images vanish.
+/// Converts `[text](target)` to `text target`. Relative targets and images are dropped.
 fn link(rest: &str) -> Option<(String, &str)> {
     let image = rest.strip_prefix('!');
     let (text, after) = image.unwrap_or(rest).strip_prefix('[')?.split_once("](")?;
@@ -59,7 +59,7 @@ fn escaped(rest: &str) -> Option<(String, &str)> {
     Some((next.to_string(), after.get(1..)?))
 }
 
-/// What stands between two equal runs of stars or underscores. Underscores within words are part of names.
+/// Parses emphasis between matching runs of asterisks or underscores. Underscores inside words are literal.
 fn emphasis(rest: &str, before: Option<char>) -> Option<(String, &str)> {
     let mark = rest.chars().next().filter(|mark| matches!(mark, '*' | '_'))?;
     let opened = rest.trim_start_matches(mark);

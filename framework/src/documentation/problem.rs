@@ -1,4 +1,4 @@
-//! What can go wrong.
+//! Documentation errors.
 
 use std::path::Path;
 
@@ -6,46 +6,46 @@ use thiserror::Error;
 
 use super::{LARGEST_PAGE, MOST_PAGES, Page};
 
-/// Something about the sources or the pages that their author should change.
+/// A problem with the documentation sources or the generated pages.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum Problem {
     /// An example of a component that the provider does not have.
-    #[error("{path} is an example of something that the provider does not have: rename or remove it")]
+    #[error("example {path} does not match any component of the provider; rename or remove it")]
     ExampleOfNothing {
         /// The example's path.
         path: String,
     },
     /// An example without text.
-    #[error("{path} is empty: write the example or remove the file")]
+    #[error("example {path} is empty; add content or remove the file")]
     EmptyExample {
         /// The example's path.
         path: String,
     },
     /// An example of importing by identity, for a resource that has none.
-    #[error("{path} imports by identity, but {resource} has no identity: remove the file, or give the resource one")]
+    #[error("example {path} imports by identity, but {resource} has no identity schema; add one or remove the file")]
     NoIdentity {
         /// The example's path.
         path: String,
         /// The resource's name.
         resource: String,
     },
-    /// The registry does not show a page of this size.
-    #[error("{path} has {size} bytes, and the Terraform registry shows only pages of less than {LARGEST_PAGE}")]
+    /// A page exceeds the registry's size limit.
+    #[error("{path} is {size} bytes; Terraform Registry pages must be smaller than {LARGEST_PAGE} bytes")]
     PageTooLarge {
         /// The page's path.
         path: String,
         /// Its size in bytes.
         size: usize,
     },
-    /// The registry does not take so many pages.
-    #[error("there are {count} pages, and the Terraform registry takes no more than {MOST_PAGES}")]
+    /// The page count exceeds the registry's limit.
+    #[error("the documentation has {count} pages, which exceeds the Terraform Registry limit of {MOST_PAGES}")]
     TooManyPages {
-        /// How many there are.
+        /// The number of pages.
         count: usize,
     },
 }
 
-/// Pages that the registry would not show.
+/// Checks the pages against the registry's limits.
 pub(super) fn beyond_the_registry(pages: &[Page]) -> Vec<Problem> {
     let too_large = pages.iter().filter(|page| page.text.len() >= LARGEST_PAGE);
     let mut problems: Vec<Problem> =
@@ -56,32 +56,32 @@ pub(super) fn beyond_the_registry(pages: &[Page]) -> Vec<Problem> {
     problems
 }
 
-/// Why documentation was not written, or is not as it should be.
+/// An error from writing or checking documentation.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum Error {
-    /// The provider did not tell its schema.
-    #[error("the provider tells no schema: {message}")]
+    /// The provider did not return a schema.
+    #[error("failed to get the provider schema: {message}")]
     Schema {
-        /// What it said instead.
+        /// The provider's error message.
         message: String,
     },
     /// A file or folder cannot be read or written.
     #[error("{path}: {message}")]
     File {
-        /// Which.
+        /// The path.
         path: String,
-        /// What the operating system said.
+        /// The operating system's error message.
         message: String,
     },
-    /// Something is wrong with the sources or the pages.
-    #[error("the documentation has problems:{}", listed(.problems))]
+    /// The sources or pages are invalid.
+    #[error("invalid documentation:{}", listed(.problems))]
     Problems {
-        /// Everything that is wrong.
+        /// All problems found.
         problems: Vec<Problem>,
     },
-    /// What is on disk is not what the schema says.
+    /// The files on disk are out of date.
     #[error(
-        "the documentation is not what the provider's schema says; run this again with {}=1 to write it:{}",
+        "the documentation is out of date:{1}\nhint: rerun with {0}=1 to regenerate it",
         super::UPDATE_VARIABLE,
         listed(.differences)
     )]

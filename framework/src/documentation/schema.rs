@@ -1,4 +1,4 @@
-//! The section on a schema: what must, may and cannot be set, and below it what nested attributes and blocks hold.
+//! Renders the Schema section: required, optional and read-only attributes, followed by nested schemas.
 
 use std::fmt::Write as _;
 
@@ -13,7 +13,7 @@ use super::types;
 const ABOUT_WRITE_ONLY: &str =
     "https://developer.hashicorp.com/terraform/language/resources/ephemeral#write-only-arguments";
 
-/// The section on the schema of a component.
+/// Renders a component's Schema section.
 pub(super) fn markdown(block: &Block) -> String {
     let mut writer = Writer { text: "## Schema\n\n".to_owned() };
     writer.children(&[], block.attributes.iter().map(Child::Attribute).chain(block.blocks.iter().map(Child::Block)));
@@ -21,7 +21,7 @@ pub(super) fn markdown(block: &Block) -> String {
     format!("{text}\n")
 }
 
-/// The section on what an `import` block's `identity` takes.
+/// Renders the Identity Schema section.
 pub(super) fn identity_markdown(identity: &IdentitySchema) -> String {
     let mut text = "### Identity Schema\n".to_owned();
     let required = |attribute: &&IdentityAttribute| attribute.required_for_import;
@@ -43,7 +43,7 @@ pub(super) fn identity_markdown(identity: &IdentitySchema) -> String {
     text
 }
 
-/// `head`, and after it the description, whose further lines are indented so that they stay in the same list item.
+/// Appends the description to `head`, indenting continuation lines to keep them in the list item.
 pub(super) fn with_description(head: String, description: &str) -> String {
     let mut text = head;
     for (index, line) in contained(description.trim()).lines().enumerate() {
@@ -74,7 +74,7 @@ impl Section {
         }
     }
 
-    /// An attribute without any flag is optional: that is what the framework makes of it.
+    /// An attribute without flags is optional, as elsewhere in the framework.
     fn of(attribute: &Attribute, is_root: bool) -> Self {
         if attribute.required {
             Self::Required
@@ -143,7 +143,7 @@ impl<'s> Child<'s> {
         }
     }
 
-    /// What is listed below it.
+    /// The nested schema, if any.
     fn content(self) -> Option<Content<'s>> {
         match self {
             Self::Block(block) => Some(Content::Block(&block.block)),
@@ -168,7 +168,7 @@ enum Content<'s> {
     Object(&'s ObjectType),
 }
 
-/// What is written below the section that refers to it.
+/// A nested schema to render after the section that links to it.
 struct Below<'s> {
     anchor: String,
     path: Vec<&'s str>,
@@ -337,7 +337,7 @@ fn attribute_description(attribute: &Attribute, is_root: bool) -> String {
     text
 }
 
-/// What only our own schemas know of an attribute. A secret's default is not for documentation.
+/// Describes an attribute's annotations. Sensitive defaults are omitted.
 fn facts(annotations: &Annotations, attribute: &Attribute) -> Vec<String> {
     let literal = |value: &denobridge_core::cty::Value| {
         let json = json::to_json(value, &value.ty()).map(|json| json.to_string());

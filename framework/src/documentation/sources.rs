@@ -1,4 +1,4 @@
-//! What people wrote for the documentation: examples and pages of their own.
+//! Documentation sources: examples and custom pages.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -6,18 +6,18 @@ use std::path::Path;
 use super::problem::{Error, Problem};
 use super::{PageKind, Subject};
 
-/// Files for the documentation, by path below the provider's folder, with slashes.
+/// Documentation source files, keyed by slash-separated path relative to the provider's root.
 ///
-/// | path | |
+/// | Path | Content |
 /// |---|---|
-/// | `examples/provider/provider*.tf` | examples on the provider's page |
-/// | `examples/resources/NAME/resource*.tf` | examples on a resource's page, NAME with the provider's name |
-/// | `examples/resources/NAME/import.sh` | importing by `terraform import` |
-/// | `examples/resources/NAME/import-by-string-id.tf` | importing by an `import` block with an id |
-/// | `examples/resources/NAME/import-by-identity.tf` | importing by an `import` block with an identity |
-/// | `examples/data-sources/NAME/data-source*.tf` | and so on for `ephemeral-resources`, `actions`, `state-stores`, `functions` |
-/// | `examples/list-resources/NAME/list-resource*.tfquery.hcl` | |
-/// | `templates/**/*.md` | pages of your own; one with the path of a generated page takes its place |
+/// | `examples/provider/provider*.tf` | Provider examples |
+/// | `examples/resources/NAME/resource*.tf` | Resource examples. NAME includes the provider prefix. |
+/// | `examples/resources/NAME/import.sh` | A `terraform import` command |
+/// | `examples/resources/NAME/import-by-string-id.tf` | An `import` block with an ID |
+/// | `examples/resources/NAME/import-by-identity.tf` | An `import` block with an identity |
+/// | `examples/data-sources/NAME/data-source*.tf` | Data source examples. `ephemeral-resources`, `actions`, `state-stores` and `functions` follow the same pattern. |
+/// | `examples/list-resources/NAME/list-resource*.tfquery.hcl` | List resource examples |
+/// | `templates/**/*.md` | Custom pages, which override generated pages with the same path |
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sources(BTreeMap<String, String>);
 
@@ -28,10 +28,10 @@ pub(super) struct Example<'s> {
 }
 
 impl Sources {
-    /// Reads `examples/` and `templates/` below the provider's folder; neither need be there.
+    /// Reads `examples/` and `templates/` under `root`. Both are optional.
     ///
     /// # Errors
-    /// A folder or a file cannot be read.
+    /// Fails if a directory or file cannot be read.
     pub fn read(root: &Path) -> Result<Self, Error> {
         let mut sources = Self::default();
         for folder in ["examples", "templates"] {
@@ -52,7 +52,7 @@ impl Sources {
         };
         for entry in entries {
             let path = entry.map_err(|error| Error::file(folder, &error))?.path();
-            // A name that is not Unicode is none of those that are looked for.
+            // A non-Unicode name cannot match any source.
             let Some(file_name) = path.file_name().and_then(|name| name.to_str()) else { continue };
             let name = format!("{name}/{file_name}");
             if path.is_dir() {
@@ -66,7 +66,7 @@ impl Sources {
         Ok(())
     }
 
-    /// The file of that path.
+    /// Returns the file at `path`.
     pub(super) fn get(&self, path: &str) -> Option<Example<'_>> {
         self.0.get_key_value(path).map(|(path, text)| Example { path, text })
     }
@@ -81,7 +81,7 @@ impl Sources {
         self.0.iter().filter(|(path, _)| is_example(path)).map(|(path, text)| Example { path, text }).collect()
     }
 
-    /// Paths below `docs/` and texts of pages that people wrote themselves.
+    /// Returns the output path and content of each custom page.
     pub(super) fn pages_of_people(&self) -> impl Iterator<Item = (String, &str)> {
         self.0.iter().filter_map(|(path, text)| {
             let page = path.strip_prefix("templates/").filter(|page| page.ends_with(".md"))?;
@@ -89,7 +89,7 @@ impl Sources {
         })
     }
 
-    /// Examples that no page shows, since there is no such component.
+    /// Finds examples that match no component.
     pub(super) fn examples_of_nothing(&self, subjects: &[Subject<'_>]) -> Vec<Problem> {
         let folders: Vec<String> = subjects.iter().map(|subject| subject.kind.example_folder(subject.name)).collect();
         let is_of_a_kind = |path: &str| {
@@ -102,7 +102,7 @@ impl Sources {
     }
 }
 
-/// Whether a file may be read as one of the sources: other files may well hold no text.
+/// Whether the file has a source extension. Other files may be binary.
 fn is_source(file_name: &str) -> bool {
     [".tf", ".hcl", ".sh", ".md"].iter().any(|suffix| file_name.ends_with(suffix))
 }

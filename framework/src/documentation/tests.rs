@@ -138,8 +138,8 @@ fn what_is_on_disk_is_compared_and_only_generated_pages_are_removed() {
     std::fs::write(resources.join("old.md"), &page).unwrap();
     std::fs::write(resources.join("written.md"), "by somebody").unwrap();
     std::fs::write(resources.join("thing.md"), page.replace("# some_thing", "# something")).unwrap();
-    let expected =
-        ["docs/resources/thing.md: differs from line 8", "docs/resources/old.md: documents nothing"].map(str::to_owned);
+    let expected = ["docs/resources/thing.md: differs at line 8", "docs/resources/old.md: no matching component"]
+        .map(str::to_owned);
     assert_eq!(check(&folder.0, &pages), Err(Error::NotCurrent { differences: expected.to_vec() }));
 
     write(&folder.0, &pages).unwrap();

@@ -1,4 +1,4 @@
-//! Types as the documentation writes them.
+//! Formats types for documentation.
 
 use denobridge_core::cty::{ObjectType, Type};
 
@@ -32,7 +32,7 @@ pub(super) fn in_signature(ty: &Type) -> String {
     }
 }
 
-/// The object whose attributes are listed below an attribute of that type: itself, or what its collections hold.
+/// Returns the object type inside `ty`, looking through collections.
 pub(super) fn object_inside(ty: &Type) -> Option<&ObjectType> {
     match ty {
         Type::Object(object) => Some(object),

@@ -1,4 +1,4 @@
-//! An action.
+//! The untyped action trait.
 
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
@@ -10,52 +10,52 @@ use tokio::sync::mpsc;
 use crate::context::Context;
 use crate::schema::SchemaProblem;
 
-/// An action: something that is done and leaves no object to keep, such as a reboot.
+/// An operation with side effects and no state, such as a reboot. See [`crate::typed::Action`] for the typed API.
 #[async_trait]
 pub trait ErasedAction: Send + Sync {
-    /// The schema. Asked for once.
+    /// Returns the schema. Called when the provider is built.
     fn schema(&self) -> Schema;
 
-    /// What is wrong with the component beyond what its schema shows; see [`super::ErasedResource::schema_problems`].
+    /// Reports additional schema errors. See [`super::ErasedResource::schema_problems`].
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
         let _ = (component, schema);
         Vec::new()
     }
 
-    /// Checks a configuration beyond what the schema says; see [`super::ErasedResource::validate`].
+    /// Validates the configuration after schema validation succeeds. See [`super::ErasedResource::validate`].
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
         let _ = (context, config);
         Diagnostics::new()
     }
 
-    /// Says whether it could be done. The configuration may have unknown parts.
+    /// Checks during planning that the action can run. The configuration may contain unknown values.
     async fn plan(&self, context: &Context, config: &Value) -> ActionPlan {
         let _ = (context, config);
         ActionPlan::default()
     }
 
-    /// Does it, and tells on the way how far it is. Dropped where nobody waits for its end any more.
+    /// Runs the action during apply and reports to `progress`. The future is dropped if the client stops listening.
     async fn invoke(&self, context: &Context, config: Value, progress: &Progress) -> Diagnostics;
 }
 
-/// What planning an action came to.
+/// The result of [`ErasedAction::plan`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ActionPlan {
-    /// Why it cannot be said yet. Terraform takes only [`Deferred::ProviderConfigUnknown`], and only where
-    /// [`Context::client_capabilities`] allow it.
+    /// The reason to defer. Terraform accepts only [`Deferred::ProviderConfigUnknown`], and only if
+    /// [`Context::client_capabilities`] allows deferral.
     pub deferred: Option<Deferred>,
-    /// Messages in order.
+    /// Errors and warnings, in the order they occurred.
     pub diagnostics: Diagnostics,
 }
 
-/// Where an action tells how far it is.
+/// Sends progress messages from a running action.
 #[derive(Clone, Debug)]
 pub struct Progress(pub(crate) mpsc::UnboundedSender<String>);
 
 impl Progress {
-    /// Tells whoever watches.
+    /// Sends a progress message to the client.
     pub fn report(&self, message: impl Into<String>) {
-        // Nobody watching is no reason to stop.
+        // A closed receiver is not an error.
         let _ = self.0.send(message.into());
     }
 }

@@ -1,4 +1,4 @@
-//! A data source.
+//! The untyped data source trait.
 
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
@@ -9,47 +9,47 @@ use denobridge_core::schema::Schema;
 use crate::context::Context;
 use crate::schema::SchemaProblem;
 
-/// A data source: something that is looked up and never changed.
+/// A read-only lookup. See [`crate::typed::DataSource`] for the typed API.
 #[async_trait]
 pub trait ErasedDataSource: Send + Sync {
-    /// The schema. Asked for once.
+    /// Returns the schema. Called when the provider is built.
     fn schema(&self) -> Schema;
 
-    /// What is wrong with the component beyond what its schema shows; see [`super::ErasedResource::schema_problems`].
+    /// Reports additional schema errors. See [`super::ErasedResource::schema_problems`].
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
         let _ = (component, schema);
         Vec::new()
     }
 
-    /// Checks a configuration beyond what the schema says; see [`super::ErasedResource::validate`].
+    /// Validates the configuration after schema validation succeeds. See [`super::ErasedResource::validate`].
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
         let _ = (context, config);
         Diagnostics::new()
     }
 
-    /// Looks it up. What it returns must be wholly known and of the schema's type.
+    /// Reads the data source during plan or apply. The result must match the schema and contain no unknown values.
     async fn read(&self, context: &Context, config: Value) -> DataRead;
 }
 
-/// What a data source found.
+/// The result of [`ErasedDataSource::read`].
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DataRead {
-    /// The configuration with everything else filled in; `None` with errors, or when the answer is put off.
+    /// The configuration with its computed attributes set, or `None` after an error or deferral.
     pub state: Option<Value>,
-    /// Why it cannot be said yet. Only where [`Context::client_capabilities`] allow it.
+    /// The reason to defer. Set this only if [`Context::client_capabilities`] allows deferral.
     pub deferred: Option<Deferred>,
-    /// Messages in order.
+    /// Errors and warnings, in the order they occurred.
     pub diagnostics: Diagnostics,
 }
 
 impl DataRead {
-    /// What was found, and nothing to say.
+    /// Creates a successful result without diagnostics.
     #[must_use]
     pub fn of(state: Value) -> Self {
         Self { state: Some(state), ..Self::default() }
     }
 
-    /// Nothing, because of errors.
+    /// Creates a failed result without state.
     #[must_use]
     pub fn failed(diagnostics: impl Into<Diagnostics>) -> Self {
         Self { diagnostics: diagnostics.into(), ..Self::default() }

@@ -1,4 +1,4 @@
-//! An ephemeral resource.
+//! The untyped ephemeral resource trait.
 
 use std::time::SystemTime;
 
@@ -12,58 +12,58 @@ use crate::context::Context;
 use crate::private::PrivateData;
 use crate::schema::SchemaProblem;
 
-/// An ephemeral resource: something that is there for the time of a run, such as a token, and is stored nowhere.
+/// A temporary value, such as a token, that is never stored. See [`crate::typed::EphemeralResource`].
 #[async_trait]
 pub trait ErasedEphemeralResource: Send + Sync {
-    /// The schema. Asked for once.
+    /// Returns the schema. Called when the provider is built.
     fn schema(&self) -> Schema;
 
-    /// What is wrong with the component beyond what its schema shows; see [`super::ErasedResource::schema_problems`].
+    /// Reports additional schema errors. See [`super::ErasedResource::schema_problems`].
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
         let _ = (component, schema);
         Vec::new()
     }
 
-    /// Checks a configuration beyond what the schema says; see [`super::ErasedResource::validate`].
+    /// Validates the configuration after schema validation succeeds. See [`super::ErasedResource::validate`].
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
         let _ = (context, config);
         Diagnostics::new()
     }
 
-    /// Opens it. Private data are for renewing and closing.
+    /// Opens the resource when a plan or apply needs it. Data written to `private` is passed to `renew` and `close`.
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> Opened;
 
-    /// Keeps it open longer. Called only when [`Opened::renew_at`] or [`Renewed::renew_at`] asked for it.
+    /// Extends the resource's lifetime. Called only if [`Opened::renew_at`] or [`Renewed::renew_at`] was set.
     async fn renew(&self, context: &Context, private: &mut PrivateData) -> Renewed {
         let _ = (context, private);
         Renewed::default()
     }
 
-    /// Ends it.
+    /// Releases the resource when the run no longer needs it.
     async fn close(&self, context: &Context, private: &PrivateData) -> Diagnostics {
         let _ = (context, private);
         Diagnostics::new()
     }
 }
 
-/// What opening came to.
+/// The result of [`ErasedEphemeralResource::open`].
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Opened {
-    /// The configuration with everything else filled in; `None` with errors, or when the answer is put off.
+    /// The configuration with its computed attributes set, or `None` after an error or deferral.
     pub result: Option<Value>,
-    /// When to renew it; `None`: never.
+    /// The next renewal time, or `None` to never renew.
     pub renew_at: Option<SystemTime>,
-    /// Why it cannot be opened yet. Only where [`Context::client_capabilities`] allow it.
+    /// The reason to defer. Set this only if [`Context::client_capabilities`] allows deferral.
     pub deferred: Option<Deferred>,
-    /// Messages in order.
+    /// Errors and warnings, in the order they occurred.
     pub diagnostics: Diagnostics,
 }
 
-/// What renewing came to.
+/// The result of [`ErasedEphemeralResource::renew`].
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Renewed {
-    /// When to renew it again; `None`: never.
+    /// The next renewal time, or `None` to never renew.
     pub renew_at: Option<SystemTime>,
-    /// Messages in order.
+    /// Errors and warnings, in the order they occurred.
     pub diagnostics: Diagnostics,
 }

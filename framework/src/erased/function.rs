@@ -1,4 +1,4 @@
-//! A function.
+//! The untyped function trait.
 
 use std::future::Future;
 
@@ -9,24 +9,24 @@ use denobridge_core::schema::FunctionSignature;
 
 use crate::context::Context;
 
-/// A function: the same arguments always give the same result, and nothing changes anywhere. It works before the provider
-/// is configured, so it must not need [`Context::provider_data`].
+/// A provider function. It must be deterministic and free of side effects. It can run before the provider is
+/// configured, so it must not depend on [`Context::provider_data`].
 #[async_trait]
 pub trait ErasedFunction: Send + Sync {
-    /// Parameters and result. Asked for once.
+    /// Returns the parameters and return type. Called when the provider is built.
     fn signature(&self) -> FunctionSignature;
 
-    /// Computes the result. `arguments` are in order and of the parameters' types, variadic ones at the end.
+    /// Computes the result. `arguments` match the parameters in order and type, with variadic arguments last.
     async fn call(&self, context: &Context, arguments: Vec<Value>) -> Result<Value, FunctionError>;
 }
 
-/// An error about one argument, counted from 0; variadic ones count on.
+/// Creates an error for the argument at a zero-based index. Each variadic argument has its own index.
 #[must_use]
 pub fn argument_error(argument: usize, text: impl Into<String>) -> FunctionError {
     FunctionError { text: text.into(), argument: i64::try_from(argument).ok() }
 }
 
-/// A function made of a closure.
+/// Creates a function from a closure.
 pub fn function<F>(signature: FunctionSignature, body: F) -> Box<dyn ErasedFunction>
 where
     F: Fn(Vec<Value>) -> Result<Value, FunctionError> + Send + Sync + 'static,
@@ -34,7 +34,7 @@ where
     async_function(signature, move |arguments| std::future::ready(body(arguments)))
 }
 
-/// A function made of a closure that has to wait for something.
+/// Creates a function from an asynchronous closure.
 pub fn async_function<F, R>(signature: FunctionSignature, body: F) -> Box<dyn ErasedFunction>
 where
     F: Fn(Vec<Value>) -> R + Send + Sync + 'static,

@@ -1,4 +1,4 @@
-//! A list resource.
+//! The untyped list resource trait.
 
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
@@ -9,65 +9,65 @@ use tokio::sync::mpsc;
 use crate::context::Context;
 use crate::schema::SchemaProblem;
 
-/// A list resource: finds existing objects of the managed resource of the same name, which must have an identity.
+/// Lists existing objects of the managed resource with the same name, which must have an identity.
 #[async_trait]
 pub trait ErasedListResource: Send + Sync {
-    /// The schema of what restricts the search. Asked for once.
+    /// Returns the schema. Called when the provider is built.
     fn schema(&self) -> Schema;
 
-    /// What is wrong with the component beyond what its schema shows; see [`super::ErasedResource::schema_problems`].
+    /// Reports additional schema errors. See [`super::ErasedResource::schema_problems`].
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
         let _ = (component, schema);
         Vec::new()
     }
 
-    /// Checks a configuration beyond what the schema says; see [`super::ErasedResource::validate`].
+    /// Validates the configuration after schema validation succeeds. See [`super::ErasedResource::validate`].
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
         let _ = (context, config);
         Diagnostics::new()
     }
 
-    /// Finds objects and hands over each as it is found. What it returns is about the search as a whole.
+    /// Streams matching objects to `found` during `terraform query`. Returns diagnostics for the query as a whole.
     async fn list(&self, context: &Context, query: ListQuery, found: &Found) -> Diagnostics;
 }
 
-/// What is searched for.
+/// The request for [`ErasedListResource::list`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct ListQuery {
     /// The configuration.
     pub config: Value,
-    /// Whether whole objects are wanted.
+    /// Whether the client requested full objects.
     pub include_object: bool,
-    /// How many at most; the server passes on no more than that anyway.
+    /// The maximum number of results. The framework enforces this limit.
     pub limit: i64,
 }
 
-/// One object that was found.
+/// One list result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Listed {
-    /// Its identity, wholly known.
+    /// The object's identity, which must not contain unknown values.
     pub identity: Value,
-    /// What people call it.
+    /// A human-readable name.
     pub display_name: String,
-    /// The whole object, where it is wanted.
+    /// The full object, if requested.
     pub object: Option<Value>,
-    /// What there is to say about it.
+    /// Errors and warnings, in the order they occurred.
     pub diagnostics: Diagnostics,
 }
 
-/// Takes what was found.
+/// A sink for list results.
 #[derive(Clone, Debug)]
 pub struct Found(pub(crate) mpsc::Sender<Listed>);
 
 impl Found {
-    /// Takes what a component finds, for another that stands before it. When the receiver is gone, no more is wanted.
+    /// Creates a sink and its receiver, for a component that delegates. Drop the receiver to stop the listing.
     #[must_use]
     pub fn channel() -> (Self, mpsc::Receiver<Listed>) {
         let (sender, receiver) = mpsc::channel(1);
         (Self(sender), receiver)
     }
 
-    /// Hands over one object and waits until it is taken. `false` when no more are wanted, and the search can end.
+    /// Sends one result, waiting for buffer space. Returns `false` if the listing should stop.
     pub async fn push(&self, listed: Listed) -> bool {
         self.0.send(listed).await.is_ok()
     }

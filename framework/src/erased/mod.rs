@@ -1,7 +1,7 @@
-//! Components as the server sees them: object-safe, with a run-time schema, values in and values out.
+//! Object-safe component traits that use run-time schemas and untyped values.
 //!
-//! One trait per kind of component. Only the schema (or signature) and the work itself must be written; everything else
-//! has a default that says so when it is missing.
+//! Implement these traits if a schema is only known at run time. Otherwise, prefer [`crate::typed`]. Optional methods
+//! have defaults that either do nothing or report the operation as unsupported.
 
 mod action;
 mod capability;

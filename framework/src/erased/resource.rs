@@ -1,4 +1,4 @@
-//! A managed resource.
+//! The untyped managed resource trait.
 
 use async_trait::async_trait;
 use denobridge_core::cty::Value;
@@ -12,128 +12,128 @@ use crate::plan::{PlanEdit, PlanModifier};
 use crate::private::PrivateData;
 use crate::schema::SchemaProblem;
 
-/// A managed resource: something that is created, read, updated and deleted.
+/// A managed resource with a run-time schema. See [`crate::typed::Resource`] for the lifecycle and the typed API.
 ///
-/// All values are of the schema's type. In and out of every method, write-only attributes are null except in
-/// configurations.
+/// All values have the schema's type. Write-only attributes are null everywhere except in the configuration.
 #[async_trait]
 pub trait ErasedResource: Send + Sync {
-    /// The schema. Asked for once, when the provider is built.
+    /// Returns the schema. Called when the provider is built.
     fn schema(&self) -> Schema;
 
-    /// What is wrong with the component beyond what its schema shows, such as a model that disagrees with it. Asked for once,
-    /// when the provider is built, which fails if there is anything.
+    /// Reports additional schema errors, such as a mismatch with a model. Called when the provider is built. Any
+    /// problem fails the build.
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
         let _ = (component, schema);
         Vec::new()
     }
 
-    /// How single attributes are planned. Asked for once, when the provider is built. Attributes whose annotations say
-    /// that a change replaces the resource need no entry here.
+    /// Returns attribute plan modifiers. Called when the provider is built. Attributes with the `replaces` annotation
+    /// need no entry.
     fn plan_modifiers(&self) -> Vec<PlanModifier> {
         Vec::new()
     }
 
-    /// Checks a configuration beyond what the schema says. Called often, also with unknown values: must be quick and must
-    /// not look at the outside world.
+    /// Validates the configuration after schema validation succeeds. Runs during validation and before planning,
+    /// possibly with unknown values and an unconfigured provider. It must be fast and must not do IO.
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
         let _ = (context, config);
         Diagnostics::new()
     }
 
-    /// Has the last word on a plan, after everything that the framework does.
+    /// Edits the plan for a create, update or delete. Runs last, after the steps described in [`crate::plan`].
     async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
         let _ = (context, plan);
         Diagnostics::new()
     }
 
-    /// Makes a new object.
+    /// Creates the object during apply and returns its state, which must match the plan and be fully known.
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome;
 
-    /// Looks at the real object. An outcome without state and without errors: it is gone.
+    /// Refreshes the state before planning and after import. Return no state and no errors if the object no longer
+    /// exists. Errors without a state preserve the prior state.
     async fn read(&self, context: &Context, request: Read<'_>) -> Outcome;
 
-    /// Changes an object in place. An outcome without state and with errors: it is as it was before.
+    /// Updates the object during apply and returns its new state. Errors without a state preserve the prior state.
     async fn update(&self, context: &Context, request: Update<'_>) -> Outcome;
 
-    /// Removes an object. With errors, it is taken to be still there.
+    /// Deletes the object during apply. If this returns errors, the object remains in state.
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics;
 
-    /// Finds an existing object by what the user calls it. The state needs to be no more than a read needs.
+    /// Imports an object by ID. Return enough state for the `read` that follows. The default returns an error.
     async fn import(&self, context: &Context, request: Import<'_>) -> Outcome {
         let _ = request;
         Outcome::failed(Diagnostic::error(
             "Import is not supported",
-            format!("Objects of type {} cannot be imported.", context.type_name()),
+            format!("Resource type {} does not support import.", context.type_name()),
         ))
     }
 
-    /// What tells objects of this type apart, for those that have an identity. Asked for once.
+    /// Returns the identity schema, if the resource has one. Called when the provider is built.
     fn identity_schema(&self) -> Option<IdentitySchema> {
         None
     }
 
-    /// The identity of an object in this state; unknown parts are fine while it is planned to be made. By itself, the
-    /// attributes of the state that are called as the identity's are.
+    /// Derives the identity from a state. It may contain unknown values while a create is planned. The default, `None`,
+    /// copies the state attributes that have the same names as the identity attributes.
     fn identity(&self, context: &Context, state: &Value) -> Option<Value> {
         let _ = (context, state);
         None
     }
 
-    /// Finds an existing object by its identity. Asked only of resources with one.
+    /// Imports an object by identity. Called only for resources with an identity schema. The default returns an error.
     async fn import_by_identity(&self, context: &Context, request: ImportIdentity<'_>) -> Outcome {
         let _ = request;
         Outcome::failed(Diagnostic::error(
             "Import by identity is not supported",
-            format!("Objects of type {} can only be imported by id.", context.type_name()),
+            format!("Resource type {} can only be imported by ID.", context.type_name()),
         ))
     }
 
-    /// Brings an identity of an older version to the current one. Identities of the current version never come here.
+    /// Upgrades a stored identity. Called only if its version is older than the current one.
     ///
     /// # Errors
-    /// It cannot be used.
+    /// Return an error if the identity cannot be upgraded. The default always does.
     async fn upgrade_identity(&self, context: &Context, request: UpgradeIdentity) -> Result<Value, Diagnostics> {
         let detail = format!(
-            "It was written by version {} of the identity of {}, which this provider can no longer read.",
+            "The provider has no upgrade path from identity schema version {} of {}.",
             request.version,
             context.type_name()
         );
-        Err(Diagnostic::error("The stored identity is too old", detail).into())
+        Err(Diagnostic::error("Unable to upgrade resource identity", detail).into())
     }
 
-    /// Whether the provider must put off what it would say about an object, and why. Asked before reads (with the state),
-    /// plans (with the configuration) and imports (with nothing), and only of those who can wait for an answer.
+    /// Returns a reason to defer the operation, if any. Called only if the client allows deferral: before a read with
+    /// the state, before a plan with the configuration, and before an import with `None`.
     async fn defer(&self, context: &Context, value: Option<&Value>) -> Option<Deferred> {
         let _ = (context, value);
         None
     }
 
-    /// The resource types whose objects this one can take over with their state. Asked for once.
+    /// Returns the resource types that `moved` blocks can move state from. Called when the provider is built.
     fn move_sources(&self) -> Vec<MoveSource> {
         Vec::new()
     }
 
-    /// Makes a state of this type from the state of one of [`ErasedResource::move_sources`].
+    /// Converts the state of a resource that matches [`ErasedResource::move_sources`], for a `moved` block.
     async fn take_over(&self, context: &Context, request: Move<'_>) -> Outcome {
-        let detail = format!("Objects of type {} cannot become {}.", request.type_name, context.type_name());
-        Outcome::failed(Diagnostic::error("The resource cannot be moved", detail))
+        let detail =
+            format!("Moving from resource type {} to {} is not supported.", request.type_name, context.type_name());
+        Outcome::failed(Diagnostic::error("Unable to move resource state", detail))
     }
 
-    /// Whether [`ErasedResource::generate_config`] is better than what Terraform makes of a state by itself.
+    /// Returns whether [`ErasedResource::generate_config`] should replace Terraform's own configuration generation.
     fn generates_config(&self) -> bool {
         false
     }
 
-    /// The configuration with which an existing object would be as it is. By itself, the state without what only the
-    /// provider sets.
+    /// Generates a configuration from the state of an imported object. The default uses [`crate::plan::config_of`].
     async fn generate_config(&self, context: &Context, state: Value) -> Outcome {
         let _ = context;
         Outcome::of(crate::plan::config_of(&self.schema().block, &state))
     }
 
-    /// The steps from older schema versions. Asked for once. Where they do not reach back to a stored state's version,
-    /// [`ErasedResource::upgrade`] is asked.
+    /// Returns the state upgrade steps. Called when the provider is built. Stored versions that the steps do not cover
+    /// go to [`ErasedResource::upgrade`].
     fn state_upgrades(&self) -> StateUpgrades {
         StateUpgrades::default()
     }
@@ -149,9 +149,9 @@ pub trait ErasedResource: Send + Sync {
     /// Converts a state of an older schema version to the current one.
     async fn upgrade(&self, context: &Context, request: Upgrade) -> Outcome {
         Outcome::failed(Diagnostic::error(
-            "The stored state is too old",
+            "Unable to upgrade resource state",
             format!(
-                "It was written by version {} of the schema of {}, which this provider can no longer read.",
+                "The provider has no upgrade path from schema version {} of {}.",
                 request.version,
                 context.type_name()
             ),
@@ -159,120 +159,120 @@ pub trait ErasedResource: Send + Sync {
     }
 }
 
-/// What exists after an operation, and what there is to say about it. Both at once are possible: a creation that failed
-/// halfway has errors *and* a state, and the object is kept in Terraform's state, marked for replacement.
+/// The state and diagnostics of an operation. A partially failed create returns both a state and errors. Terraform then
+/// stores the object as tainted and replaces it in the next apply.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Outcome {
     /// The object's state; `None` when there is no object.
     pub state: Option<Value>,
-    /// Messages in order.
+    /// Errors and warnings, in the order they occurred.
     pub diagnostics: Diagnostics,
 }
 
 impl Outcome {
-    /// An object, and nothing to say.
+    /// Creates a successful result without diagnostics.
     #[must_use]
     pub fn of(state: Value) -> Self {
         Self { state: Some(state), diagnostics: Diagnostics::new() }
     }
 
-    /// No object, because of errors.
+    /// Creates a failed result without state.
     #[must_use]
     pub fn failed(diagnostics: impl Into<Diagnostics>) -> Self {
         Self { state: None, diagnostics: diagnostics.into() }
     }
 }
 
-/// What a creation is given.
+/// The request for [`ErasedResource::create`].
 pub struct Create<'r> {
-    /// The configuration, write-only attributes included.
+    /// The configuration, including write-only attributes.
     pub config: Value,
-    /// What was planned.
+    /// The planned state.
     pub planned: Value,
-    /// The private data of the plan; what they are afterwards is stored.
+    /// The planned private state. Changes are saved.
     pub private: &'r mut PrivateData,
 }
 
-/// What a read is given.
+/// The request for [`ErasedResource::read`].
 pub struct Read<'r> {
-    /// The state as last known.
+    /// The prior state.
     pub state: Value,
-    /// The object's private data; what they are afterwards is stored.
+    /// The private state. Changes are saved.
     pub private: &'r mut PrivateData,
 }
 
-/// What an update is given.
+/// The request for [`ErasedResource::update`].
 pub struct Update<'r> {
-    /// The configuration, write-only attributes included.
+    /// The configuration, including write-only attributes.
     pub config: Value,
-    /// The state before.
+    /// The prior state.
     pub prior: Value,
-    /// What was planned.
+    /// The planned state.
     pub planned: Value,
-    /// The private data of the plan; what they are afterwards is stored.
+    /// The planned private state. Changes are saved.
     pub private: &'r mut PrivateData,
 }
 
-/// What a deletion is given.
+/// The request for [`ErasedResource::delete`].
 pub struct Delete<'r> {
-    /// The state before.
+    /// The prior state.
     pub prior: Value,
-    /// The object's private data.
+    /// The private state.
     pub private: &'r PrivateData,
 }
 
-/// What an import is given.
+/// The request for [`ErasedResource::import`].
 pub struct Import<'r> {
-    /// What the user calls the object.
+    /// Identifies the object to import.
     pub target: ImportTarget<'r>,
-    /// Private data to store with it.
+    /// The private state to store with the object.
     pub private: &'r mut PrivateData,
 }
 
-/// What the user calls an object to import.
+/// Identifies the object to import.
 #[derive(Clone, Copy, Debug)]
 pub enum ImportTarget<'r> {
-    /// Text of the resource's own making.
+    /// An import ID in a format that the resource defines.
     Id(&'r str),
 }
 
-/// What an upgrade is given.
+/// The request for [`ErasedResource::upgrade`].
 pub struct Upgrade {
-    /// The schema version that wrote the state; lower than the current one.
+    /// The schema version of the stored state.
     pub version: i64,
-    /// The state as stored.
+    /// The stored state.
     pub state: serde_json::Value,
 }
 
-/// What an import by identity is given.
+/// The request for [`ErasedResource::import_by_identity`].
 pub struct ImportIdentity<'r> {
-    /// The identity, of the type of the identity's schema. What is optional for an import may be null.
+    /// The identity. Attributes that are optional for import may be null.
     pub identity: Value,
-    /// Private data to store with the object.
+    /// The private state to store with the object.
     pub private: &'r mut PrivateData,
 }
 
-/// What an upgrade of an identity is given.
+/// The request for [`ErasedResource::upgrade_identity`].
 pub struct UpgradeIdentity {
     /// The version that wrote the identity; lower than the current one.
     pub version: i64,
-    /// The identity as stored.
+    /// The stored identity.
     pub identity: serde_json::Value,
 }
 
-/// Objects that a resource can take over.
+/// Selects the resources that state can be moved from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MoveSource {
-    /// The resource type they have.
+    /// The source resource type.
     pub type_name: String,
-    /// How the address of their provider ends, such as `hashicorp/aws`; `None`: any provider.
+    /// A suffix of the source provider address, such as `hashicorp/aws`. `None` matches any provider.
     pub provider_address: Option<String>,
-    /// The version of their schema; `None`: any version.
+    /// The source schema version. `None` matches any version.
     pub schema_version: Option<i64>,
 }
 
 impl MoveSource {
-    /// Objects of that type, of any provider and version.
+    /// Matches a resource type from any provider and schema version.
     #[must_use]
     pub fn of_type(type_name: impl Into<String>) -> Self {
         Self { type_name: type_name.into(), provider_address: None, schema_version: None }
@@ -288,20 +288,20 @@ impl MoveSource {
     }
 }
 
-/// What a move is given.
+/// The request for [`ErasedResource::take_over`].
 pub struct Move<'r> {
-    /// The address of the provider that has the object, such as `registry.terraform.io/hashicorp/aws`.
+    /// The source provider address, such as `registry.terraform.io/hashicorp/aws`.
     pub provider_address: &'r str,
-    /// The object's type there.
+    /// The source resource type.
     pub type_name: &'r str,
-    /// The version of its schema there.
+    /// The source schema version.
     pub schema_version: i64,
-    /// Its state as stored.
+    /// The stored state.
     pub state: serde_json::Value,
-    /// Its identity as stored, if it has one.
+    /// The stored identity, if any.
     pub identity: Option<serde_json::Value>,
-    /// Its private data as the other provider wrote them.
+    /// The source provider's raw private state.
     pub source_private: bytes::Bytes,
-    /// Private data to store with it from now on.
+    /// The private state to store with the object.
     pub private: &'r mut PrivateData,
 }

@@ -1,4 +1,4 @@
-//! A state store.
+//! The untyped state store trait.
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -9,52 +9,52 @@ use denobridge_core::schema::Schema;
 use crate::context::Context;
 use crate::schema::SchemaProblem;
 
-/// A state store: keeps Terraform's states. A state crosses the wire in chunks; the server cuts and joins them, so a store
-/// sees whole states.
+/// A storage backend for Terraform state. The framework splits and joins the protocol's chunks, so methods handle
+/// complete states.
 #[async_trait]
 pub trait ErasedStateStore: Send + Sync {
-    /// The schema. Asked for once.
+    /// Returns the schema. Called when the provider is built.
     fn schema(&self) -> Schema;
 
-    /// What is wrong with the component beyond what its schema shows; see [`super::ErasedResource::schema_problems`].
+    /// Reports additional schema errors. See [`super::ErasedResource::schema_problems`].
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
         let _ = (component, schema);
         Vec::new()
     }
 
-    /// Checks a configuration beyond what the schema says; see [`super::ErasedResource::validate`].
+    /// Validates the configuration after schema validation succeeds. See [`super::ErasedResource::validate`].
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
         let _ = (context, config);
         Diagnostics::new()
     }
 
-    /// Takes the configuration, before anything else is asked.
+    /// Configures the store. Called after validation and before any state operation.
     async fn configure(&self, context: &Context, config: Value) -> Diagnostics;
 
-    /// The state of that name; `None` when there is none yet.
+    /// Returns the state named `state_id`, or `None` if it does not exist. Called when Terraform loads state.
     ///
     /// # Errors
-    /// It cannot be read.
+    /// Return an error if the state cannot be read.
     async fn read(&self, context: &Context, state_id: &str) -> Result<Option<Bytes>, Diagnostics>;
 
-    /// Keeps a state under that name.
+    /// Stores a state. Called only after all of its chunks have arrived.
     async fn write(&self, context: &Context, state_id: &str, state: Bytes) -> Diagnostics;
 
-    /// Locks a state and returns what unlocks it. `operation` is what the lock is for, for others to read.
+    /// Locks a state before an operation and returns a non-empty lock ID. `operation` describes the lock's purpose.
     ///
     /// # Errors
-    /// Someone else has the lock, or it cannot be taken.
+    /// Return an error if the state is already locked or the lock cannot be acquired.
     async fn lock(&self, context: &Context, state_id: &str, operation: &str) -> Result<String, Diagnostics>;
 
-    /// Unlocks a state.
+    /// Releases the lock that `lock` returned.
     async fn unlock(&self, context: &Context, state_id: &str, lock_id: &str) -> Diagnostics;
 
-    /// The names of all states.
+    /// Returns the IDs of all states. Called when Terraform lists workspaces.
     ///
     /// # Errors
-    /// They cannot be listed.
+    /// Return an error if the states cannot be listed.
     async fn list(&self, context: &Context) -> Result<Vec<String>, Diagnostics>;
 
-    /// Deletes a state. One that is not there is no failure.
+    /// Deletes a state. Deleting a missing state must succeed.
     async fn delete(&self, context: &Context, state_id: &str) -> Diagnostics;
 }

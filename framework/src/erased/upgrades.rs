@@ -1,4 +1,4 @@
-//! Bringing stored state from version to version.
+//! Stepwise state upgrades.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,19 +6,18 @@ use std::sync::Arc;
 use denobridge_core::Diagnostics;
 use serde_json::Value as Json;
 
-/// Brings a stored state from one schema version to the next.
+/// Upgrades stored state by one schema version.
 pub type UpgradeStep = Arc<dyn Fn(Json) -> Result<Json, Diagnostics> + Send + Sync>;
 
-/// The steps from older schema versions to the current one, one per version: a state of version 1 goes through the steps
-/// from 1, from 2 and so on. A release that changes the schema adds a step and never has to touch the older ones.
+/// A chain of upgrade steps, one per schema version. State at version 1 passes through the step from 1, then the step
+/// from 2, and so on. A schema change only needs to add one step.
 #[derive(Clone, Default)]
 pub struct StateUpgrades {
     steps: BTreeMap<i64, UpgradeStep>,
 }
 
 impl StateUpgrades {
-    /// Adds the step from version `from` to the one after it. It works on the stored JSON, since the types of older
-    /// versions are gone.
+    /// Adds the step from version `from` to `from + 1`. The step transforms the stored JSON.
     #[must_use]
     pub fn from_version<F>(mut self, from: i64, step: F) -> Self
     where
@@ -28,7 +27,7 @@ impl StateUpgrades {
         self
     }
 
-    /// The steps that lead from `version` to `current`; none where the first one is missing.
+    /// Returns the steps from `version` to `current`, or `None` if one is missing.
     pub(crate) fn path(&self, version: i64, current: i64) -> Option<Vec<UpgradeStep>> {
         (version..current).map(|from| self.steps.get(&from).cloned()).collect()
     }

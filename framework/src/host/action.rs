@@ -1,4 +1,4 @@
-//! One action.
+//! Drives an action.
 
 use std::sync::Arc;
 
@@ -14,12 +14,12 @@ use futures::{StreamExt as _, TryFutureExt as _};
 use super::component::{Component, component_methods};
 use super::{CAPABILITIES, Step};
 
-/// One action of a [`super::Host`].
+/// Drives an action. Created by [`super::Host::action`].
 pub struct ActionHost<'h> {
     pub(super) component: Component<'h>,
 }
 
-/// All that an action told.
+/// The collected events of an action.
 struct Told {
     progress: Vec<String>,
     diagnostics: Diagnostics,
@@ -29,7 +29,7 @@ struct Told {
 impl ActionHost<'_> {
     component_methods!();
 
-    /// Asks the provider whether it accepts a configuration.
+    /// Validates a configuration with the provider.
     pub async fn validate(&self, config: &Value) -> Step<()> {
         let component = &self.component;
         let request =
@@ -38,7 +38,7 @@ impl ActionHost<'_> {
         component.validated("ValidateActionConfig", config, answer.map_ok(|response| response.diagnostics)).await
     }
 
-    /// Asks whether it could be done, once the provider has found the configuration valid.
+    /// Validates the configuration and plans the action.
     pub async fn plan(&self, config: &Value) -> Step<()> {
         let component = &self.component;
         let mut report = self.validate(config).await.report;
@@ -62,9 +62,8 @@ impl ActionHost<'_> {
         Step { value: (), report }
     }
 
-    /// Plans it with a configuration in which everything is known, and does it. The value is what it told on the way; the
-    /// progress sink of [`super::HostOptions::call`] gets that as it is told. It must end once, and say nothing after its
-    /// end (R19).
+    /// Plans and invokes the action with a fully known configuration. Returns the progress messages, which are also
+    /// streamed to the progress sink of [`super::HostOptions::call`]. The last event must be the only completion event.
     pub async fn invoke(&self, config: &Value) -> Step<Vec<String>> {
         let component = &self.component;
         let mut report = self.plan(config).await.report;
@@ -98,7 +97,7 @@ impl ActionHost<'_> {
         let broken = |message: &str| Violation::new(Rule::Protocol, Path::root(), message);
         while let Some(event) = events.next().await {
             if ended {
-                told.violations.push(broken("the action told something after its end"));
+                told.violations.push(broken("the action sent an event after its completion event"));
                 break;
             }
             match event {
@@ -113,7 +112,7 @@ impl ActionHost<'_> {
             }
         }
         if !ended {
-            told.violations.push(broken("the action's stream ended without saying that the action did"));
+            told.violations.push(broken("the action's event stream ended without a completion event"));
         }
         Ok(told)
     }

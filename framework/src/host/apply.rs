@@ -1,4 +1,4 @@
-//! Carrying out a plan.
+//! Applies plans.
 
 use std::sync::Arc;
 
@@ -21,8 +21,8 @@ struct Change<'c> {
 }
 
 impl ResourceHost<'_> {
-    /// Carries out a plan with a configuration in which everything is known now; it is planned once more first, and the
-    /// result must be what the plan said (R9). The value is what exists afterwards, also when something went wrong (R12).
+    /// Applies a plan with a fully known configuration. Plans again first, and checks that both plans are consistent.
+    /// Returns the resulting state, even after a failure.
     pub async fn apply(&self, plan: &Plan, config: &Value) -> Step<Option<ResourceState>> {
         match plan.action {
             Action::NoOp => Step { value: plan.before.clone(), report: Report::default() },
@@ -37,7 +37,7 @@ impl ResourceHost<'_> {
         }
     }
 
-    /// Plans and carries out the deletion of what is there. The value is what is left of it.
+    /// Plans and applies a delete. Returns the remaining state, if any.
     pub async fn destroy(&self, state: &ResourceState) -> Step<Option<ResourceState>> {
         let step = self.plan_destroy(state).await;
         let Some(plan) = step.value else { return Step { value: Some(state.clone()), report: step.report } };
@@ -77,7 +77,7 @@ impl ResourceHost<'_> {
         let planned = !step.report.failed();
         report.extend(step.report);
         let Some(last) = step.value.filter(|_| planned) else { return Step { value: left, report } };
-        // After its first half, the rest of a replacement is a creation.
+        // The second half of a replacement is a create.
         let last_action =
             if plan.action == Action::Replace && last.action == Action::Create { Action::Replace } else { last.action };
         let violations =
@@ -99,7 +99,7 @@ impl ResourceHost<'_> {
         Step { value, report }
     }
 
-    /// One apply request, and every rule about its answer. Returns what exists afterwards.
+    /// Sends one apply request, validates the response and returns the resulting state.
     async fn apply_change(&self, change: Change<'_>, report: &mut Report) -> Option<ResourceState> {
         let block = self.component.block();
         let null = Value::null(self.component.ty());
@@ -131,7 +131,7 @@ impl ResourceHost<'_> {
         violations.extend(rules::identity_kept(known, identity.as_ref()));
         if !actual.is_null() || !response.diagnostics.has_errors() {
             violations.extend(rules::write_only_null(block, &actual));
-            // A delete that failed naturally leaves its object, and whatever failed may leave nothing.
+            // A failed delete may return an object, and any failed operation may return null.
             let expected = if response.diagnostics.has_errors() { Action::NoOp } else { change.action };
             violations.extend(rules::known_after_apply(expected, &actual));
         }

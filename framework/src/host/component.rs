@@ -1,4 +1,4 @@
-//! What the hosts of all kinds of components have in common: a name, a schema, and requests about them.
+//! Request handling shared by all component hosts.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use denobridge_core::schema::{Block, Schema};
 
 use super::{Exchange, Host, Report, Step, config_diagnostic};
 
-/// One component, in the user's words as well as in the schema's.
+/// A component with its schema and display address.
 pub(super) struct Component<'h> {
     pub(super) host: &'h Host,
     pub(super) schema: &'h Schema,
@@ -22,7 +22,7 @@ pub(super) struct Component<'h> {
     pub(super) subject: String,
 }
 
-/// The methods that the host of every kind of component has.
+/// Defines the methods that every component host has.
 macro_rules! component_methods {
     () => {
         /// The component's schema.
@@ -31,16 +31,16 @@ macro_rules! component_methods {
             self.component.schema
         }
 
-        /// What messages call the component.
+        /// Returns the address that identifies the component in messages.
         #[must_use]
         pub fn subject(&self) -> &str {
             &self.component.subject
         }
 
-        /// Makes a configuration from an object as loosely typed as a user writes it.
+        /// Converts a loosely typed object to a configuration that matches the schema.
         ///
         /// # Errors
-        /// Everything that is wrong with it.
+        /// Returns a diagnostic for each invalid attribute or block.
         pub fn config(
             &self,
             written: &denobridge_core::cty::Value,
@@ -48,7 +48,7 @@ macro_rules! component_methods {
             self.component.config(written)
         }
 
-        /// A value of the component with its sensitive parts marked, fit to be shown.
+        /// Marks the sensitive parts of a value so that it can be displayed safely.
         #[must_use]
         pub fn marked(&self, value: &denobridge_core::cty::Value) -> denobridge_core::cty::Value {
             self.component.marked(value)
@@ -58,7 +58,7 @@ macro_rules! component_methods {
 pub(super) use component_methods;
 
 impl<'h> Component<'h> {
-    /// The component of that name among those of its kind; `kind` is what people call the kind.
+    /// Looks up a component by type name. `kind` is used in the error message.
     pub(super) fn find(
         host: &'h Host,
         kind: &str,
@@ -94,7 +94,7 @@ impl<'h> Component<'h> {
         Exchange::new(procedure, Arc::clone(&self.type_name))
     }
 
-    /// Waits for an answer; see [`Host::ask`].
+    /// Awaits a response. See [`Host::ask`].
     pub(super) async fn ask<T>(
         &self,
         exchange: Exchange,
@@ -104,7 +104,7 @@ impl<'h> Component<'h> {
         self.host.ask(exchange, answer, report).await
     }
 
-    /// Ends an exchange about this component.
+    /// Completes an exchange for this component.
     pub(super) fn answered(
         &self,
         exchange: Exchange,
@@ -115,7 +115,7 @@ impl<'h> Component<'h> {
         self.host.heard(&self.subject, exchange, diagnostics, violations, report);
     }
 
-    /// A question that is answered by diagnostics alone.
+    /// Awaits a response that contains only diagnostics.
     pub(super) async fn told(
         &self,
         exchange: Exchange,
@@ -127,7 +127,7 @@ impl<'h> Component<'h> {
         }
     }
 
-    /// A validation of `config`, whose outcome must be that of the last time (R18).
+    /// Validates `config` and checks that the result matches earlier validations.
     pub(super) async fn validated(
         &self,
         procedure: &'static str,
@@ -143,17 +143,17 @@ impl<'h> Component<'h> {
         Step { value: (), report }
     }
 
-    /// What is said where something can only be done once everything is known.
+    /// Returns an error if the configuration contains unknown values.
     pub(super) fn not_known_yet(&self, config: &Value) -> Option<Diagnostic> {
         let paths = unknown_paths(config);
         let first = paths.first()?;
         Some(Diagnostic::error(
             "Configuration contains unknown value",
-            format!("The configuration of {} still has a value that is not known: {first}.", self.subject),
+            format!("The configuration of {} still contains an unknown value at {first}.", self.subject),
         ))
     }
 
-    /// An object of this component out of an answer. One that is not of the schema's type is null, and a violation of R1.
+    /// Decodes an object from a response. On a type mismatch, records a violation and returns null.
     pub(super) fn object(&self, encoded: &DynamicValue, violations: &mut Vec<Violation>) -> Value {
         let ty = self.ty();
         match decoded(encoded, &ty, Rule::Conformance, violations) {
@@ -173,8 +173,8 @@ pub(super) fn unknown_component(kind: &str, name: &str) -> Diagnostic {
     Diagnostic::error(format!("Unknown {kind}"), format!("The provider has no {kind} {name:?}."))
 }
 
-/// A value of that type out of an answer; none, and a violation, if it is not one. Marks are dropped: they do not cross
-/// the wire, and the schema says what is sensitive.
+/// Decodes a value from a response, or records a violation. Drops marks, as the wire encoding does. The schema
+/// determines sensitivity.
 pub(super) fn decoded(encoded: &DynamicValue, ty: &Type, rule: Rule, violations: &mut Vec<Violation>) -> Option<Value> {
     match encoded.decode(ty) {
         Ok(value) => Some(value.without_marks_deep()),

@@ -1,4 +1,4 @@
-//! One data source.
+//! Drives a data source.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use futures::TryFutureExt as _;
 use super::component::{Component, component_methods};
 use super::{CAPABILITIES, Step};
 
-/// One data source of a [`super::Host`].
+/// Drives a data source. Created by [`super::Host::data_source`].
 pub struct DataSourceHost<'h> {
     pub(super) component: Component<'h>,
 }
@@ -18,7 +18,7 @@ pub struct DataSourceHost<'h> {
 impl DataSourceHost<'_> {
     component_methods!();
 
-    /// Asks the provider whether it accepts a configuration.
+    /// Validates a configuration with the provider.
     pub async fn validate(&self, config: &Value) -> Step<()> {
         let component = &self.component;
         let request = ValidateDataResourceConfigRequest {
@@ -30,8 +30,8 @@ impl DataSourceHost<'_> {
         component.validated("ValidateDataResourceConfig", config, answer).await
     }
 
-    /// Reads it with a configuration in which everything is known, once the provider has found it valid. What comes back
-    /// must be there and be known (R15). None when anything went wrong.
+    /// Validates a fully known configuration and reads the data source. The result must be non-null and fully known.
+    /// Returns `None` on failure.
     pub async fn read(&self, config: &Value) -> Step<Option<Value>> {
         let component = &self.component;
         let mut report = self.validate(config).await.report;

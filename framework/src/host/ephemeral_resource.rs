@@ -1,4 +1,4 @@
-//! One ephemeral resource.
+//! Drives an ephemeral resource.
 
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -16,27 +16,26 @@ use futures::TryFutureExt as _;
 use super::component::{Component, component_methods};
 use super::{CAPABILITIES, Report, Step};
 
-/// One ephemeral resource of a [`super::Host`]. Holds nothing open: the caller keeps what
-/// [`EphemeralResourceHost::open`] returns, and closes it.
+/// Drives an ephemeral resource. The caller owns the result of [`EphemeralResourceHost::open`] and must close it.
 pub struct EphemeralResourceHost<'h> {
     pub(super) component: Component<'h>,
 }
 
-/// An ephemeral resource that is open.
+/// An open ephemeral resource.
 #[derive(Clone, Debug, PartialEq)]
 pub struct OpenResource {
-    /// Its attributes. [`EphemeralResourceHost::marked`] makes them fit to be shown.
+    /// The attributes. Pass them through [`EphemeralResourceHost::marked`] before displaying them.
     pub value: Value,
-    /// The provider's private data.
+    /// The private state.
     pub private: Bytes,
-    /// When it is to be renewed; `None`: never.
+    /// The next renewal time, if any.
     pub renew_at: Option<SystemTime>,
 }
 
 impl EphemeralResourceHost<'_> {
     component_methods!();
 
-    /// Asks the provider whether it accepts a configuration.
+    /// Validates a configuration with the provider.
     pub async fn validate(&self, config: &Value) -> Step<()> {
         let component = &self.component;
         let request = ValidateEphemeralResourceConfigRequest {
@@ -48,8 +47,8 @@ impl EphemeralResourceHost<'_> {
         component.validated("ValidateEphemeralResourceConfig", config, answer).await
     }
 
-    /// Opens it with a configuration in which everything is known, once the provider has found it valid. What comes back
-    /// must be what is configured, with the rest filled in (R15). None when anything went wrong.
+    /// Validates a fully known configuration and opens the resource. The result must preserve the configured values.
+    /// Returns `None` on failure.
     pub async fn open(&self, config: &Value) -> Step<Option<OpenResource>> {
         let component = &self.component;
         let mut report = self.validate(config).await.report;
@@ -81,13 +80,14 @@ impl EphemeralResourceHost<'_> {
         Step { value: Some(open).filter(|_| !report.failed()), report }
     }
 
-    /// Renews it, as core does when the time has come, whatever the clock says now. Only what asked to be renewed is. The
-    /// value is what is open then, also when something went wrong.
+    /// Renews the resource immediately. Fails if it has no renewal time. Returns the open resource, even after a
+    /// failure.
     pub async fn renew(&self, open: OpenResource) -> Step<OpenResource> {
         let component = &self.component;
         let mut report = Report::default();
         if open.renew_at.is_none() {
-            let detail = format!("{} did not say when to renew it, so core never does.", component.subject);
+            let detail =
+                format!("{} did not set a renewal time, so Terraform would never renew it.", component.subject);
             report.diagnostics.push(Diagnostic::error("Nothing to renew", detail));
             return Step { value: open, report };
         }
@@ -105,7 +105,7 @@ impl EphemeralResourceHost<'_> {
         Step { value: renewed, report }
     }
 
-    /// Closes it.
+    /// Closes the resource.
     pub async fn close(&self, open: OpenResource) -> Step<()> {
         let component = &self.component;
         let mut report = Report::default();

@@ -1,4 +1,4 @@
-//! One request and its answer: timed, observed, decoded.
+//! Times, observes and decodes requests.
 
 use std::future::Future;
 use std::time::Instant;
@@ -12,13 +12,13 @@ use denobridge_core::planning::rules::{self, Rule, Violation};
 use super::component::decoded;
 use super::{Exchange, Host, Report, ResourceHost};
 
-/// What is said when there was no answer at all.
+/// The diagnostic for a request that returned no response.
 pub(super) fn no_answer(procedure: &str, error: &CallError) -> Diagnostic {
-    Diagnostic::error("The provider did not answer", format!("{procedure} got no answer: {error}."))
+    Diagnostic::error("Provider request failed", format!("The {procedure} request failed: {error}."))
 }
 
 impl Host {
-    /// Waits for an answer. Without one the exchange is over, and the report says why.
+    /// Awaits a response. If the call fails, completes the exchange and adds the error to the report.
     pub(super) async fn ask<T>(
         &self,
         mut exchange: Exchange,
@@ -41,7 +41,7 @@ impl Host {
         }
     }
 
-    /// Ends an exchange with the provider itself.
+    /// Completes a provider-level exchange.
     pub(super) fn answered(
         &self,
         exchange: Exchange,
@@ -52,7 +52,7 @@ impl Host {
         self.heard("provider", exchange, diagnostics, violations, report);
     }
 
-    /// Ends an exchange: shows it and adds what it said about `subject` to the report.
+    /// Completes an exchange: notifies the observer and adds the diagnostics for `subject` to the report.
     pub(super) fn heard(
         &self,
         subject: &str,
@@ -70,7 +70,7 @@ impl Host {
 }
 
 impl ResourceHost<'_> {
-    /// An identity out of an answer (R16).
+    /// Decodes and validates an identity from a response.
     pub(super) fn identity_of(
         &self,
         encoded: Option<&DynamicValue>,

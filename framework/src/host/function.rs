@@ -1,4 +1,4 @@
-//! One function.
+//! Drives a function.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use denobridge_core::schema::{FunctionParameter, FunctionSignature};
 use super::component::decoded;
 use super::{Exchange, Host, Report, Step};
 
-/// One function of a [`Host`].
+/// Drives a function. Created by [`Host::function`].
 pub struct FunctionHost<'h> {
     pub(super) host: &'h Host,
     pub(super) name: Arc<str>,
@@ -20,16 +20,15 @@ pub struct FunctionHost<'h> {
 }
 
 impl FunctionHost<'_> {
-    /// Parameters and result.
+    /// Returns the parameters and return type.
     #[must_use]
     pub fn signature(&self) -> &FunctionSignature {
         self.signature
     }
 
-    /// Calls it with arguments as loosely typed as a user writes them. Core converts them to the parameters' types, sees to
-    /// it that null and unknown values only reach parameters that allow them, and wants the same result for the same
-    /// arguments each time (R19). An argument with unknown parts that its parameter does not allow makes the result
-    /// unknown without a call. None when anything went wrong.
+    /// Converts the arguments to the parameter types and calls the function. As in Terraform, a disallowed null is an
+    /// error, and a disallowed unknown value yields an unknown result without a call. Repeated calls must return the
+    /// same result. Returns `None` on failure.
     pub async fn call(&self, arguments: &[Value]) -> Step<Option<Value>> {
         let mut report = Report::default();
         let arguments = match self.conformed(arguments) {
@@ -130,7 +129,7 @@ impl FunctionHost<'_> {
             (Some(error), _) => {
                 let named = error.argument.map(usize::try_from);
                 if named.is_some_and(|index| index.map_or(true, |index| index >= arguments.len())) {
-                    violations.push(broken("the error names an argument that was not given"));
+                    violations.push(broken("the function error refers to an argument index that is out of range"));
                 }
                 None
             }

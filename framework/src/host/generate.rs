@@ -1,4 +1,4 @@
-//! Writing a configuration for an existing object.
+//! Generates configuration for an existing object.
 
 use std::sync::Arc;
 
@@ -10,15 +10,14 @@ use denobridge_core::provider::GenerateResourceConfigRequest;
 use super::{Report, ResourceHost, ResourceState, Step};
 
 impl ResourceHost<'_> {
-    /// Asks for the configuration with which the object would be as it is, as `terraform plan -generate-config-out` does.
-    /// It must be of the schema (R1) and one that can be written down: known, and nothing that only the provider sets
-    /// (R19); and the provider itself must find it valid. None when anything went wrong.
+    /// Generates a configuration from state, like `terraform plan -generate-config-out`. The result must match the
+    /// schema, be fully known, omit read-only attributes and pass the provider's validation. Returns `None` on failure.
     pub async fn generate_config(&self, state: &ResourceState) -> Step<Option<Value>> {
         let mut report = Report::default();
         let host = self.component.host;
         if !host.server.generate_resource_config {
-            let detail = format!("The provider of {} leaves it to core to write configurations.", self.subject());
-            report.diagnostics.push(Diagnostic::error("Generation of configuration not supported", detail));
+            let detail = format!("The provider of {} does not support GenerateResourceConfig.", self.subject());
+            report.diagnostics.push(Diagnostic::error("Configuration generation not supported", detail));
             return Step { value: None, report };
         }
         let exchange = self.component.exchange("GenerateResourceConfig").sent("state", self.marked(&state.value));
@@ -43,15 +42,15 @@ impl ResourceHost<'_> {
         Step { value: Some(config).filter(|_| !report.failed()), report }
     }
 
-    /// What of a configuration a user could not write.
+    /// Finds values that a user could not write in a configuration.
     fn not_writable(&self, config: &Value) -> Vec<Violation> {
         if config.is_null() || !config.is_wholly_known() {
-            let message = "the generated configuration is null, or has unknown parts";
+            let message = "the generated configuration is null or contains unknown values";
             return vec![Violation::new(Rule::Protocol, Path::root(), message)];
         }
         let found = crate::validate::configuration(self.component.block(), config);
         let broken = |problem: &Diagnostic| {
-            let message = format!("the generated configuration cannot be used: {}", problem.detail);
+            let message = format!("the generated configuration is invalid: {}", problem.detail);
             Violation::new(Rule::Protocol, problem.attribute.clone(), message)
         };
         found.errors().map(broken).collect()

@@ -1,4 +1,4 @@
-//! Finding an existing object by what the user calls it.
+//! Imports existing objects.
 
 use std::sync::Arc;
 
@@ -10,15 +10,14 @@ use denobridge_core::provider::{ImportResourceStateRequest, ImportResourceStateR
 use super::{CAPABILITIES, Exchange, Report, ResourceHost, ResourceState, Step};
 
 impl ResourceHost<'_> {
-    /// Finds an existing object by the id that the user gives, and reads it (R13). None when anything went wrong.
+    /// Imports an object by ID and reads it. Returns `None` on failure.
     pub async fn import(&self, id: &str) -> Step<Option<ResourceState>> {
         let exchange = self.component.exchange("ImportResourceState").sent("id", Value::string(id));
-        self.imported(exchange, self.request(id.to_owned(), None), &format!("the id {id:?}")).await
+        self.imported(exchange, self.request(id.to_owned(), None), &format!("ID {id:?}")).await
     }
 
-    /// Finds an existing object by an identity that the user gives, an object as loosely typed as the user writes it, and
-    /// reads it (R13). What is optional for an import may be left out. The object found must have that identity (R16).
-    /// None when anything went wrong.
+    /// Imports an object by a loosely typed identity and reads it. Attributes that are optional for import may be
+    /// omitted. The imported object must have the requested identity. Returns `None` on failure.
     pub async fn import_by_identity(&self, identity: &Value) -> Step<Option<ResourceState>> {
         let identity = match self.conformed_identity(identity) {
             Ok(identity) => identity,
@@ -29,7 +28,7 @@ impl ResourceHost<'_> {
         };
         let exchange = self.component.exchange("ImportResourceState").sent("identity", identity.clone());
         let request = self.request(String::new(), Some(identity.clone()));
-        let mut step = self.imported(exchange, request, &format!("the identity {identity:?}")).await;
+        let mut step = self.imported(exchange, request, &format!("identity {identity:?}")).await;
         if let Some(found) = step.value.as_ref().and_then(|state| state.identity.as_ref()) {
             let same = |(name, given): (&Arc<str>, &Value)| given.is_null() || found.attribute(name) == Some(given);
             if !identity.as_entries().into_iter().flatten().all(same) {
@@ -49,13 +48,13 @@ impl ResourceHost<'_> {
         }
     }
 
-    /// The identity with all its attributes, of their types.
+    /// Converts an identity to its schema's type.
     fn conformed_identity(&self, written: &Value) -> Result<Value, Diagnostic> {
         let invalid = |reason: String| {
-            Diagnostic::error("Invalid identity", format!("The identity of {}: {reason}.", self.subject()))
+            Diagnostic::error("Invalid identity", format!("The identity for {} is invalid: {reason}.", self.subject()))
         };
         let Some(schema) = self.identity else {
-            return Err(invalid("objects of this type have none".to_owned()));
+            return Err(invalid("the resource type has no identity schema".to_owned()));
         };
         let given = written.as_entries().ok_or_else(|| invalid("an object is required".to_owned()))?;
         if let Some(name) = given.keys().find(|name| schema.attributes.iter().all(|known| known.name != **name)) {
@@ -75,7 +74,7 @@ impl ResourceHost<'_> {
         Ok(Value::object(attributes.collect::<Result<Vec<_>, _>>()?))
     }
 
-    /// Asks for the object that the user calls `called`, and reads it.
+    /// Imports and reads an object. `called` identifies it in messages.
     async fn imported(
         &self,
         exchange: Exchange,
@@ -95,14 +94,14 @@ impl ResourceHost<'_> {
         if read.value.is_none() {
             report.diagnostics.push(Diagnostic::error(
                 "Cannot import non-existent remote object",
-                format!("While importing {}, the provider found nothing under {called}.", self.subject()),
+                format!("While importing {}, the provider found no object with {called}.", self.subject()),
             ));
         }
         let value = if report.failed() { None } else { read.value };
         Step { value, report }
     }
 
-    /// The one object that an import found.
+    /// Extracts the single imported object.
     fn first_of(
         &self,
         exchange: Exchange,

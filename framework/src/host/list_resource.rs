@@ -1,4 +1,4 @@
-//! One list resource.
+//! Drives a list resource.
 
 use std::sync::Arc;
 
@@ -13,26 +13,26 @@ use futures::{StreamExt as _, TryFutureExt as _};
 use super::component::{Component, component_methods, decoded};
 use super::{Exchange, Step};
 
-/// One list resource of a [`super::Host`].
+/// Drives a list resource. Created by [`super::Host::list_resource`].
 pub struct ListResourceHost<'h> {
     component: Component<'h>,
-    /// What is listed: the managed resource of the same name.
+    /// The managed resource with the same name.
     resource: Component<'h>,
     identity: &'h IdentitySchema,
 }
 
-/// An object that was found.
+/// One list result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ListedObject {
-    /// What tells it apart; [`super::ResourceHost::import_by_identity`] takes it.
+    /// The identity, which can be passed to [`super::ResourceHost::import_by_identity`].
     pub identity: Value,
-    /// What people call it.
+    /// A human-readable name.
     pub display_name: String,
-    /// The whole of it, where that was asked for and the provider had it.
+    /// The full object, if it was requested and the provider returned it.
     pub object: Option<Value>,
 }
 
-/// All that was found.
+/// The collected results.
 #[derive(Default)]
 struct Finds {
     objects: Vec<ListedObject>,
@@ -44,9 +44,10 @@ impl<'h> ListResourceHost<'h> {
     pub(super) fn new(component: Component<'h>) -> Result<Self, Diagnostic> {
         let (host, type_name) = (component.host, Arc::clone(&component.type_name));
         let Some(identity) = host.schema.identities.get(&type_name) else {
-            let detail =
-                format!("{type_name} can be listed only if there is a resource type of that name with an identity.");
-            return Err(Diagnostic::error("Nothing to list", detail));
+            let detail = format!(
+                "List resource {type_name} requires a managed resource with the same name and an identity schema."
+            );
+            return Err(Diagnostic::error("Invalid list resource", detail));
         };
         let among = &host.schema.resources;
         let resource = Component::find(host, "resource type", among, &type_name, component.subject.clone())?;
@@ -57,7 +58,7 @@ impl<'h> ListResourceHost<'h> {
 impl ListResourceHost<'_> {
     component_methods!();
 
-    /// Asks the provider whether it accepts a configuration, for a search of at most `limit` objects.
+    /// Validates a configuration and its query options with the provider.
     pub async fn validate(&self, config: &Value, include_object: bool, limit: i64) -> Step<()> {
         let component = &self.component;
         let request = ValidateListResourceConfigRequest {
@@ -70,9 +71,8 @@ impl ListResourceHost<'_> {
         component.validated("ValidateListResourceConfig", config, answer.map_ok(|response| response.diagnostics)).await
     }
 
-    /// Lists objects, once the provider has found the configuration valid: at most `limit`, whole ones if
-    /// `include_object`. Each must have an identity (R16), the whole ones must be of the resource's schema (R1, R6, R13), and
-    /// there must be no more than asked for (R19). The value is what was found before anything went wrong.
+    /// Validates the configuration and lists up to `limit` objects. Each result must have an identity. With
+    /// `include_object`, each object must be a valid state. Returns the results received before the first error.
     pub async fn list(&self, config: &Value, include_object: bool, limit: i64) -> Step<Vec<ListedObject>> {
         let component = &self.component;
         let mut report = self.validate(config, include_object, limit).await.report;
@@ -107,7 +107,7 @@ impl ListResourceHost<'_> {
         }
     }
 
-    /// Takes events as core does: up to the limit, and none after an error.
+    /// Consumes events until the limit or the first error, as Terraform does.
     async fn finds(&self, request: ListResourceRequest) -> Result<Finds, CallError> {
         let (limit, include_object) = (usize::try_from(request.limit).unwrap_or(0), request.include_resource_object);
         let call = &self.component.call;
@@ -118,12 +118,12 @@ impl ListResourceHost<'_> {
             if event.diagnostics.has_errors() {
                 break;
             }
-            // Messages about the search as a whole come without an object.
+            // Diagnostics for the whole query have no object.
             if event.identity.is_null() && !event.diagnostics.is_empty() {
                 continue;
             }
             if finds.objects.len() == limit {
-                let message = format!("there are more objects than the {limit} that were asked for");
+                let message = format!("the provider returned more results than the requested limit of {limit}");
                 finds.violations.push(Violation::new(Rule::Protocol, Path::root(), message));
                 break;
             }

@@ -1,4 +1,4 @@
-//! What a host remembers of earlier answers, to hold later ones to them: validations (R18) and function results (R19).
+//! Records validation and function results to check that they are deterministic.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -6,7 +6,7 @@ use denobridge_core::cty::{Path, Value};
 use denobridge_core::diagnostics::{Diagnostics, Severity};
 use denobridge_core::planning::rules::{Rule, Violation};
 
-/// Most answers of each kind that are remembered; older ones are forgotten first.
+/// The maximum number of results of each kind. The oldest is evicted first.
 const REMEMBERED: usize = 256;
 
 #[derive(Default)]
@@ -22,7 +22,7 @@ struct Validation {
     verdict: Vec<Verdict>,
 }
 
-/// What of a message must be the same; details may quote times and the like.
+/// The parts of a diagnostic that must repeat. The detail may vary, for example with a timestamp.
 type Verdict = (Severity, String, Path);
 
 struct Call {
@@ -32,7 +32,7 @@ struct Call {
 }
 
 impl Memory {
-    /// Forgets validations: what a provider accepts may depend on its own configuration.
+    /// Clears the validation results, which may depend on the provider configuration.
     pub(super) fn configured(&self) {
         self.validations.lock().unwrap_or_else(PoisonError::into_inner).clear();
     }
@@ -55,7 +55,7 @@ impl Memory {
             Some(earlier) if earlier.verdict == verdict => Vec::new(),
             Some(earlier) => {
                 let message = format!(
-                    "the same configuration was judged differently before: then {}, now {}",
+                    "validating the same configuration twice returned different results: first {}, then {}",
                     shown(&earlier.verdict),
                     shown(&verdict)
                 );
@@ -78,8 +78,10 @@ impl Memory {
         match same {
             Some(earlier) if earlier.result == *result => Vec::new(),
             Some(earlier) => {
-                let message =
-                    format!("the same arguments gave another result before: {:?}, now {result:?}", earlier.result);
+                let message = format!(
+                    "the function returned different results for the same arguments: first {:?}, then {result:?}",
+                    earlier.result
+                );
                 vec![Violation::new(Rule::Protocol, Path::root(), message)]
             }
             None => {
@@ -100,7 +102,7 @@ fn remember<T>(known: &mut Vec<T>, new: T) {
 
 fn shown(verdict: &[Verdict]) -> String {
     if verdict.is_empty() {
-        return "nothing was said".to_owned();
+        return "no diagnostics".to_owned();
     }
     let said: Vec<String> = verdict
         .iter()

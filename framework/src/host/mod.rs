@@ -1,5 +1,5 @@
-//! A host inside the process: drives any [`Provider`] as Terraform core would, and holds every answer to core's rules.
-//! Tests of providers stand on it, and `denobridge try` does.
+//! An in-process host that drives any [`Provider`] like Terraform Core and validates every response. Use it to test
+//! providers without Terraform. `denobridge try` is built on it.
 //!
 //! ```text
 //! Host::start ─► configure ─► resource("type") ─► config ─► plan ─► apply ─► refresh ─► plan … ─► destroy
@@ -13,9 +13,9 @@
 //!                          └► function("name") ─► call
 //! ```
 //!
-//! Every step returns a [`Step`]: what it came to, and a [`Report`] with what the provider said and which rules it broke.
-//! A broken rule is an error among the diagnostics as well, so `report.failed()` tells all, and tests say
-//! [`Step::expect_ok`] and its likes. An [`Observer`] sees each exchange with the provider as it happens.
+//! Every method returns a [`Step`] with a result and a [`Report`] of diagnostics and rule violations. Violations also
+//! appear as errors, so `report.failed()` covers both. Tests use assertions such as [`Step::expect_ok`]. An
+//! [`Observer`] receives each request and response.
 //!
 //! ```
 //! use std::sync::Arc;
@@ -44,11 +44,10 @@
 //! # }
 //! ```
 //!
-//! What core does, this does: it validates before each plan, and holds the verdict to the last one (R18); merges the
-//! configuration into the prior state for the proposed one; plans a replacement a second time from nothing (R8); plans
-//! once more when it applies and compares (R9); keeps what a failed apply left behind and marks a failed create as tainted
-//! (R12). What core leaves to the provider SDKs, this checks too: no values for read-only attributes, no other identity
-//! for an object that has one.
+//! Like Terraform Core, the host validates before each plan, computes the proposed new state, plans a replacement again
+//! as a create, and plans again before apply. It keeps the state from a failed apply and taints a failed create. It
+//! also checks that validation is deterministic, that read-only attributes are not configured, and that identities
+//! never change.
 
 mod action;
 mod apply;
@@ -98,14 +97,14 @@ pub use resource::{Converged, ResourceHost};
 pub use state::{ResourceState, StateError, StoredState};
 pub use state_store::{OpenStateStore, StateStoreHost};
 
-/// How a host behaves.
+/// Options for [`Host::start`].
 #[derive(Clone)]
 pub struct HostOptions {
-    /// The version that the provider is told it works for.
+    /// The Terraform version to report to the provider.
     pub terraform_version: String,
-    /// Goes with every request: cancellation, deadline, log.
+    /// The cancellation token, deadline and log for every request.
     pub call: Call,
-    /// Sees every exchange.
+    /// Receives every exchange.
     pub observer: Arc<dyn Observer>,
 }
 
@@ -115,23 +114,23 @@ impl Default for HostOptions {
     }
 }
 
-/// A provider with its schema, ready to be driven. Cloning it is cheap.
+/// Drives a provider in-process. Cheap to clone.
 #[derive(Clone)]
 pub struct Host {
     provider: Arc<dyn Provider>,
     schema: Arc<ProviderSchema>,
     server: ServerCapabilities,
     options: HostOptions,
-    /// The `provider_meta` block of the module that asks, if it has one.
+    /// The calling module's `provider_meta` block, if any.
     meta: Option<Value>,
     memory: Arc<Memory>,
 }
 
 impl Host {
-    /// Asks the provider for its schema.
+    /// Fetches the provider's schema and creates a host.
     ///
     /// # Errors
-    /// What the provider said, if it has no schema to give.
+    /// Returns the provider's diagnostics if the schema request fails.
     pub async fn start(provider: Arc<dyn Provider>, options: HostOptions) -> Result<Self, Diagnostics> {
         let response = match provider.get_provider_schema(&options.call, GetProviderSchemaRequest {}).await {
             Ok(response) => response,
@@ -150,7 +149,7 @@ impl Host {
         })
     }
 
-    /// The same host with other circumstances for its requests, such as a new cancellation once the old one is used up.
+    /// Returns a host that uses another [`Call`], for example after the previous one was cancelled.
     #[must_use]
     pub fn with_call(&self, call: Call) -> Self {
         let mut host = self.clone();
@@ -164,10 +163,10 @@ impl Host {
         &self.schema
     }
 
-    /// A managed resource type of the provider; `name` is what the user calls the instance, for messages.
+    /// Returns a host for a managed resource. `name` identifies the instance in messages.
     ///
     /// # Errors
-    /// The provider has no such resource type.
+    /// Fails if the provider has no such resource type.
     pub fn resource(&self, type_name: &str, name: &str) -> Result<ResourceHost<'_>, Diagnostic> {
         let subject = format!("{type_name}.{name}");
         let component = Component::find(self, "resource type", &self.schema.resources, type_name, subject)?;
@@ -175,59 +174,59 @@ impl Host {
         Ok(ResourceHost { component, identity })
     }
 
-    /// A data source of the provider; `name` is what the user calls the instance, for messages.
+    /// Returns a host for a data source. `name` identifies the instance in messages.
     ///
     /// # Errors
-    /// The provider has no such data source.
+    /// Fails if the provider has no such data source.
     pub fn data_source(&self, type_name: &str, name: &str) -> Result<DataSourceHost<'_>, Diagnostic> {
         let subject = format!("data.{type_name}.{name}");
         let component = Component::find(self, "data source", &self.schema.data_sources, type_name, subject)?;
         Ok(DataSourceHost { component })
     }
 
-    /// An ephemeral resource of the provider; `name` is what the user calls the instance, for messages.
+    /// Returns a host for an ephemeral resource. `name` identifies the instance in messages.
     ///
     /// # Errors
-    /// The provider has no such ephemeral resource.
+    /// Fails if the provider has no such ephemeral resource.
     pub fn ephemeral_resource(&self, type_name: &str, name: &str) -> Result<EphemeralResourceHost<'_>, Diagnostic> {
         let subject = format!("ephemeral.{type_name}.{name}");
         let among = &self.schema.ephemeral_resources;
         Ok(EphemeralResourceHost { component: Component::find(self, "ephemeral resource", among, type_name, subject)? })
     }
 
-    /// An action of the provider; `name` is what the user calls the instance, for messages.
+    /// Returns a host for an action. `name` identifies the instance in messages.
     ///
     /// # Errors
-    /// The provider has no such action.
+    /// Fails if the provider has no such action.
     pub fn action(&self, type_name: &str, name: &str) -> Result<ActionHost<'_>, Diagnostic> {
         let subject = format!("action.{type_name}.{name}");
         Ok(ActionHost { component: Component::find(self, "action", &self.schema.actions, type_name, subject)? })
     }
 
-    /// A list resource of the provider; `name` is what the user calls the instance, for messages.
+    /// Returns a host for a list resource. `name` identifies the instance in messages.
     ///
     /// # Errors
-    /// The provider has no such list resource, or no managed resource of that name with an identity to list.
+    /// Fails if the provider has no such list resource, or no matching managed resource with an identity.
     pub fn list_resource(&self, type_name: &str, name: &str) -> Result<ListResourceHost<'_>, Diagnostic> {
         let subject = format!("list.{type_name}.{name}");
         let component = Component::find(self, "list resource", &self.schema.list_resources, type_name, subject)?;
         ListResourceHost::new(component)
     }
 
-    /// A state store of the provider.
+    /// Returns a host for a state store.
     ///
     /// # Errors
-    /// The provider has no such state store.
+    /// Fails if the provider has no such state store.
     pub fn state_store(&self, type_name: &str) -> Result<StateStoreHost<'_>, Diagnostic> {
         let subject = format!("state store {type_name}");
         let component = Component::find(self, "state store", &self.schema.state_stores, type_name, subject)?;
         Ok(StateStoreHost { component })
     }
 
-    /// A function of the provider.
+    /// Returns a host for a function.
     ///
     /// # Errors
-    /// The provider has no such function.
+    /// Fails if the provider has no such function.
     pub fn function(&self, name: &str) -> Result<FunctionHost<'_>, Diagnostic> {
         let Some((name, signature)) = self.schema.functions.get_key_value(name) else {
             return Err(component::unknown_component("function", name));
@@ -236,7 +235,7 @@ impl Host {
     }
 }
 
-/// What this host can do; it never allows a provider to put off an answer, since there is nothing it could wait for.
+/// This host never allows deferral, because it has no later round to defer to.
 const CAPABILITIES: ClientCapabilities = ClientCapabilities {
     deferral_allowed: false,
     write_only_attributes_allowed: true,

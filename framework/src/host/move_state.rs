@@ -1,4 +1,4 @@
-//! Taking over an object of another resource type.
+//! Moves state between resource types.
 
 use std::sync::Arc;
 
@@ -10,33 +10,34 @@ use denobridge_core::provider::{MoveResourceStateRequest, RawState};
 use super::state::raw;
 use super::{Report, ResourceHost, ResourceState, Step};
 
-/// An object as the provider that has it so far stored it.
+/// The stored source object of a move.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct MovedFrom {
-    /// The address of that provider, such as `registry.terraform.io/hashicorp/aws`.
+    /// The source provider address, such as `registry.terraform.io/hashicorp/aws`.
     pub provider_address: String,
-    /// The object's resource type there.
+    /// The source resource type.
     pub type_name: String,
     /// Version of the schema that `attributes` follow.
     pub schema_version: i64,
-    /// The attributes, in Terraform's JSON form of values.
+    /// The attributes, in Terraform's JSON state encoding.
     pub attributes: serde_json::Value,
-    /// That provider's private data.
+    /// The source provider's raw private state.
     pub private: Bytes,
-    /// The identity, if the object has one there.
+    /// The stored identity, if any.
     pub identity: Option<serde_json::Value>,
     /// Version of the schema that `identity` follows.
     pub identity_schema_version: i64,
 }
 
 impl ResourceHost<'_> {
-    /// Makes a state of this type from an object of another, as a `moved` block does. What comes back must be there, known
-    /// and of this type's schema (R14). None when anything went wrong.
+    /// Moves state from another resource type, like a `moved` block. The result must be non-null, be fully known and
+    /// match the schema. Returns `None` on failure.
     pub async fn move_from(&self, source: &MovedFrom) -> Step<Option<ResourceState>> {
         let mut report = Report::default();
         let host = self.component.host;
         if !host.server.move_resource_state {
-            let detail = format!("The provider of {} does not take over objects of other types.", self.subject());
+            let detail =
+                format!("The provider of {} does not support moving state between resource types.", self.subject());
             report.diagnostics.push(Diagnostic::error("Move not supported", detail));
             return Step { value: None, report };
         }

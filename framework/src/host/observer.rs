@@ -1,4 +1,4 @@
-//! Watching a host at work.
+//! Observes a host's requests and responses.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,24 +8,24 @@ use denobridge_core::cty::Value;
 use denobridge_core::diagnostics::Diagnostics;
 use denobridge_core::planning::rules::Violation;
 
-/// One request and its answer. Sensitive parts of the values are marked: whoever shows a value must not show those.
+/// A request and its response. Sensitive values are marked and must not be displayed.
 #[derive(Clone, Debug)]
 pub struct Exchange {
-    /// The protocol's name of the procedure.
+    /// The RPC name.
     pub procedure: &'static str,
     /// The resource type; empty for the provider itself.
     pub type_name: Arc<str>,
-    /// What was sent, by name.
+    /// The request values, by name.
     pub sent: Vec<(&'static str, Value)>,
-    /// What came back, by name; empty until there is an answer.
+    /// The response values, by name. Empty until the response arrives.
     pub received: Vec<(&'static str, Value)>,
-    /// What the provider said.
+    /// Errors and warnings, in the order they occurred.
     pub diagnostics: Diagnostics,
-    /// The rules that the answer breaks.
+    /// The rules that the response violates.
     pub violations: Vec<Violation>,
-    /// Why there was no answer.
+    /// The error, if the call returned no response.
     pub failure: Option<CallError>,
-    /// How long the answer took.
+    /// The duration of the call.
     pub duration: Duration,
 }
 
@@ -54,18 +54,18 @@ impl Exchange {
     }
 }
 
-/// Sees every exchange of a host. Called between requests, so it may take its time.
+/// Receives a host's exchanges. Methods run between requests, so they may block.
 pub trait Observer: Send + Sync {
-    /// A request is about to be made.
+    /// Called before a request is sent.
     fn asking(&self, exchange: &Exchange) {
         let _ = exchange;
     }
 
-    /// The request has been answered, or will not be.
+    /// Called after a request completes or fails.
     fn answered(&self, exchange: &Exchange);
 }
 
-/// Looks at nothing.
+/// An observer that does nothing.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Silent;
 

@@ -1,4 +1,4 @@
-//! Planning a change.
+//! Plans resource changes.
 
 use std::sync::Arc;
 
@@ -11,31 +11,31 @@ use futures::TryFutureExt as _;
 
 use super::{CAPABILITIES, Report, ResourceHost, ResourceState, Step};
 
-/// What apply would do.
+/// A planned resource change.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The change.
+    /// The planned action.
     pub action: Action,
-    /// The object that is there, if any.
+    /// The prior state, if any.
     pub before: Option<ResourceState>,
-    /// The object after the change, as far as known; null for a deletion.
+    /// The planned state, which may contain unknown values. Null for a delete.
     pub after: Value,
-    /// What forces a replacement; empty for a tainted object, which is replaced whatever the provider says.
+    /// The attributes that force replacement. Empty for a tainted object, which is always replaced.
     pub requires_replace: Vec<Path>,
     pub(super) private: Bytes,
     pub(super) identity: Option<Value>,
 }
 
-/// What one plan request starts from.
+/// The inputs of a plan.
 pub(super) struct Start<'s> {
     pub(super) prior: Value,
     pub(super) private: Bytes,
     pub(super) identity: Option<&'s Value>,
-    /// Private data of the plan that the user has seen, when planning again at apply time.
+    /// The private state of the original plan, when planning again during apply.
     pub(super) planned_private: Bytes,
 }
 
-/// What one plan request came to.
+/// The result of one plan request.
 pub(super) struct Leg {
     pub(super) planned: Value,
     pub(super) private: Bytes,
@@ -44,7 +44,7 @@ pub(super) struct Leg {
 }
 
 impl ResourceHost<'_> {
-    /// Asks the provider whether it accepts a configuration.
+    /// Validates a configuration with the provider.
     pub async fn validate(&self, config: &Value) -> Step<()> {
         let request = ValidateResourceConfigRequest {
             type_name: Arc::clone(&self.component.type_name),
@@ -55,12 +55,12 @@ impl ResourceHost<'_> {
         self.component.validated("ValidateResourceConfig", config, answer.map_ok(|response| response.diagnostics)).await
     }
 
-    /// Plans the change from a state (none: nothing is there) to a configuration. No plan when anything went wrong.
+    /// Plans the change from `prior` to `config`, or a create if `prior` is `None`. Returns `None` on failure.
     pub async fn plan(&self, config: &Value, prior: Option<&ResourceState>) -> Step<Option<Plan>> {
         self.plan_again(config, prior, Bytes::new()).await
     }
 
-    /// Plans, with the private data of an earlier plan for providers that want it back.
+    /// Plans with the private state of an earlier plan.
     pub(super) async fn plan_again(
         &self,
         config: &Value,
@@ -110,7 +110,7 @@ impl ResourceHost<'_> {
         Step { value: Some(plan), report }
     }
 
-    /// Plans the deletion of what is there. A provider that did not ask to be asked is not.
+    /// Plans a delete. Calls the provider only if it has the `plan_destroy` capability.
     pub async fn plan_destroy(&self, prior: &ResourceState) -> Step<Option<Plan>> {
         let mut report = Report::default();
         let null = Value::null(self.component.ty());
@@ -150,8 +150,8 @@ impl ResourceHost<'_> {
         Start { prior: Value::null(self.component.ty()), private, identity, planned_private }
     }
 
-    /// R8: a replacement is planned once more as the creation that it ends with. Its warnings are most likely those of the
-    /// first time, so they are dropped unless there is an error among them.
+    /// Plans a replacement again as a create. Warnings usually repeat those of the first plan, so they are dropped
+    /// unless the plan fails.
     async fn second_leg(&self, config: &Value, first: Leg, report: &mut Report) -> Option<Leg> {
         let mut again = Report::default();
         let start = self.starting_empty(first.private, first.identity.as_ref(), Bytes::new());
@@ -162,7 +162,7 @@ impl ResourceHost<'_> {
         leg
     }
 
-    /// One plan request, and every rule about its answer. None when anything went wrong.
+    /// Sends one plan request and validates the response. Returns `None` on failure.
     pub(super) async fn plan_leg(&self, config: &Value, start: Start<'_>, report: &mut Report) -> Option<Leg> {
         let block = self.component.block();
         let destroy = config.is_null();
@@ -196,7 +196,7 @@ impl ResourceHost<'_> {
             if violations.is_empty() {
                 let broken = rules::plan_result(block, &start.prior, &config, &planned);
                 violations.extend(broken.into_iter().filter(|broken| {
-                    // Providers built with the old SDK cannot keep these, and core tolerates it.
+                    // Terraform tolerates the other violations from legacy SDK providers.
                     !response.legacy_type_system || matches!(broken.rule, Rule::WriteOnly | Rule::PlanExistence)
                 }));
             }

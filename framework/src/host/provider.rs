@@ -1,4 +1,4 @@
-//! The provider as a whole: configuration, names, stopping.
+//! Provider-level requests: configure, metadata and stop.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,8 +16,7 @@ use denobridge_core::provider::{
 use super::{CAPABILITIES, Exchange, Host, Report, Step, config_diagnostic};
 
 impl Host {
-    /// Gives the provider its configuration, an object as loosely typed as a user writes it, once the provider has found
-    /// it valid.
+    /// Converts and validates a loosely typed configuration, then configures the provider.
     pub async fn configure(&self, config: &Value) -> Step<()> {
         let mut report = Report::default();
         let schema = &self.schema.provider;
@@ -53,11 +52,10 @@ impl Host {
         Step { value: (), report }
     }
 
-    /// The same host on behalf of a module with this `provider_meta` block, an object as loosely typed as a user writes
-    /// it. It goes with reads, plans and applies.
+    /// Returns a host that sends this loosely typed `provider_meta` block with reads, plans and applies.
     ///
     /// # Errors
-    /// The provider has no such block, or it is wrong.
+    /// Fails if the provider has no `provider_meta` schema or the block is invalid.
     pub fn with_provider_meta(&self, meta: &Value) -> Result<Self, Diagnostics> {
         let Some(schema) = &self.schema.provider_meta else {
             let detail = "The provider has no schema for provider_meta blocks.";
@@ -70,7 +68,7 @@ impl Host {
         Ok(Self { meta: Some(conformed), ..self.clone() })
     }
 
-    /// What goes with a request for the module's `provider_meta` block.
+    /// The `provider_meta` value for a request.
     pub(super) fn meta(&self) -> DynamicValue {
         match (&self.meta, &self.schema.provider_meta) {
             (Some(meta), _) => meta.clone().into(),
@@ -79,7 +77,7 @@ impl Host {
         }
     }
 
-    /// The names of all components, which must be those of the schema (R19), as must be what the provider says it can do.
+    /// Fetches the component names and server capabilities, and checks that they match the schema response.
     pub async fn metadata(&self) -> Step<Option<GetMetadataResponse>> {
         let mut report = Report::default();
         let answer = self.provider.get_metadata(&self.options.call, GetMetadataRequest {});
@@ -97,7 +95,9 @@ impl Host {
         let broken = |message: String| Violation::new(Rule::Protocol, Path::root(), message);
         let mut compare = |kind: &str, named: &[Arc<str>], served: BTreeSet<&Arc<str>>| {
             if named.iter().collect::<BTreeSet<_>>() != served {
-                violations.push(broken(format!("{kind} are {named:?} by name and {served:?} in the schema")));
+                violations.push(broken(format!(
+                    "GetMetadata lists the {kind} {named:?}, but the schema declares {served:?}"
+                )));
             }
         };
         compare("resources", &metadata.resources, schema.resources.keys().collect());
@@ -108,18 +108,19 @@ impl Host {
         compare("state stores", &metadata.state_stores, schema.state_stores.keys().collect());
         compare("functions", &metadata.functions, schema.functions.keys().collect());
         if metadata.server_capabilities != self.server {
-            violations.push(broken("GetMetadata and GetProviderSchema differ in what the provider can do".to_owned()));
+            violations
+                .push(broken("GetMetadata and GetProviderSchema report different server capabilities".to_owned()));
         }
         violations
     }
 
-    /// Asks the provider to end running work soon. What runs returns with what it has by then.
+    /// Requests cancellation of running operations, which may return partial results.
     pub async fn stop(&self) -> Step<()> {
         let mut report = Report::default();
         let answer = self.provider.stop_provider(&self.options.call, StopProviderRequest {});
         if let Some((exchange, response)) = self.ask(Exchange::new("StopProvider", ""), answer, &mut report).await {
             let failure = (!response.error.is_empty())
-                .then(|| Diagnostic::error("The provider cannot be stopped", response.error.clone()));
+                .then(|| Diagnostic::error("Failed to stop the provider", response.error.clone()));
             self.answered(exchange, failure.into_iter().collect(), Vec::new(), &mut report);
         }
         Step { value: (), report }

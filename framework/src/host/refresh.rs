@@ -1,4 +1,4 @@
-//! Looking at what is really there.
+//! Refreshes resource state.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use denobridge_core::provider::ReadResourceRequest;
 use super::{CAPABILITIES, Report, ResourceHost, ResourceState, Step};
 
 impl ResourceHost<'_> {
-    /// Reads the object (R13). None when it is gone; the state as it was when anything went wrong.
+    /// Reads the object. Returns `None` if it no longer exists, or the prior state on failure.
     pub async fn refresh(&self, state: &ResourceState) -> Step<Option<ResourceState>> {
         let mut report = Report::default();
         let exchange =

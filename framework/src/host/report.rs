@@ -1,4 +1,4 @@
-//! What the steps of a host come to, and what tests expect of them.
+//! Step results and test assertions.
 
 use std::fmt::{Display, Formatter, Write as _};
 
@@ -7,23 +7,22 @@ use denobridge_core::planning::rules::{Rule, Violation};
 
 use super::Exchange;
 
-/// What a step came to.
+/// The result of a host operation.
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct Step<T> {
-    /// The result; of a step that failed, what is left of it.
+    /// The result, which may be partial if the step failed.
     pub value: T,
-    /// What was said on the way.
+    /// The step's diagnostics and exchanges.
     pub report: Report,
 }
 
-/// What a step has to say. Its [`Display`] form is for people: what was said, which rules were broken and where, and what
-/// was asked and answered, with nothing that is sensitive.
+/// The diagnostics, rule violations and exchanges of a step. [`Display`] prints them with sensitive values redacted.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    /// The provider's diagnostics and, as errors, the broken rules, in the order they arose.
+    /// The provider's diagnostics and an error for each violation, in order.
     pub diagnostics: Diagnostics,
-    /// The broken rules.
+    /// The rule violations.
     pub violations: Vec<Violation>,
     /// The requests that were made, in order.
     pub exchanges: Vec<Exchange>,
@@ -36,7 +35,7 @@ impl Report {
         self.diagnostics.has_errors()
     }
 
-    /// Adds what another step said.
+    /// Appends another report.
     pub fn extend(&mut self, other: Report) {
         self.diagnostics.extend(other.diagnostics);
         self.violations.extend(other.violations);
@@ -52,7 +51,7 @@ impl Report {
 impl Display for Report {
     fn fmt(&self, f: &mut Formatter<'_>) -> std::fmt::Result {
         if self.diagnostics.is_empty() {
-            writeln!(f, "nothing was said")?;
+            writeln!(f, "no diagnostics")?;
         }
         self.diagnostics.iter().try_for_each(|diagnostic| write_diagnostic(f, diagnostic))?;
         for exchange in &self.exchanges {
@@ -80,84 +79,84 @@ fn write_exchange(f: &mut Formatter<'_>, exchange: &Exchange) -> std::fmt::Resul
     for (arrow, values) in [("->", &exchange.sent), ("<-", &exchange.received)] {
         for (name, value) in values {
             match value.is_null() {
-                true => writeln!(f, "  {arrow} {name}: nothing")?,
+                true => writeln!(f, "  {arrow} {name}: null")?,
                 false => writeln!(f, "  {arrow} {name}: {value:?}")?,
             }
         }
     }
     if let Some(failure) = &exchange.failure {
-        writeln!(f, "  no answer: {failure}")?;
+        writeln!(f, "  request failed: {failure}")?;
     }
-    exchange.violations.iter().try_for_each(|broken| writeln!(f, "  breaks {}: {broken}", broken.rule.code()))
+    exchange.violations.iter().try_for_each(|broken| writeln!(f, "  violation ({:?}): {broken}", broken.rule))
 }
 
-/// What a test expects of a step. These are assertions: they panic with the whole report where the step went otherwise.
+/// Test assertions. On failure they panic with the full report.
 #[allow(clippy::panic)] // An assertion of a test has no other way to fail.
 impl<T> Step<T> {
-    /// The value of a step that went well. Warnings are fine.
+    /// Asserts that the step succeeded and returns its value. Warnings are allowed.
     ///
     /// # Panics
-    /// The step failed, or an answer broke a rule.
+    /// Panics if the step failed or a response violated a rule.
     #[track_caller]
     pub fn expect_ok(self) -> T {
         if self.report.failed() {
-            panic!("the step was to go well\n{}", self.report);
+            panic!("expected the step to succeed\n{}", self.report);
         }
         self.value
     }
 
-    /// A step that failed with an error which has `text` in its summary or its detail. The value is what is left.
+    /// Asserts that the step failed and returns its value.
     ///
     /// # Panics
-    /// The step went well, or none of its errors has that text.
+    /// Panics unless the summary or detail of an error contains `text`.
     #[track_caller]
     pub fn expect_error(self, text: &str) -> T {
         let has_text = |error: &Diagnostic| error.summary.contains(text) || error.detail.contains(text);
         if !self.report.diagnostics.errors().any(has_text) {
-            panic!("the step was to fail with an error that says {text:?}\n{}", self.report);
+            panic!("expected the step to fail with an error containing {text:?}\n{}", self.report);
         }
         self.value
     }
 
-    /// A step in which an answer broke that rule and no other. The value is what is left.
+    /// Asserts that a response violated `rule` and returns the step's value.
     ///
     /// # Panics
-    /// The rule was kept, or another one broken.
+    /// Panics if `rule` was not violated, or if another rule was.
     #[track_caller]
     pub fn expect_violation(self, rule: Rule) -> T {
         let broken = &self.report.violations;
         if broken.is_empty() || broken.iter().any(|violation| violation.rule != rule) {
-            panic!("the step was to break {} ({rule:?}) and nothing else\n{}", rule.code(), self.report);
+            panic!("expected the step to violate only Rule::{rule:?}\n{}", self.report);
         }
         self.value
     }
 }
 
-/// What a test expects of a step that finds or leaves something, or not.
+/// Test assertions for steps with an optional value.
 #[allow(clippy::panic)] // As above.
 impl<T> Step<Option<T>> {
-    /// What a step that went well found or left.
+    /// Asserts that the step succeeded with a value and returns it.
     ///
     /// # Panics
-    /// The step failed, an answer broke a rule, or there is nothing.
+    /// Panics if the step failed, a response violated a rule, or the value is `None`.
     #[track_caller]
     pub fn expect_some(self) -> T {
         let report = self.report.to_string();
         match self.expect_ok() {
             Some(value) => value,
-            None => panic!("the step was to end with something there\n{report}"),
+            None => panic!("expected the step to return a value\n{report}"),
         }
     }
 
-    /// A step that went well and found or left nothing.
+    /// Asserts that the step succeeded without a value.
     ///
     /// # Panics
-    /// The step failed, an answer broke a rule, or there is something.
+    /// Panics if the step failed, a response violated a rule, or the value is `Some`.
     #[track_caller]
     pub fn expect_none(self) {
         let report = self.report.to_string();
         if self.expect_ok().is_some() {
-            panic!("the step was to end with nothing there\n{report}");
+            panic!("expected the step to return no value\n{report}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! One managed resource.
+//! Drives a managed resource.
 
 use denobridge_core::planning::Action;
 use denobridge_core::schema::IdentitySchema;
@@ -7,19 +7,18 @@ use denobridge_core::{Diagnostic, cty::Value};
 use super::component::{Component, component_methods};
 use super::{Report, ResourceState, Step};
 
-/// One resource instance of a [`super::Host`]. Holds no state of its own: the caller keeps what [`ResourceHost::apply`]
-/// returns.
+/// Drives one resource instance. The caller stores the state that [`ResourceHost::apply`] returns.
 pub struct ResourceHost<'h> {
     pub(super) component: Component<'h>,
     pub(super) identity: Option<&'h IdentitySchema>,
 }
 
-/// What [`ResourceHost::converge`] came to.
+/// The result of [`ResourceHost::converge`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Converged {
-    /// What was done.
+    /// The applied action.
     pub action: Action,
-    /// What exists now.
+    /// The new state.
     pub state: ResourceState,
 }
 
@@ -32,12 +31,10 @@ impl ResourceHost<'_> {
         self.identity
     }
 
-    /// Brings an object to what a user wrote, as `terraform apply` does, and then looks whether a further
-    /// `terraform plan` would be empty, as it should be: reads the object and plans again. A plan that is not empty is an
-    /// error that says which parts would change. None when anything went wrong before there was an object.
+    /// Plans and applies a configuration like `terraform apply`, then refreshes and plans again. A non-empty second
+    /// plan is an error that shows the difference. Returns `None` if the step fails before an object exists.
     ///
-    /// A provider that fails halfway is better driven step by step, with [`ResourceHost::plan`] and
-    /// [`ResourceHost::apply`]: they return what is left.
+    /// To test partial failures, call [`ResourceHost::plan`] and [`ResourceHost::apply`] separately.
     pub async fn converge(&self, written: &Value, prior: Option<&ResourceState>) -> Step<Option<Converged>> {
         let mut report = Report::default();
         let config = match self.config(written) {
@@ -57,7 +54,7 @@ impl ResourceHost<'_> {
         Step { value: Some(Converged { action: plan.action, state }), report }
     }
 
-    /// The state after another read, which must need no further change.
+    /// Refreshes the state and checks that the next plan is empty.
     async fn settled(&self, config: &Value, state: ResourceState, report: &mut Report) -> ResourceState {
         let read = self.refresh(&state).await;
         report.extend(read.report);
@@ -66,8 +63,8 @@ impl ResourceHost<'_> {
         }
         let Some(found) = read.value else {
             report.diagnostics.push(Diagnostic::error(
-                "Object is gone after apply",
-                format!("{} was applied, and a read right afterwards found nothing.", self.subject()),
+                "Resource not found after apply",
+                format!("{} was applied, but the next refresh reported that it does not exist.", self.subject()),
             ));
             return state;
         };
@@ -78,8 +75,8 @@ impl ResourceHost<'_> {
             report.diagnostics.push(Diagnostic::error(
                 "Plan is not empty after apply",
                 format!(
-                    "{} was applied, and planning the same configuration once more would {} it again.\nIt is:      \
-                     {before:?}\nPlanned is: {after:?}",
+                    "{} was applied, but another plan with the same configuration would {} it again.\nState: \
+                     {before:?}\nPlanned: {after:?}",
                     self.subject(),
                     plan.action
                 ),

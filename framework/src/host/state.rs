@@ -12,21 +12,21 @@ use thiserror::Error;
 
 use super::{Report, ResourceHost, Step};
 
-/// What is known of an object that exists.
+/// The state of an existing object.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResourceState {
-    /// Its attributes: wholly known, write-only ones null.
+    /// The attributes. All are known, and write-only attributes are null.
     pub value: Value,
-    /// The provider's private data.
+    /// The private state.
     pub private: Bytes,
-    /// Its identity, if its type has one.
+    /// The identity, if the resource type has one.
     pub identity: Option<Value>,
-    /// Its creation did not succeed to the end: the next plan replaces it.
+    /// Whether creation partially failed. The next plan replaces a tainted object.
     pub tainted: bool,
 }
 
-/// A [`ResourceState`] as it is stored, with the version of the schema it was written under. Sensitive attributes are in
-/// it in clear, as in Terraform's own state: whoever writes it to a file keeps others from reading that.
+/// A serializable [`ResourceState`] with its schema version. As in Terraform state, sensitive attributes are in
+/// plaintext, so restrict access to any file that contains it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StoredState {
@@ -35,9 +35,9 @@ pub struct StoredState {
     pub type_name: String,
     /// Version of the schema that `attributes` follow.
     pub schema_version: i64,
-    /// The attributes, in Terraform's JSON form of values.
+    /// The attributes, in Terraform's JSON state encoding.
     pub attributes: serde_json::Value,
-    /// The provider's private data, in base64; left out when there is none.
+    /// The base64-encoded private state. Omitted if empty.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub private: String,
     /// The identity, if the resource type has one.
@@ -56,21 +56,21 @@ fn is_zero(version: &i64) -> bool {
     *version == 0
 }
 
-/// Why a state cannot be stored.
+/// An error from serializing state.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("the state of {subject} cannot be stored: {reason}")]
+#[error("failed to serialize the state of {subject}: {reason}")]
 pub struct StateError {
     /// The resource.
     pub subject: String,
-    /// What is wrong with its state; never quotes a value.
+    /// The cause. Never includes a value.
     pub reason: String,
 }
 
 impl ResourceHost<'_> {
-    /// The state in the form to be stored.
+    /// Converts a state to its storage format.
     ///
     /// # Errors
-    /// The value is not one that can be: not of the schema's type, or not wholly known.
+    /// Fails if the value does not match the schema or contains unknown values.
     pub fn store(&self, state: &ResourceState) -> Result<StoredState, StateError> {
         let unfit = |error: json::JsonError| StateError {
             subject: self.component.subject.clone(),
@@ -93,8 +93,7 @@ impl ResourceHost<'_> {
         })
     }
 
-    /// Brings a stored state to the current schema version (R14). Core asks the provider for every stored object, also at
-    /// the same version.
+    /// Loads a stored state and upgrades it. Like Terraform, calls the provider even if the schema version is current.
     pub async fn load(&self, stored: &StoredState) -> Step<Option<ResourceState>> {
         let mut report = Report::default();
         if let Err(diagnostic) = self.fits(stored) {
@@ -102,7 +101,7 @@ impl ResourceHost<'_> {
             return Step { value: None, report };
         }
         let Ok(private) = STANDARD.decode(&stored.private) else {
-            report.diagnostics.push(self.unreadable("its private data is not base64"));
+            report.diagnostics.push(self.unreadable("the private state is not valid base64"));
             return Step { value: None, report };
         };
         let request = UpgradeResourceStateRequest {
@@ -134,13 +133,14 @@ impl ResourceHost<'_> {
     fn fits(&self, stored: &StoredState) -> Result<(), Diagnostic> {
         if stored.type_name != *self.component.type_name {
             return Err(self.unreadable(&format!(
-                "it is the state of a {}, not of a {}",
+                "found resource type {}, expected {}",
                 stored.type_name, self.component.type_name
             )));
         }
         if stored.schema_version > self.component.schema.version {
             return Err(self.unreadable(&format!(
-                "it was written by a newer version of the provider (schema version {}, this one knows {}); use that version",
+                "a newer provider wrote the state (schema version {}, but this provider supports up to {}); upgrade \
+                 the provider",
                 stored.schema_version, self.component.schema.version
             )));
         }
@@ -154,7 +154,7 @@ impl ResourceHost<'_> {
             return match json::from_json(identity, &schema.implied_type()) {
                 Ok(identity) => Some(identity),
                 Err(error) => {
-                    report.diagnostics.push(self.unreadable(&format!("its identity: {error}")));
+                    report.diagnostics.push(self.unreadable(&format!("invalid identity: {error}")));
                     None
                 }
             };
@@ -174,8 +174,8 @@ impl ResourceHost<'_> {
 
     fn unreadable(&self, reason: &str) -> Diagnostic {
         Diagnostic::error(
-            "Stored state cannot be used",
-            format!("The stored state of {} cannot be used: {reason}.", self.component.subject),
+            "Invalid stored state",
+            format!("Failed to load the stored state of {}: {reason}.", self.component.subject),
         )
     }
 }

@@ -1,4 +1,4 @@
-//! One state store.
+//! Drives a state store.
 
 use std::sync::Arc;
 
@@ -16,24 +16,24 @@ use futures::{StreamExt as _, TryFutureExt as _, stream};
 use super::component::{Component, component_methods};
 use super::{Report, Step};
 
-/// The chunk size that Terraform asks for, in bytes.
+/// The chunk size that Terraform requests, in bytes.
 const WANTED_CHUNK: i64 = 8 << 20;
 
-/// Largest chunk size that Terraform agrees to, in bytes.
+/// The largest chunk size that Terraform accepts, in bytes.
 const LARGEST_CHUNK: i64 = 128 << 20;
 
-/// One state store of a [`super::Host`], before it has a configuration.
+/// An unconfigured state store. Created by [`super::Host::state_store`].
 pub struct StateStoreHost<'h> {
     pub(super) component: Component<'h>,
 }
 
-/// A state store that has its configuration.
+/// A configured state store.
 pub struct OpenStateStore<'h> {
     component: Component<'h>,
     chunk_size: usize,
 }
 
-/// What came of a stream of chunks.
+/// A reassembled chunk stream.
 #[derive(Default)]
 struct Joined {
     bytes: BytesMut,
@@ -45,7 +45,7 @@ struct Joined {
 impl<'h> StateStoreHost<'h> {
     component_methods!();
 
-    /// Asks the provider whether it accepts a configuration.
+    /// Validates a configuration with the provider.
     pub async fn validate(&self, config: &Value) -> Step<()> {
         let component = &self.component;
         let request = ValidateStateStoreConfigRequest {
@@ -56,14 +56,13 @@ impl<'h> StateStoreHost<'h> {
         component.validated("ValidateStateStoreConfig", config, answer.map_ok(|response| response.diagnostics)).await
     }
 
-    /// Gives it its configuration, in which everything must be known, once the provider has found it valid. None when
-    /// anything went wrong.
+    /// Validates a fully known configuration and configures the store. Returns `None` on failure.
     pub async fn configure(self, config: &Value) -> Step<Option<OpenStateStore<'h>>> {
         self.configure_with_chunks_of(config, WANTED_CHUNK).await
     }
 
-    /// The same, asking for another chunk size, in bytes. The provider may want another one, which must be a size that
-    /// Terraform can agree to (R19).
+    /// Like [`Self::configure`], but requests a chunk size in bytes. The provider may choose any other size that
+    /// Terraform accepts.
     pub async fn configure_with_chunks_of(self, config: &Value, chunk_size: i64) -> Step<Option<OpenStateStore<'h>>> {
         let mut report = self.validate(config).await.report;
         let component = self.component;
@@ -87,7 +86,8 @@ impl<'h> StateStoreHost<'h> {
         let agreed = response.chunk_size;
         let mut violations = Vec::new();
         if !response.diagnostics.has_errors() && !(1..=LARGEST_CHUNK).contains(&agreed) {
-            violations.push(broken(format!("a chunk size of {agreed} is not between 1 and {LARGEST_CHUNK}")));
+            violations
+                .push(broken(format!("invalid chunk size {agreed}: expected a value between 1 and {LARGEST_CHUNK}")));
         }
         let exchange = exchange.received("chunk size", Value::number(agreed));
         component.answered(exchange, response.diagnostics, violations, &mut report);
@@ -98,14 +98,14 @@ impl<'h> StateStoreHost<'h> {
 }
 
 impl OpenStateStore<'_> {
-    /// The chunk size that was agreed on, in bytes.
+    /// Returns the negotiated chunk size in bytes.
     #[must_use]
     pub fn chunk_size(&self) -> usize {
         self.chunk_size
     }
 
-    /// Reads a state, whose chunks must adjoin and be of the agreed size, and of the length that they say (R19). None when
-    /// there is no such state, or when anything went wrong.
+    /// Reads a state. The chunks must be contiguous, have the negotiated size and add up to the declared length.
+    /// Returns `None` if the state does not exist or the step fails.
     pub async fn read(&self, state_id: &str) -> Step<Option<Bytes>> {
         let component = &self.component;
         let mut report = Report::default();
@@ -143,27 +143,30 @@ impl OpenStateStore<'_> {
         let complete = total.is_none_or(|total| usize::try_from(total) == Ok(joined.bytes.len()));
         if !complete && !joined.diagnostics.has_errors() && joined.violations.is_empty() {
             let (total, length) = (total.unwrap_or_default(), joined.bytes.len());
-            joined.violations.push(broken(format!("the state is to have {total} bytes, but there are {length}")));
+            joined.violations.push(broken(format!("expected {total} bytes of state, received {length}")));
         }
         Ok(joined)
     }
 
-    /// What is wrong with a chunk that comes after `read` bytes of a state of `total`.
+    /// Validates a chunk that follows `read` of `total` bytes.
     fn misplaced(&self, chunk: &StateChunk, total: i64, read: usize) -> Option<String> {
         let (length, size) = (chunk.bytes.len(), self.chunk_size);
         let (start, end) = (as_i64(read), as_i64(read + length) - 1);
         if (chunk.start, chunk.end) != (start, end) {
             return Some(format!(
-                "a chunk says that it is bytes {} to {}, but it is bytes {start} to {end}",
+                "invalid chunk range: found bytes {} to {}, expected bytes {start} to {end}",
                 chunk.start, chunk.end
             ));
         }
         if chunk.total_length != total {
-            return Some(format!("the length of the state was {total}, and is now {}", chunk.total_length));
+            return Some(format!(
+                "the total state length changed from {total} to {} between chunks",
+                chunk.total_length
+            ));
         }
         let last = end + 1 >= total;
         if length > size || (length < size && !last) {
-            return Some(format!("a chunk has {length} bytes, but {size} were agreed on"));
+            return Some(format!("received a chunk of {length} bytes, but the negotiated chunk size is {size}"));
         }
         None
     }
@@ -201,8 +204,7 @@ impl OpenStateStore<'_> {
             .collect()
     }
 
-    /// Locks a state. The value unlocks it, and must not be empty (R19); none when anything went wrong. `operation` is what
-    /// the lock is for.
+    /// Locks a state for `operation`. Returns the lock ID, which must not be empty, or `None` on failure.
     pub async fn lock(&self, state_id: &str, operation: &str) -> Step<Option<String>> {
         let component = &self.component;
         let mut report = Report::default();
@@ -218,13 +220,13 @@ impl OpenStateStore<'_> {
         };
         let mut violations = Vec::new();
         if response.lock_id.is_empty() && !response.diagnostics.has_errors() {
-            violations.push(broken("the lock has no id".to_owned()));
+            violations.push(broken("the provider returned an empty lock ID".to_owned()));
         }
         component.answered(exchange, response.diagnostics, violations, &mut report);
         Step { value: Some(response.lock_id).filter(|_| !report.failed()), report }
     }
 
-    /// Unlocks a state.
+    /// Releases the lock that `lock` returned.
     pub async fn unlock(&self, state_id: &str, lock_id: &str) -> Step<()> {
         let component = &self.component;
         let mut report = Report::default();
@@ -269,7 +271,7 @@ fn broken(message: String) -> Violation {
     Violation::new(Rule::Protocol, Path::root(), message)
 }
 
-/// A length as the protocol has it.
+/// Converts a length to the protocol's integer type.
 fn as_i64(length: usize) -> i64 {
     i64::try_from(length).unwrap_or(i64::MAX)
 }

@@ -1,11 +1,11 @@
-//! Running the check functions of fields.
+//! Runs field validators.
 
 use denobridge_core::cty::{Path, PathStep};
 use denobridge_core::{Diagnostic, Diagnostics};
 
 use super::ModelError;
 
-/// What check functions have found, and where in the configuration the next one looks.
+/// Collects validation errors and tracks the current attribute path.
 #[derive(Debug, Default)]
 pub struct Checks {
     path: Path,
@@ -13,26 +13,26 @@ pub struct Checks {
 }
 
 impl Checks {
-    /// Looks one step further down.
+    /// Runs `check` with `step` appended to the current path.
     pub fn at(&mut self, step: PathStep, check: impl FnOnce(&mut Self)) {
         self.path.push(step);
         check(self);
         self.path.pop();
     }
 
-    /// The value here is not accepted.
+    /// Rejects the value at the current path.
     pub fn refuse(&mut self, reason: &str) {
         let detail = format!("\"{}\" {reason}.", self.path);
         self.found.push(Diagnostic::error("Invalid value", detail).at(self.path.clone()));
     }
 
-    /// The value here, or a part of it, cannot be held by its Rust type.
+    /// Reports a conversion error at or below the current path.
     pub fn unfit(&mut self, error: ModelError) {
         let error = self.path.steps().iter().rev().cloned().fold(error, ModelError::within);
         self.found.push(error.to_diagnostic());
     }
 
-    /// What was found.
+    /// Returns the collected diagnostics.
     #[must_use]
     pub fn into_diagnostics(self) -> Diagnostics {
         self.found

@@ -16,7 +16,7 @@ fn elements(value: &Value) -> Option<Vec<(PathStep, &Value)>> {
     })
 }
 
-/// Inside one more collection.
+/// Increments the collection depth.
 const fn one_more(models: Option<u8>) -> Option<u8> {
     match models {
         Some(around) => Some(around.saturating_add(1)),

@@ -1,59 +1,59 @@
-//! Why a value cannot be held by a Rust type.
+//! Errors from converting values to Rust types.
 
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::{Path, PathStep, Type, Value};
 use thiserror::Error;
 
-/// A value that a model cannot hold.
+/// An error from converting a value to a model.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{}{problem}", place(.steps))]
 pub struct ModelError {
-    /// From the innermost outwards: nothing is recorded on the way down, so reading what fits costs nothing.
+    /// The path in reverse order. It is built while unwinding, so successful conversions do not pay for it.
     steps: Vec<PathStep>,
     problem: ModelProblem,
 }
 
-/// What is wrong. Never quotes a value.
+/// The cause of a conversion error. Never includes a value.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum ModelProblem {
-    /// It is null, and the type has no room for that.
-    #[error("it is not set")]
+    /// The value is null, which the Rust type cannot represent.
+    #[error("the value is null")]
     Null,
-    /// It is not known yet, and the type has no room for that.
-    #[error("it is not known yet")]
+    /// The value is unknown, which the Rust type cannot represent.
+    #[error("the value is unknown")]
     Unknown,
-    /// It is of another type.
-    #[error("{wanted} is required, but this is {found}")]
+    /// The value has a different type.
+    #[error("expected {wanted}, found {found}")]
     Type {
-        /// What the field holds.
+        /// The expected type.
         wanted: Type,
-        /// What there is.
+        /// The actual type.
         found: Type,
     },
     /// The object has no such attribute.
-    #[error("it is missing")]
+    #[error("the attribute is missing")]
     Missing,
     /// The number has a fraction.
-    #[error("a whole number is required")]
+    #[error("an integer is required")]
     NotWhole,
-    /// The number does not fit.
-    #[error("the number is not within {least} and {most}")]
+    /// The number is out of range.
+    #[error("the number must be between {least} and {most}")]
     OutOfRange {
-        /// The least that fits.
+        /// The minimum.
         least: String,
-        /// The most that fits.
+        /// The maximum.
         most: String,
     },
 }
 
 impl ModelError {
-    /// A problem of the value itself.
+    /// Creates an error with an empty path.
     #[must_use]
     pub fn new(problem: ModelProblem) -> Self {
         Self { steps: Vec::new(), problem }
     }
 
-    /// That `value` is not one of type `wanted`: null, unknown, or of another type.
+    /// Creates an error for a `value` that is null, unknown or not of type `wanted`.
     #[must_use]
     pub fn mismatch(value: &Value, wanted: Type) -> Self {
         Self::new(if value.is_null() {
@@ -65,29 +65,29 @@ impl ModelError {
         })
     }
 
-    /// The same problem seen from one level further out.
+    /// Prepends a step to the error's path.
     #[must_use]
     pub fn within(mut self, step: PathStep) -> Self {
         self.steps.push(step);
         self
     }
 
-    /// Where it is.
+    /// Returns the attribute path.
     #[must_use]
     pub fn path(&self) -> Path {
         self.steps.iter().rev().cloned().collect()
     }
 
-    /// What is wrong.
+    /// Returns the cause.
     #[must_use]
     pub fn problem(&self) -> &ModelProblem {
         &self.problem
     }
 
-    /// The message for the user.
+    /// Converts the error to a diagnostic.
     #[must_use]
     pub fn to_diagnostic(&self) -> Diagnostic {
-        Diagnostic::error("The provider cannot use a value", format!("{self}.")).at(self.path())
+        Diagnostic::error("Value conversion error", format!("{self}.")).at(self.path())
     }
 }
 

@@ -1,4 +1,4 @@
-//! Rust types as Terraform values: one struct gives the schema of a component and reads and writes its values.
+//! Maps Rust types to Terraform values. One struct defines a component's schema and converts its values.
 //!
 //! ```
 //! use denobridge_framework::model::{Model, ModelValue, Secret, Tf, ToValue};
@@ -39,24 +39,23 @@
 //! assert_eq!((again.name.as_str(), again.count), ("web", 1));
 //! ```
 //!
-//! Which Rust type stands for which Terraform type:
+//! Rust types map to Terraform types as follows:
 //!
 //! | Rust | Terraform |
 //! |---|---|
 //! | `String`, `bool` | string, bool |
 //! | [`Number`](denobridge_core::cty::Number) | number, exact |
-//! | `i64`, `i32`, `u64`, `u32`, `u16`, `f64` | number; one that does not fit is an error |
+//! | `i64`, `i32`, `u64`, `u32`, `u16`, `f64` | number; out-of-range values are errors |
 //! | `Vec`, `BTreeSet`, `BTreeMap<String, _>` | list, set, map |
-//! | tuples up to four | tuple |
+//! | tuples of up to four elements | tuple |
 //! | a [`Model`] | nested attributes, or a block |
-//! | [`Value`](denobridge_core::cty::Value) | dynamic |
+//! | [`Value`] | dynamic |
 //! | `Option<T>` | T or null |
-//! | [`Tf<T>`] | T, null or not known yet |
-//! | [`Secret<T>`] | T, never shown |
+//! | [`Tf<T>`] | T, null or unknown |
+//! | [`Secret<T>`] | T, sensitive |
 //!
-//! A field's type says what the field can be, and the derive holds it to what its flags mean: what is optional may be null,
-//! and what the provider computes is not known while planning. Where a value does not fit, the [`ModelError`] names the
-//! attribute as users write it.
+//! The derive checks at compile time that optional fields can be null and computed fields can be unknown. If a
+//! conversion fails at run time, the [`ModelError`] contains the attribute path.
 
 mod checks;
 mod collections;
@@ -81,72 +80,71 @@ pub use tf::Tf;
 
 use crate::schema::{BlockDefinition, SchemaDefinition};
 
-/// What can be written as a Terraform value.
+/// A type that converts to a Terraform value.
 pub trait ToValue {
-    /// The value.
+    /// Converts `self` to a value.
     fn to_value(&self) -> Value;
 }
 
-/// What can stand in a field of a [`Model`].
+/// A type that can be a field of a [`Model`].
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no Terraform type, so it cannot be a field of a model",
-    note = "supported are String, bool, Number, i64, i32, u64, u32, u16, f64, Vec, BTreeSet, BTreeMap<String, _>, tuples, \
-            Option, Tf, Secret, cty::Value and types with #[derive(Model)]"
+    note = "supported types are String, bool, Number, i64, i32, u64, u32, u16, f64, Vec, BTreeSet, BTreeMap<String, _>, \
+         tuples, Option, Tf, Secret, cty::Value and types with #[derive(Model)]"
 )]
 pub trait ModelValue: ToValue + Sized {
-    /// What it is when it is neither null nor unknown; what a check function is given.
+    /// The type of a known, non-null value. Validators receive this type.
     type Known;
 
-    /// Whether it has room for null.
+    /// Whether the type can represent null.
     const HOLDS_NULL: bool = false;
-    /// Whether it has room for what is not known yet.
+    /// Whether the type can represent unknown values.
     const HOLDS_UNKNOWN: bool = false;
-    /// Whether it is a model with nested blocks, or holds such models: then it can only be a block itself.
+    /// Whether the type contains nested blocks, and therefore must be a block itself.
     const HAS_BLOCKS: bool = false;
-    /// How many collections are around the models in it; `None` where there is none.
+    /// The number of collections around the inner model, or `None` if the type contains no model.
     const MODELS: Option<u8> = None;
-    /// Whether it must not be shown.
+    /// Whether values are sensitive.
     const SENSITIVE: bool = false;
 
-    /// What it is in a schema.
+    /// Returns the type's schema representation.
     fn shape() -> Shape;
 
-    /// The type of its values.
+    /// Returns the Terraform type.
     fn ty() -> Type {
         Self::shape().ty()
     }
 
-    /// Reads a value.
+    /// Converts a value to this type.
     ///
     /// # Errors
-    /// The value is of another type, or null or unknown where there is no room for that.
+    /// Fails on a type mismatch, or on a null or unknown value that this type cannot represent.
     fn from_value(value: &Value) -> Result<Self, ModelError>;
 
-    /// What it is, unless it is null or unknown.
+    /// Returns the value if it is known and not null.
     fn known(&self) -> Option<&Self::Known>;
 
-    /// Runs the check functions of the models inside. What is not known yet is left for later.
+    /// Runs the validators of nested models, skipping unknown values.
     fn check(value: &Value, checks: &mut Checks) {
         let _ = (value, checks);
     }
 }
 
-/// A struct that stands for a block: the values of a component, or a part of them. Derived, not written.
+/// A struct that represents a component or a nested object. Implement it with `#[derive(Model)]`.
 pub trait Model: ModelValue + Send + Sync + 'static {
-    /// The Rust name, for messages to the provider's developers.
+    /// The Rust type name, for diagnostics.
     const NAME: &'static str;
 
-    /// Its attributes and blocks.
+    /// Returns the model's attributes and blocks.
     fn definition() -> BlockDefinition;
 
-    /// The schema of a component with these values; `version` is that of the stored form.
+    /// Builds a schema with the given state version.
     #[must_use]
     fn schema(version: i64) -> Schema {
         SchemaDefinition { version, root: Self::definition() }.build()
     }
 
-    /// What the check functions of its fields, and of the models inside, say of a configuration. Fields that are not known
-    /// yet are not asked about.
+    /// Runs all field validators on a configuration, including those of nested models. Unknown values are skipped.
     #[must_use]
     fn check_all(config: &Value) -> Diagnostics {
         let mut checks = Checks::default();

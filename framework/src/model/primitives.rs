@@ -1,4 +1,4 @@
-//! Text, bools, numbers, and values as they are.
+//! Conversions for strings, booleans, numbers and dynamic values.
 
 use denobridge_core::cty::{Number, Type, Value};
 
@@ -103,7 +103,7 @@ macro_rules! integers {
                     }
                     let fitting = match number.to_i64() {
                         Some(small) => Self::try_from(small).ok(),
-                        // Integers beyond 64 bits with a sign print in full.
+                        // Integers outside the `i64` range print without an exponent.
                         None => number.to_string().parse().ok(),
                     };
                     fitting.ok_or_else(|| {
@@ -125,8 +125,8 @@ macro_rules! integers {
 integers!(i64 as i64, i32 as i64, u64 as u64, u32 as i64, u16 as i64);
 
 impl ToValue for f64 {
-    /// Terraform has neither infinities nor NaN. They become an unknown value, which no state accepts, so that the fault is
-    /// reported with the attribute's name instead of being stored as something else.
+    /// Terraform has no infinity or NaN. They convert to unknown values, which state rejects with an error that names
+    /// the attribute.
     fn to_value(&self) -> Value {
         Number::from_f64(*self).map_or_else(|| Value::unknown(Type::Number), Value::number)
     }
@@ -139,8 +139,8 @@ impl ModelValue for f64 {
         Shape::Plain(Type::Number)
     }
 
-    /// The nearest double; [`Number`] is exact. What a resource or an ephemeral resource returns as this double keeps the digits
-    /// that it was given.
+    /// Rounds to the nearest double. Use [`Number`] for exact values. If a resource or ephemeral resource returns the
+    /// double unchanged, the framework restores the original digits.
     fn from_value(value: &Value) -> Result<Self, ModelError> {
         let double = number(value)?.to_f64();
         if double.is_finite() {

@@ -1,10 +1,10 @@
-//! Values that must not be shown.
+//! Sensitive values.
 
 use denobridge_core::cty::{Marks, Type, Value};
 
 use super::{Checks, ModelError, ModelValue, Shape, ToValue};
 
-/// A value that no log, message or debug output shows. Its attribute is sensitive without being told so.
+/// A value that is redacted from logs, diagnostics and debug output. Its attribute is automatically sensitive.
 ///
 /// ```
 /// use denobridge_framework::model::Secret;
@@ -17,19 +17,19 @@ use super::{Checks, ModelError, ModelValue, Shape, ToValue};
 pub struct Secret<T>(T);
 
 impl<T> Secret<T> {
-    /// Wraps it.
+    /// Wraps a value.
     #[must_use]
     pub const fn new(value: T) -> Self {
         Self(value)
     }
 
-    /// What is in it. From here on it is in the caller's hands that it is not shown.
+    /// Borrows the inner value. The caller is responsible for keeping it secret.
     #[must_use]
     pub const fn expose(&self) -> &T {
         &self.0
     }
 
-    /// What is in it, by ownership.
+    /// Unwraps the inner value.
     #[must_use]
     pub fn into_inner(self) -> T {
         self.0

@@ -1,21 +1,21 @@
-//! What a Rust type is in a schema.
+//! The schema representation of a Rust type.
 
 use denobridge_core::cty::Type;
 use denobridge_core::schema::Nesting;
 
 use crate::schema::{AttributeDefinition, BlockDefinition, TypeDefinition};
 
-/// What a Rust type is in a schema.
+/// The schema representation of a Rust type.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Shape {
-    /// A type without attributes of its own.
+    /// A type without nested attributes.
     Plain(Type),
     /// One model, or a collection of models.
     Models(Nesting, Box<BlockDefinition>),
 }
 
 impl Shape {
-    /// The type of its values.
+    /// Returns the Terraform type.
     #[must_use]
     pub fn ty(&self) -> Type {
         match self {
@@ -24,17 +24,17 @@ impl Shape {
         }
     }
 
-    /// A collection of such things.
+    /// Wraps the shape in a collection.
     #[must_use]
     pub fn collected(self, nesting: Nesting) -> Self {
         match self {
             Self::Models(Nesting::Single, content) => Self::Models(nesting, content),
-            // Lists of lists of models have no nesting of their own: their elements are plain objects.
+            // Nested collections have no nesting mode, so their models become plain objects.
             inner => Self::Plain(nesting.wrap(inner.ty())),
         }
     }
 
-    /// The same elements in another kind of collection.
+    /// Changes the collection kind.
     #[must_use]
     pub fn nested_as(self, nesting: Nesting) -> Self {
         match self {
@@ -46,13 +46,13 @@ impl Shape {
         }
     }
 
-    /// The same as a plain type, in which attributes have no flags.
+    /// Converts the shape to a plain type, dropping attribute flags.
     #[must_use]
     pub fn plain(self) -> Self {
         Self::Plain(self.ty())
     }
 
-    /// As the type of an attribute.
+    /// Converts the shape to an attribute type.
     #[must_use]
     pub fn into_attribute_type(self) -> TypeDefinition {
         match self {

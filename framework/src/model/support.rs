@@ -1,4 +1,4 @@
-//! What the derive's code calls, so that it stays short. Not for use by hand.
+//! Helpers for macro-generated code. Do not call them directly.
 
 use std::sync::Arc;
 
@@ -10,10 +10,10 @@ use crate::schema::{AttributeDefinition, BlockDefinition, NestedBlockDefinition}
 
 pub use denobridge_core;
 
-/// How a field is held, where its Rust type does not say it.
+/// Overrides the nesting mode of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum As {
-    /// As its Rust type says.
+    /// Use the Rust type's own mode.
     Itself,
     /// In this kind of collection.
     Nesting(Nesting),
@@ -44,10 +44,10 @@ pub fn block<F: ModelValue>(name: &'static str, nesting: Nesting) -> NestedBlock
     NestedBlockDefinition::new(name, nesting, content)
 }
 
-/// The object to read fields from.
+/// Returns the object to read fields from.
 ///
 /// # Errors
-/// The value is no known object.
+/// Fails if the value is not a known object.
 pub fn object(value: &Value, ty: impl FnOnce() -> Type) -> Result<&Value, ModelError> {
     match value.kind() {
         ValueKind::Object(_) => Ok(value),
@@ -55,10 +55,10 @@ pub fn object(value: &Value, ty: impl FnOnce() -> Type) -> Result<&Value, ModelE
     }
 }
 
-/// One field out of an object.
+/// Reads one field of an object.
 ///
 /// # Errors
-/// The object does not have it, or the field cannot hold it.
+/// Fails if the attribute is missing or cannot be converted.
 pub fn field<F: ModelValue>(object: &Value, name: &'static str) -> Result<F, ModelError> {
     let read = match object.attribute(name) {
         Some(value) => F::from_value(value),
@@ -67,7 +67,7 @@ pub fn field<F: ModelValue>(object: &Value, name: &'static str) -> Result<F, Mod
     read.map_err(|error| error.within(PathStep::Attribute(name.into())))
 }
 
-/// One field's value, in the kind of collection that the schema says.
+/// Converts a field to a value with the schema's collection kind.
 pub fn write<F: ModelValue>(field: &F, held: As) -> Value {
     let value = field.to_value();
     let As::Nesting(nesting) = held else { return value };
@@ -84,7 +84,7 @@ pub fn write<F: ModelValue>(field: &F, held: As) -> Value {
     written.with_marks(marks)
 }
 
-/// A check function of a field, with its refusal as text.
+/// A field validator.
 pub type Check<F> = dyn Fn(&<F as ModelValue>::Known) -> Result<(), String>;
 
 /// Runs the check functions of one field, and those of the models in it.

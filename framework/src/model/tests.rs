@@ -125,12 +125,15 @@ fn what_does_not_fit_is_named_as_users_write_it() {
         let outer = Value::object([("rules", Value::list(rule.ty(), [rule]))]);
         Outer::from_value(&outer).unwrap_err().to_string()
     };
-    assert_eq!(read(Value::null(Type::Number)), "\"rules[0].port\": it is not set");
-    assert_eq!(read(Value::unknown(Type::Number)), "\"rules[0].port\": it is not known yet");
-    assert_eq!(read(Value::string("x")), "\"rules[0].port\": number is required, but this is string");
-    assert_eq!(read(Value::number(70_000)), "\"rules[0].port\": the number is not within 0 and 65535");
-    assert_eq!(read(Value::number("1.5".parse::<Number>().unwrap())), "\"rules[0].port\": a whole number is required");
-    assert_eq!(Outer::from_value(&Value::object::<&str>([])).unwrap_err().to_string(), "\"rules\": it is missing");
+    assert_eq!(read(Value::null(Type::Number)), "\"rules[0].port\": the value is null");
+    assert_eq!(read(Value::unknown(Type::Number)), "\"rules[0].port\": the value is unknown");
+    assert_eq!(read(Value::string("x")), "\"rules[0].port\": expected number, found string");
+    assert_eq!(read(Value::number(70_000)), "\"rules[0].port\": the number must be between 0 and 65535");
+    assert_eq!(read(Value::number("1.5".parse::<Number>().unwrap())), "\"rules[0].port\": an integer is required");
+    assert_eq!(
+        Outer::from_value(&Value::object::<&str>([])).unwrap_err().to_string(),
+        "\"rules\": the attribute is missing"
+    );
 }
 
 #[test]
@@ -145,7 +148,7 @@ fn f44_checks_run_inside_collections_and_leave_the_unknown_alone() {
     }
     let rules = [("a", 80), ("b", 8080)].map(|(key, port)| (key, inner(Value::number(port))));
     let rules = Value::map(Inner::ty(), rules.into_iter().chain([("c", inner(Value::unknown(Type::Number)))]));
-    // The name is not known and the model has no room for that; the rules are checked all the same.
+    // The model cannot represent the unknown name, but the rules are still validated.
     let found = Outer::check_all(&Value::object([("rules", rules), ("name", Value::unknown(Type::String))]));
     let told: Vec<_> = found.iter().map(|found| (found.attribute.to_string(), found.detail.as_str())).collect();
     assert_eq!(told, [("rules[\"b\"].port".to_owned(), "\"rules[\"b\"].port\" must be below 1024.")]);

@@ -4,7 +4,7 @@ use denobridge_core::cty::{Refinement, Value, ValueKind};
 
 use super::{Checks, ModelError, ModelProblem, ModelValue, Shape, ToValue};
 
-/// A value that may be null or not known yet.
+/// A value that may be null or unknown.
 ///
 /// ```
 /// use denobridge_framework::model::Tf;
@@ -19,20 +19,20 @@ pub enum Tf<T> {
     /// Not set.
     #[default]
     Null,
-    /// Not known until apply, and what is known of it already.
+    /// Unknown until apply, with optional refinements.
     Unknown(Refinement),
     /// Known.
     Known(T),
 }
 
 impl<T> Tf<T> {
-    /// Not known yet, and nothing is known of it.
+    /// Creates an unknown value without refinements.
     #[must_use]
     pub fn unknown() -> Self {
         Self::Unknown(Refinement::default())
     }
 
-    /// What it is, if it is known and not null.
+    /// Returns the value if it is known and not null.
     #[must_use]
     pub fn known(&self) -> Option<&T> {
         match self {
@@ -41,7 +41,7 @@ impl<T> Tf<T> {
         }
     }
 
-    /// What it is, by ownership, if it is known and not null.
+    /// Unwraps the value if it is known and not null.
     #[must_use]
     pub fn into_known(self) -> Option<T> {
         match self {
@@ -50,10 +50,10 @@ impl<T> Tf<T> {
         }
     }
 
-    /// What it is, where the operation cannot go on without it.
+    /// Returns a value that the operation requires.
     ///
     /// # Errors
-    /// It is null or not known; the error names `attribute`.
+    /// Fails if the value is null or unknown. The error names `attribute`.
     pub fn need(&self, attribute: &str) -> Result<&T, ModelError> {
         let problem = match self {
             Self::Known(value) => return Ok(value),
@@ -63,20 +63,19 @@ impl<T> Tf<T> {
         Err(ModelError::new(problem).within(denobridge_core::cty::PathStep::Attribute(attribute.into())))
     }
 
-    /// Whether it is not set.
+    /// Returns whether the value is null.
     #[must_use]
     pub fn is_null(&self) -> bool {
         matches!(self, Self::Null)
     }
 
-    /// Whether it is not known yet.
+    /// Returns whether the value is unknown.
     #[must_use]
     pub fn is_unknown(&self) -> bool {
         matches!(self, Self::Unknown(_))
     }
 
-    /// The same state with another value, where there is one. What was known of an unknown one is forgotten, except
-    /// that it will not be null.
+    /// Maps a known value. An unknown value loses all refinements except `not_null`.
     #[must_use]
     pub fn map<U>(self, change: impl FnOnce(T) -> U) -> Tf<U> {
         match self {

@@ -1,11 +1,11 @@
-//! Filling in defaults: what is planned where the configuration says nothing.
+//! Applies attribute defaults to a plan.
 
 use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::schema::{Attribute, AttributeType, Block, Nesting};
 
 use super::unknowns::replace_children;
 
-/// The planned value with the default of every attribute that has one and that the configuration leaves out.
+/// Sets the default of every attribute that the configuration omits.
 pub(super) fn filled(block: &Block, planned: &Value, config: &Value) -> Value {
     let planned = in_attributes(&block.attributes, planned, config);
     block.blocks.iter().fold(planned, |planned, nested| {
@@ -57,8 +57,8 @@ fn in_objects(
             None => child.clone(),
         }),
         (Nesting::Set, ValueKind::Set(element, items)) => {
-            // An element of a set cannot be told from its former self, so where nothing but defaults is computed the
-            // configured elements say all; elsewhere only what is still null can be filled in.
+            // Set elements cannot be matched with prior ones. If only defaults are computed, start from the configured
+            // elements. Otherwise, fill in only null attributes.
             let items = if settled { config.as_elements().unwrap_or(items) } else { items.as_slice() };
             let items: Vec<Value> = items.iter().map(|item| change(item, item)).collect();
             Value::set(element.clone(), items).with_marks(planned.marks())
@@ -71,7 +71,7 @@ fn default_of(attribute: &Attribute) -> Option<&Value> {
     attribute.annotations.as_ref()?.default.as_ref()
 }
 
-/// Whether everything in it comes from the configuration or from a default.
+/// Whether every value comes from the configuration or a default.
 fn block_settled(block: &Block) -> bool {
     attributes_settled(&block.attributes) && block.blocks.iter().all(|nested| block_settled(&nested.block))
 }

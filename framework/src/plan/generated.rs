@@ -1,12 +1,11 @@
-//! From a state to the configuration that would make it.
+//! Generates a configuration from state.
 
 use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::schema::{Attribute, AttributeType, Block, Nesting};
 
 use super::unknowns::replace_children;
 
-/// The state without what only the provider sets, what must not be written down, and what is deprecated: a configuration
-/// that leaves the object as it is.
+/// Derives a configuration from state by clearing read-only, write-only and optional deprecated attributes.
 #[must_use]
 pub fn config_of(block: &Block, state: &Value) -> Value {
     let config = attributes(&block.attributes, state);

@@ -1,11 +1,10 @@
-//! Making computed attributes unknown, and replacing one part of a value.
+//! Marks computed attributes as unknown and replaces nested values.
 
 use denobridge_core::cty::{PathStep, Type, Value, ValueKind};
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
 
-/// The planned value with every computed attribute unknown that the configuration leaves out. Which element of a set belongs
-/// to which configured one cannot be told, so there only those become unknown that have no value yet, or all if not all of the
-/// set is known.
+/// Marks unconfigured computed attributes as unknown. Set elements cannot be matched with configured ones, so only
+/// their null attributes become unknown, or all of them if the set is not fully known.
 pub(super) fn computed_unknown(block: &Block, planned: &Value, config: &Value) -> Value {
     let planned = in_attributes(&block.attributes, planned, config);
     block.blocks.iter().fold(planned, |planned, nested| {
@@ -28,7 +27,7 @@ fn in_attributes(attributes: &[Attribute], planned: &Value, config: &Value) -> V
         let configured = config.attribute(&attribute.name).filter(|value| !value.is_null());
         let changed = match (&attribute.ty, configured) {
             (_, None) if attribute.computed => {
-                // The proposed state has already brought over what was there before.
+                // The proposed state already contains the prior value.
                 if keeps_state(attribute) && planned.attribute(&attribute.name).is_some_and(|value| !value.is_null()) {
                     return planned;
                 }
@@ -56,8 +55,8 @@ fn in_objects(nesting: Nesting, planned: &Value, config: &Value, change: &dyn Fn
     match (nesting, planned.kind()) {
         (_, ValueKind::Null(_) | ValueKind::Unknown(..)) => planned.clone(),
         (Nesting::Set, ValueKind::Set(element, items)) => {
-            // The host has matched prior elements with configured ones by what is known of them. It may match them otherwise
-            // once it knows more, and what was brought over to one element now would be missing there then.
+            // The host may match prior and configured elements differently once more values are known. A prior value
+            // copied to an element now could then be missing from the final plan.
             let is_final = config.is_wholly_known();
             let items = if is_final { items.as_slice() } else { config.as_elements().unwrap_or(items) };
             let items = items.iter().map(with_parts);
@@ -73,7 +72,7 @@ fn in_objects(nesting: Nesting, planned: &Value, config: &Value, change: &dyn Fn
     }
 }
 
-/// An object that is unknown as one of which everything is: core does not take a block that is not known itself.
+/// Expands an unknown object to an object of unknown attributes, because Terraform rejects unknown blocks.
 fn with_parts(object: &Value) -> Value {
     match object.kind() {
         ValueKind::Unknown(Type::Object(ty), _) => {

@@ -1,4 +1,4 @@
-//! Whether a schema is one that Terraform accepts: its own rules at load time, and those that keep it from crashing later.
+//! Rejects schemas that Terraform would refuse to load or would crash on later.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use denobridge_core::schema::{Attribute, AttributeType, Block, IdentitySchema, N
 
 use super::fault::{SchemaFault, SchemaProblem};
 
-/// What kind of component a schema is of: some rules differ.
+/// The kind of schema, which selects the validation rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SchemaKind {
     /// A provider's own configuration.
@@ -19,13 +19,13 @@ pub enum SchemaKind {
     Other,
 }
 
-/// Names that mean something to Terraform at the root of a resource, data source or action.
+/// Terraform's meta-arguments for resources, data sources and actions.
 const RESERVED: [&str; 7] = ["connection", "count", "depends_on", "for_each", "lifecycle", "provider", "provisioner"];
 
-/// Names that mean something to Terraform in a provider block, or are to.
+/// Names that Terraform uses or reserves in provider blocks.
 const RESERVED_FOR_PROVIDERS: [&str; 6] = ["alias", "count", "depends_on", "for_each", "source", "version"];
 
-/// Whether Terraform keeps the name for itself at the root of such a component's block, so that no attribute can have it.
+/// Returns whether Terraform reserves `name` at the top level of this kind of schema.
 #[must_use]
 pub fn is_reserved(kind: SchemaKind, name: &str) -> bool {
     let names: &[&str] = match kind {
@@ -35,7 +35,7 @@ pub fn is_reserved(kind: SchemaKind, name: &str) -> bool {
     names.contains(&name)
 }
 
-/// Everything that is wrong with a schema, each with its full path. `component` says whose schema it is.
+/// Returns all errors in a schema, with their paths. `component` labels the errors.
 #[must_use]
 pub fn check(component: &str, kind: SchemaKind, schema: &Schema) -> Vec<SchemaProblem> {
     let mut checker = Checker { component, kind, path: Path::root(), within: Within::default(), problems: Vec::new() };
@@ -46,7 +46,7 @@ pub fn check(component: &str, kind: SchemaKind, schema: &Schema) -> Vec<SchemaPr
     checker.problems
 }
 
-/// Everything that is wrong with an identity's schema.
+/// Returns all errors in an identity schema.
 #[must_use]
 pub fn check_identity(component: &str, schema: &IdentitySchema) -> Vec<SchemaProblem> {
     let kind = SchemaKind::Other;
@@ -78,7 +78,7 @@ pub fn check_identity(component: &str, schema: &IdentitySchema) -> Vec<SchemaPro
     checker.problems
 }
 
-/// What surrounds the part that is looked at.
+/// The nesting context of the current attribute.
 #[derive(Clone, Copy, Default)]
 struct Within {
     collection: bool,
@@ -125,7 +125,7 @@ impl Checker<'_> {
     fn inside(&mut self, nesting: Nesting, check: impl FnOnce(&mut Self)) {
         let around = self.within;
         self.within = around.nested(nesting);
-        // Who nests deeper than this is told once, not at every leaf, and the walk ends.
+        // Report excessive depth once and stop descending.
         if self.within.depth > MAX_DEPTH {
             self.found(SchemaFault::TooDeep(MAX_DEPTH));
         } else {

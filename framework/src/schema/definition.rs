@@ -1,4 +1,4 @@
-//! Definitions in full: what a schema says before its flags are settled.
+//! Builders for schemas, blocks and attributes.
 
 use std::sync::Arc;
 
@@ -10,49 +10,48 @@ use denobridge_core::schema::{
 
 use crate::model::ToValue;
 
-/// An attribute as its author declares it.
+/// A builder for an attribute.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AttributeDefinition {
-    /// Its name in configuration and state.
+    /// The name in configuration and state.
     pub name: Arc<str>,
-    /// A plain type, or attributes of its own.
+    /// A plain type or nested attributes.
     pub ty: TypeDefinition,
-    /// The configuration must set it. Wins over `optional`.
+    /// The configuration must set the attribute. Overrides `optional`.
     pub required: bool,
-    /// The configuration may set it. Also when no flag is given at all.
+    /// The configuration may set the attribute. This is the default if no flag is set.
     pub optional: bool,
-    /// The provider may set it.
+    /// The provider may set the attribute.
     pub computed: bool,
-    /// The value must not be shown.
+    /// The value is hidden in output.
     pub sensitive: bool,
-    /// The value is given to the provider and never stored.
+    /// The value is sent to the provider but never stored.
     pub write_only: bool,
-    /// What is planned when the configuration says nothing. Makes the attribute optional and computed.
+    /// The value to plan if the configuration omits the attribute. Implies optional and computed.
     pub default: Option<Value>,
-    /// A change replaces the object.
+    /// Changing the value forces replacement.
     pub replace: bool,
-    /// Once known, it stays known in plans, as an id does.
+    /// Plans use the prior value instead of an unknown value.
     pub keep: bool,
-    /// What it is for.
+    /// The description.
     pub description: Description,
-    /// `Some` when deprecated: what to use instead.
+    /// The deprecation message, if deprecated.
     pub deprecation: Option<String>,
-    /// Further facts that Terraform's wire does not carry. `replaces`, `default` and `keeps_state` are set from the fields
-    /// above.
+    /// Metadata that is not sent to Terraform. The fields above override `replaces`, `default` and `keeps_state`.
     pub annotations: Annotations,
 }
 
-/// The type of an attribute as its author declares it.
+/// The declared type of an attribute.
 #[derive(Clone, Debug, PartialEq)]
 pub enum TypeDefinition {
-    /// A type.
+    /// A plain type.
     Plain(Type),
-    /// Attributes of its own.
+    /// Nested attributes.
     Nested(Nesting, Vec<AttributeDefinition>),
 }
 
 impl AttributeDefinition {
-    /// An attribute without any flag.
+    /// Creates an attribute with no flags set.
     #[must_use]
     pub fn new(name: impl Into<Arc<str>>, ty: TypeDefinition) -> Self {
         Self {
@@ -72,42 +71,42 @@ impl AttributeDefinition {
         }
     }
 
-    /// The configuration must set it.
+    /// Requires the configuration to set the attribute.
     #[must_use]
     pub fn required(mut self) -> Self {
         self.required = true;
         self
     }
 
-    /// The configuration may set it.
+    /// Allows the configuration to set the attribute.
     #[must_use]
     pub fn optional(mut self) -> Self {
         self.optional = true;
         self
     }
 
-    /// The provider may set it.
+    /// Allows the provider to set the attribute.
     #[must_use]
     pub fn computed(mut self) -> Self {
         self.computed = true;
         self
     }
 
-    /// The value must not be shown.
+    /// Hides the value in output.
     #[must_use]
     pub fn sensitive(mut self) -> Self {
         self.sensitive = true;
         self
     }
 
-    /// The value is given to the provider and never stored.
+    /// Omits the value from plan and state.
     #[must_use]
     pub fn write_only(mut self) -> Self {
         self.write_only = true;
         self
     }
 
-    /// What is planned when the configuration says nothing.
+    /// Sets the value to plan if the configuration omits the attribute.
     #[must_use]
     #[allow(clippy::needless_pass_by_value)] // reads as a declaration: `.default(1)`
     pub fn default(mut self, value: impl ToValue) -> Self {
@@ -115,49 +114,49 @@ impl AttributeDefinition {
         self
     }
 
-    /// A change replaces the object.
+    /// Forces replacement when the value changes.
     #[must_use]
     pub fn replace(mut self) -> Self {
         self.replace = true;
         self
     }
 
-    /// Once known, it stays known in plans.
+    /// Plans the prior value instead of an unknown value.
     #[must_use]
     pub fn keep(mut self) -> Self {
         self.keep = true;
         self
     }
 
-    /// What it is for, in plain text.
+    /// Sets a plain-text description.
     #[must_use]
     pub fn describe(mut self, text: impl Into<String>) -> Self {
         self.description = Description { text: text.into(), kind: DescriptionKind::Plain };
         self
     }
 
-    /// What it is for, in Markdown.
+    /// Sets a Markdown description.
     #[must_use]
     pub fn markdown(mut self, text: impl Into<String>) -> Self {
         self.description = Description { text: text.into(), kind: DescriptionKind::Markdown };
         self
     }
 
-    /// It should not be used any more, and what to use instead.
+    /// Sets a deprecation message, which should name an alternative.
     #[must_use]
     pub fn deprecated(mut self, instead: impl Into<String>) -> Self {
         self.deprecation = Some(instead.into());
         self
     }
 
-    /// The only values allowed.
+    /// Restricts the allowed values.
     #[must_use]
     pub fn one_of<V: ToValue>(mut self, values: impl IntoIterator<Item = V>) -> Self {
         self.annotations.enum_values = values.into_iter().map(|value| value.to_value()).collect();
         self
     }
 
-    /// The attribute with its flags settled.
+    /// Resolves the flags and builds the attribute.
     #[must_use]
     pub fn build(self) -> Attribute {
         let can_default = !self.required && !self.write_only && (self.optional || !self.computed);
@@ -192,29 +191,29 @@ impl TypeDefinition {
     }
 }
 
-/// The content of a block as its author declares it.
+/// A builder for the content of a block.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct BlockDefinition {
     /// Attributes in order.
     pub attributes: Vec<AttributeDefinition>,
     /// Nested blocks in order.
     pub blocks: Vec<NestedBlockDefinition>,
-    /// What it is for.
+    /// The description.
     pub description: Description,
-    /// `Some` when deprecated: what to use instead.
+    /// The deprecation message, if deprecated.
     pub deprecation: Option<String>,
-    /// The provider may fill it when the configuration leaves it out (protocol 6.11).
+    /// The provider may set the block if the configuration omits it (protocol 6.11).
     pub computed: bool,
 }
 
 impl BlockDefinition {
-    /// A block of these attributes.
+    /// Creates a block with these attributes.
     #[must_use]
     pub fn of(attributes: impl IntoIterator<Item = AttributeDefinition>) -> Self {
         Self { attributes: attributes.into_iter().collect(), ..Self::default() }
     }
 
-    /// The block with all flags settled.
+    /// Resolves all flags and builds the block.
     #[must_use]
     pub fn build(self) -> Block {
         Block {
@@ -227,81 +226,81 @@ impl BlockDefinition {
     }
 }
 
-/// A nested block as its author declares it.
+/// A builder for a nested block.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NestedBlockDefinition {
-    /// Its name in configuration and state.
+    /// The name in configuration and state.
     pub name: Arc<str>,
-    /// How many there are and how they are addressed.
+    /// The nesting mode.
     pub nesting: Nesting,
-    /// What is in each.
+    /// The content of each block.
     pub content: BlockDefinition,
-    /// Fewest blocks of a list or set, or 1 for a required single block; 0 means no bound.
+    /// The minimum count for a list or set, or 1 for a required single block. 0 means no limit.
     pub min_items: u64,
-    /// Most blocks of a list or set; 0 means no bound.
+    /// The maximum count for a list or set. 0 means no limit.
     pub max_items: u64,
 }
 
 impl NestedBlockDefinition {
-    /// Blocks of that content, in any number that the nesting allows.
+    /// Creates a nested block without count limits.
     #[must_use]
     pub fn new(name: impl Into<Arc<str>>, nesting: Nesting, content: BlockDefinition) -> Self {
         Self { name: name.into(), nesting, content, min_items: 0, max_items: 0 }
     }
 
-    /// There must be no fewer.
+    /// Sets the minimum number of blocks.
     #[must_use]
     pub fn at_least(mut self, count: u64) -> Self {
         self.min_items = count;
         self
     }
 
-    /// There must be no more.
+    /// Sets the maximum number of blocks.
     #[must_use]
     pub fn at_most(mut self, count: u64) -> Self {
         self.max_items = count;
         self
     }
 
-    /// A block inside each of these blocks.
+    /// Adds a nested block.
     #[must_use]
     pub fn block(mut self, block: NestedBlockDefinition) -> Self {
         self.content.blocks.push(block);
         self
     }
 
-    /// What it is for, in plain text.
+    /// Sets a plain-text description.
     #[must_use]
     pub fn describe(mut self, text: impl Into<String>) -> Self {
         self.content.description = Description { text: text.into(), kind: DescriptionKind::Plain };
         self
     }
 
-    /// What it is for, in Markdown.
+    /// Sets a Markdown description.
     #[must_use]
     pub fn markdown(mut self, text: impl Into<String>) -> Self {
         self.content.description = Description { text: text.into(), kind: DescriptionKind::Markdown };
         self
     }
 
-    /// It should not be used any more, and what to use instead.
+    /// Sets a deprecation message, which should name an alternative.
     #[must_use]
     pub fn deprecated(mut self, instead: impl Into<String>) -> Self {
         self.content.deprecation = Some(instead.into());
         self
     }
 
-    /// The provider may fill it when the configuration leaves it out.
+    /// Allows the provider to set the block if the configuration omits it.
     #[must_use]
     pub fn computed(mut self) -> Self {
         self.content.computed = true;
         self
     }
 
-    /// The block with all flags settled.
+    /// Resolves all flags and builds the block.
     #[must_use]
     pub fn build(self) -> NestedBlock {
-        // Terraform wants both bounds of a required single block to be one.
+        // Terraform requires both limits of a required single block to be 1.
         let required_single = self.nesting == Nesting::Single && self.min_items == 1 && self.max_items == 0;
         NestedBlock {
             name: self.name,
@@ -313,52 +312,52 @@ impl NestedBlockDefinition {
     }
 }
 
-/// The schema of a component as its author declares it.
+/// A builder for a component schema.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SchemaDefinition {
-    /// Version of the stored form.
+    /// The schema version, which is stored with the state.
     pub version: i64,
-    /// What is in it.
+    /// The root block.
     pub root: BlockDefinition,
 }
 
 impl SchemaDefinition {
-    /// A nested block.
+    /// Adds a nested block.
     #[must_use]
     pub fn block(mut self, block: NestedBlockDefinition) -> Self {
         self.root.blocks.push(block);
         self
     }
 
-    /// Version of the stored form.
+    /// Sets the schema version.
     #[must_use]
     pub fn version(mut self, version: i64) -> Self {
         self.version = version;
         self
     }
 
-    /// What the component is for, in plain text.
+    /// Sets a plain-text description.
     #[must_use]
     pub fn describe(mut self, text: impl Into<String>) -> Self {
         self.root.description = Description { text: text.into(), kind: DescriptionKind::Plain };
         self
     }
 
-    /// What the component is for, in Markdown.
+    /// Sets a Markdown description.
     #[must_use]
     pub fn markdown(mut self, text: impl Into<String>) -> Self {
         self.root.description = Description { text: text.into(), kind: DescriptionKind::Markdown };
         self
     }
 
-    /// It should not be used any more, and what to use instead.
+    /// Sets a deprecation message, which should name an alternative.
     #[must_use]
     pub fn deprecated(mut self, instead: impl Into<String>) -> Self {
         self.root.deprecation = Some(instead.into());
         self
     }
 
-    /// The schema with all flags settled.
+    /// Resolves all flags and builds the schema.
     #[must_use]
     pub fn build(self) -> Schema {
         Schema { version: self.version, block: self.root.build() }

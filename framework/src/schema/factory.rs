@@ -1,4 +1,4 @@
-//! Short functions for definitions. The flags follow as methods: `string("name").required()`.
+//! Shorthand constructors for schema builders, as in `string("name").required()`.
 
 use std::sync::Arc;
 
@@ -28,23 +28,23 @@ macro_rules! attributes_of_a_type {
 }
 
 attributes_of_a_type! {
-    /// An attribute that holds text.
+    /// A string attribute.
     string() = Type::String;
-    /// An attribute that holds an exact decimal number.
+    /// An exact decimal number attribute.
     number() = Type::Number;
-    /// An attribute that holds `true` or `false`.
+    /// A boolean attribute.
     bool() = Type::Bool;
-    /// An attribute whose type the value decides.
+    /// An attribute that accepts any type.
     dynamic() = Type::Dynamic;
-    /// An attribute that holds elements of one type in order.
+    /// A list attribute.
     list(element: Type) = Type::list(element);
-    /// An attribute that holds elements of one type without order or duplicates.
+    /// A set attribute.
     set(element: Type) = Type::set(element);
-    /// An attribute that holds elements of one type by text keys.
+    /// A map attribute.
     map(element: Type) = Type::map(element);
-    /// An attribute that holds a fixed number of elements, each with its own type.
+    /// A tuple attribute.
     tuple(elements: impl IntoIterator<Item = Type>) = Type::tuple(elements);
-    /// An attribute that holds named values, each with its own type. Flags of its parts need [`nested_single`].
+    /// An object attribute. Use [`nested_single`] if its attributes need flags.
     object(parts: impl IntoIterator<Item = (&'static str, Type)>) = Type::object(parts);
 }
 
@@ -65,13 +65,13 @@ macro_rules! nested {
 }
 
 nested! {
-    /// An attribute with attributes of its own.
+    /// A single nested attribute.
     nested_single = Single;
-    /// An attribute that holds objects with attributes of their own, in order.
+    /// A list nested attribute.
     nested_list = List;
-    /// An attribute that holds objects with attributes of their own, without order or duplicates.
+    /// A set nested attribute.
     nested_set = Set;
-    /// An attribute that holds objects with attributes of their own, by text keys.
+    /// A map nested attribute.
     nested_map = Map;
 }
 
@@ -91,15 +91,15 @@ macro_rules! blocks {
 }
 
 blocks! {
-    /// One block or none.
+    /// A block that appears at most once.
     single_block = Single;
-    /// Always one block, empty where the configuration has none.
+    /// A single block that is empty instead of null when omitted.
     group_block = Group;
-    /// Blocks in order.
+    /// A list of blocks.
     list_block = List;
-    /// Blocks without order or duplicates.
+    /// A set of blocks.
     set_block = Set;
-    /// Blocks by label.
+    /// A map of blocks, keyed by label.
     map_block = Map;
 }
 
@@ -125,7 +125,7 @@ pub fn provider(attributes: impl IntoIterator<Item = AttributeDefinition>) -> Sc
     schema(attributes)
 }
 
-/// The schema of an identity. Import needs its required attributes and accepts the others.
+/// An identity schema. Required attributes are required for import, and the others are optional.
 #[must_use]
 pub fn identity(attributes: impl IntoIterator<Item = AttributeDefinition>) -> IdentitySchema {
     let attributes = attributes

@@ -1,130 +1,133 @@
-//! What can be wrong with a schema.
+//! Schema errors.
 
 use denobridge_core::cty::{Path, Type};
 use thiserror::Error;
 
-/// One thing that is wrong with the schema of a component.
+/// A schema error with its location.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{component}{}{path}: {fault}", if path.is_root() { "" } else { ", " })]
 pub struct SchemaProblem {
-    /// Whose schema: `resource example_thing`.
+    /// The component, such as `resource example_thing`.
     pub component: String,
-    /// Which attribute or block, from the root: `disk.path`. Root for the schema itself.
+    /// The attribute or block path, such as `disk.path`. Empty for the schema itself.
     pub path: Path,
-    /// What is wrong.
+    /// The schema error.
     pub fault: SchemaFault,
 }
 
-/// What is wrong with a schema, an attribute or a block.
+/// An error in a schema, attribute or block.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum SchemaFault {
     /// The version is below zero.
     #[error("the schema version {0} is negative")]
     NegativeVersion(i64),
-    /// Terraform's language cannot write the name.
-    #[error("the name may have only lower-case letters, digits and underscores, and must not begin with a digit")]
+    /// The name is not a valid identifier.
+    #[error("names may contain only lowercase letters, digits and underscores, and must not start with a digit")]
     Name,
-    /// Terraform gives the name a meaning of its own.
+    /// Terraform reserves the name.
     #[error("the name is reserved by Terraform")]
     Reserved,
     /// Two attributes or blocks have the same name.
-    #[error("the name is taken twice")]
+    #[error("duplicate attribute or block name")]
     Duplicate,
     /// None of required, optional and computed.
-    #[error("it is neither required nor optional nor computed")]
+    #[error("an attribute must be required, optional or computed")]
     NoFlag,
     /// Required and optional.
-    #[error("it cannot be both required and optional")]
+    #[error("an attribute cannot be both required and optional")]
     RequiredAndOptional,
     /// Required and computed.
-    #[error("it cannot be both required and computed: the configuration decides, or the provider does")]
+    #[error("an attribute cannot be both required and computed")]
     RequiredAndComputed,
     /// Required, with a default that could never be used.
-    #[error("it is required, so its default would never be used")]
+    #[error("a required attribute cannot have a default")]
     RequiredDefault,
-    /// A default for what cannot be configured.
-    #[error("it is computed only, so there is no configuration for which its default could stand in")]
+    /// A read-only attribute has a default.
+    #[error("a computed attribute cannot have a default unless it is also optional")]
     ComputedOnlyDefault,
-    /// A default for what is never planned.
-    #[error("it is write-only, and a default would be planned and stored")]
+    /// A write-only attribute has a default.
+    #[error("a write-only attribute cannot have a default, because defaults are stored in state")]
     WriteOnlyDefault,
     /// A default of another type.
-    #[error("its default is {found}, but its type is {wanted}")]
+    #[error("invalid default: expected {wanted}, found {found}")]
     DefaultType {
         /// The attribute's type.
         wanted: Type,
         /// The type of the default.
         found: Type,
     },
-    /// A default that is null or not known.
-    #[error("its default is null or not wholly known")]
+    /// The default is null or unknown.
+    #[error("the default must not be null or contain unknown values")]
     DefaultNotKnown,
     /// An allowed value of another type.
-    #[error("one of its allowed values is {found}, but its type is {wanted}")]
+    #[error("invalid `one_of` value: expected {wanted}, found {found}")]
     EnumType {
         /// The attribute's type.
         wanted: Type,
         /// The type of the allowed value.
         found: Type,
     },
-    /// Keeps its state without being the provider's to set.
-    #[error("it keeps its state in plans, but it is not computed")]
+    /// `keep` is set on an attribute that is not computed.
+    #[error("`keep` can only be set on computed attributes")]
     KeepsWithoutComputed,
     /// Write-only and computed.
-    #[error("it cannot be both write-only and computed: nothing of it may be stored")]
+    #[error("an attribute cannot be both write-only and computed")]
     WriteOnlyComputed,
     /// Write-only inside a set.
-    #[error("it is write-only inside a set, whose elements are told apart by their values")]
+    #[error("sets cannot contain write-only attributes, because set elements are identified by value")]
     WriteOnlyInSet,
-    /// Write-only where there is nothing to write to.
+    /// Write-only outside a managed resource.
     #[error("only managed resources can have write-only attributes")]
     WriteOnlyKind,
     /// Dynamic inside a collection.
-    #[error("dynamic inside a collection crashes Terraform when elements differ in type")]
+    #[error("collections cannot contain dynamic types, because Terraform crashes when element types differ")]
     DynamicInCollection,
-    /// Deeper than the codecs go.
-    #[error("it is nested more than {0} levels deep")]
+    /// The nesting exceeds the codecs' depth limit.
+    #[error("the schema is nested more than {0} levels deep")]
     TooDeep(usize),
     /// Group nesting of an attribute.
-    #[error("attributes cannot be nested as a group, only blocks can")]
+    #[error("group nesting is only supported for blocks")]
     GroupAttribute,
-    /// More blocks needed than allowed.
-    #[error("at least {min} blocks are needed, but at most {max} are allowed")]
+    /// The minimum block count exceeds the maximum.
+    #[error("the minimum block count ({min}) exceeds the maximum ({max})")]
     ItemBounds {
         /// The lower bound.
         min: u64,
         /// The upper bound.
         max: u64,
     },
-    /// Bounds for a nesting that has none.
-    #[error("group and map blocks cannot have bounds on their number")]
+    /// The nesting mode does not support count limits.
+    #[error("group and map blocks cannot have a minimum or maximum count")]
     ItemBoundsNotAllowed,
-    /// Bounds of a single block other than none or exactly one.
-    #[error("a single block is either required (exactly one) or has no bounds")]
+    /// A single block has invalid count limits.
+    #[error("the minimum and maximum count of a single block must both be 0 (optional) or 1 (required)")]
     SingleItemBounds,
-    /// A computed block that a configuration could be asked for.
-    #[error("a computed block cannot be a group, have a lower bound, or hold anything that is not computed")]
+    /// A computed block requires configuration.
+    #[error(
+        "a computed block cannot use group nesting, have a minimum count, or contain non-computed attributes or \
+         blocks"
+    )]
     ComputedBlock,
     /// An identity attribute of a type that identities cannot have.
-    #[error("identities hold only strings, numbers, bools and lists of them, not {0}")]
+    #[error("identity attributes must be strings, numbers, bools or lists of these, found {0}")]
     IdentityType(Type),
-    /// An identity attribute with no use at import.
-    #[error("import must either require or accept it")]
+    /// An identity attribute does not have exactly one import flag.
+    #[error("an identity attribute must be either required or optional for import")]
     IdentityFlag,
     /// In the schema and not in the model.
-    #[error("the schema has it, but the model {model} has no such field")]
+    #[error("declared in the schema but missing from model {model}")]
     NotInModel {
         /// The Rust type.
         model: &'static str,
     },
     /// In the model and not in the schema.
-    #[error("the model {model} has such a field, but the schema does not have it")]
+    #[error("declared in model {model} but missing from the schema")]
     NotInSchema {
         /// The Rust type.
         model: &'static str,
     },
     /// Of different types in schema and model.
-    #[error("its type in the schema is {schema}, but the model {model} holds {held}")]
+    #[error("type mismatch: the schema declares {schema}, but model {model} declares {held}")]
     ModelType {
         /// The Rust type.
         model: &'static str,

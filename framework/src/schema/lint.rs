@@ -1,5 +1,4 @@
-//! What is legal in a schema and worth changing all the same: descriptions that are missing, names that users will stumble
-//! over.
+//! Lints for valid schemas, such as missing descriptions and unconventional names.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,46 +9,45 @@ use denobridge_core::schema::{
 };
 use thiserror::Error;
 
-/// One thing that is worth changing in the schema of a component.
+/// A lint finding with its location.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{component}{}{path}: {advice}", if path.is_root() { "" } else { ", " })]
 pub struct SchemaAdvice {
-    /// Whose schema: `resource example_thing`.
+    /// The component, such as `resource example_thing`.
     pub component: String,
-    /// Which attribute, block or parameter, from the root: `disk.path`. Root for the component itself.
+    /// The attribute, block or parameter path, such as `disk.path`. Empty for the component itself.
     pub path: Path,
-    /// What is worth changing.
+    /// The kind of lint finding.
     pub advice: Advice,
 }
 
-/// What is worth changing.
+/// The kind of lint finding.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum Advice {
-    /// Nothing for the documentation to say.
-    #[error("it has no description")]
+    /// The description is missing.
+    #[error("missing description")]
     NoDescription,
-    /// Nothing for lists of functions to say.
-    #[error("it has no summary")]
+    /// The function summary is missing.
+    #[error("missing summary")]
     NoSummary,
-    /// A name from which Terraform concludes that another provider has the component.
-    #[error("its name does not begin with \"{provider}_\", from which Terraform tells the provider it belongs to")]
+    /// The type name lacks the provider prefix.
+    #[error("the name should start with \"{provider}_\", because Terraform infers the provider from the prefix")]
     ForeignName {
         /// The provider's name in configurations.
         provider: String,
     },
-    /// Underscores where no word is.
-    #[error("its name begins or ends with an underscore, or has two in a row")]
+    /// The name has stray underscores.
+    #[error("the name has leading, trailing or consecutive underscores")]
     UntidyName,
-    /// A version that stored states cannot be told from ones without a version by.
-    #[error("the schema version is 0; counting from 1 tells stored states from ones that never had a version")]
+    /// Version 0 is indistinguishable from unversioned state.
+    #[error("the schema version is 0; start at 1 to distinguish versioned from unversioned state")]
     VersionZero,
 }
 
-/// Everything that is worth changing in a provider's schema, in order. `provider` is what configurations call it: `example`,
-/// whose resources are `example_…`.
+/// Lints a provider schema. `provider` is the type name prefix, such as `example` for `example_thing`.
 ///
-/// It is advice, and a provider works without following it; one that wants to be held to it has a test. Version 0 is what
-/// most providers begin with, so leave that out if it is no concern:
+/// Findings do not affect the provider. To enforce them, call this from a test. Most providers start at schema version
+/// 0, so you may want to ignore that finding:
 ///
 /// ```
 /// use denobridge_core::schema::ProviderSchema;
@@ -103,7 +101,7 @@ impl Linter<'_> {
         }
     }
 
-    /// Looks at what is called so, and at its name.
+    /// Checks `name` and runs `look` at its path.
     fn at(&mut self, name: &Arc<str>, look: impl FnOnce(&mut Self)) {
         self.path.push(PathStep::Attribute(Arc::clone(name)));
         self.found_if(is_untidy(name), Advice::UntidyName);

@@ -1,10 +1,10 @@
-//! Writing down what a component accepts and returns.
+//! Defines and validates component schemas.
 //!
-//! Three ways to the same [`Schema`](denobridge_core::schema::Schema), equal to the last byte:
+//! There are three equivalent ways to build a [`Schema`](denobridge_core::schema::Schema):
 //!
-//! - short functions ([`string`], [`number`], [`list_block`], [`resource`], …), the shortest where no Rust type stands behind;
-//! - the definitions in full ([`AttributeDefinition`] and its kin), for schemas that a program puts together;
-//! - a derive on the Rust type that holds the values ([`crate::Model`]), which is what providers in Rust use.
+//! - Derive [`Model`](crate::model::Model) on a struct. Most Rust providers do this.
+//! - Use shorthand constructors such as [`string`], [`number`], [`list_block`] and [`resource`].
+//! - Fill in builders such as [`AttributeDefinition`], for generated schemas.
 //!
 //! ```
 //! use denobridge_framework::schema::{list_block, number, resource, string};
@@ -19,10 +19,9 @@
 //! assert!(server.block.attribute("size").unwrap().computed);
 //! ```
 //!
-//! What the flags come to: none of them means optional; required wins over optional; a default makes an attribute optional
-//! *and* computed. What contradicts itself is not repaired but found by [`check`], which a provider's build runs over every
-//! component and which reports everything at once. [`check_value`] holds a value against a schema. [`lint`] has advice for
-//! schemas that are without fault: descriptions that are missing, names that do not fit.
+//! An attribute without flags is optional, required overrides optional, and a default implies optional and computed.
+//! [`check()`] reports all conflicting flags, and runs on every component when a provider is built. [`check_value`]
+//! validates a value against a schema. [`lint()`] finds style problems in valid schemas.
 
 mod check;
 mod definition;

@@ -206,8 +206,8 @@ fn f31_all_faults_are_told_at_once_with_their_paths() {
     );
     assert_eq!(
         problems[8].to_string(),
-        "resource acme_thing, twice.deep.9x: the name may have only lower-case letters, digits and underscores, and must \
-         not begin with a digit"
+        "resource acme_thing, twice.deep.9x: names may contain only lowercase letters, digits and underscores, and must \
+         not start with a digit"
     );
 }
 

@@ -1,4 +1,4 @@
-//! The procedures of actions.
+//! Action RPCs.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 
 use super::{Server, decode, forbidden_deferral};
 use crate::erased::Progress;
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 
 const KIND: &str = "action";
@@ -46,20 +46,20 @@ async fn planned(server: &Server, call: &Call, request: PlanActionRequest) -> Re
         return Ok(PlanActionResponse { deferred: Some(deferred), ..Default::default() });
     }
     server.ready(type_name, entry.capability.as_ref())?;
-    let operation = Operation { name: "planning", component: type_name };
+    let operation = HandlerLabel { verb: "plan", component: type_name };
     let secrets = Secrets::of(&entry.schema.block, &config);
     let context = |call| server.context(call, type_name).with_capabilities(client);
     let context = |call| context(call).with_capability(entry.capability.clone());
     let plan = server
         .run(call, operation, &secrets, |call| async { entry.component.plan(&context(call), &config).await })
         .await;
-    let plan = plan.map_err(|panic| server.said(operation, &secrets, panic.into()))?;
+    let plan = plan.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
     let mut diagnostics = plan.diagnostics;
     diagnostics.extend(forbidden_deferral(operation, client, plan.deferred));
     if plan.deferred.is_some_and(|reason| reason != Deferred::ProviderConfigUnknown) {
-        diagnostics.push(operation.error("An action can be put off only until the provider's configuration is known."));
+        diagnostics.push(operation.error("An action can only be deferred when the provider configuration is unknown."));
     }
-    Ok(PlanActionResponse { diagnostics: server.said(operation, &secrets, diagnostics), deferred: plan.deferred })
+    Ok(PlanActionResponse { diagnostics: server.finalize(operation, &secrets, diagnostics), deferred: plan.deferred })
 }
 
 pub(super) async fn invoke(server: &Server, call: &Call, request: InvokeActionRequest) -> InvokeActionResponse {
@@ -85,22 +85,22 @@ fn invoked(
     let told = secrets.clone();
     let (worker, teller, call) = (server.clone(), server.clone(), call.clone());
     let work = async move {
-        let operation = Operation { name: "run", component: &type_name };
+        let operation = HandlerLabel { verb: "invoke", component: &type_name };
         let progress = Progress(sender);
         let handler = |call| async {
             let context = context.with_call(call);
             component.invoke(&context, config, &progress).await
         };
         let diagnostics = worker.run(&call, operation, &secrets, handler).await.unwrap_or_else(Into::into);
-        worker.said(operation, &secrets, diagnostics)
+        worker.finalize(operation, &secrets, diagnostics)
     };
     let progress = Box::pin(stream::unfold(progress, |mut progress: mpsc::UnboundedReceiver<String>| async {
         let message = progress.recv().await?;
         Some((message, progress))
     }));
     let progress = progress.map(move |text| InvokeActionEvent::Progress(teller.secrets_of_text(&text, &told)));
-    // The work runs as the stream is read, so whoever stops reading stops it. Its sender goes with it, which ends the
-    // progress: then everything told has been passed on, and the result is last.
+    // Polling the stream drives the handler, so dropping the stream cancels it. The progress channel closes when the
+    // handler finishes, so the result follows all progress events.
     let (done, result) = futures::channel::oneshot::channel();
     let work = stream::once(async move {
         let _ = done.send(work.await);

@@ -1,5 +1,4 @@
-//! What a provider consists of, put together once: components by kind with their schemas, and the one schema that is
-//! served.
+//! Assembles the registered components and their schemas into the served provider schema.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -23,7 +22,7 @@ use crate::plan::Rules;
 use crate::provider::BuildError;
 use crate::schema::{SchemaKind, SchemaProblem, check, check_identity};
 
-/// A component with what is worth computing once.
+/// A component with its cached schema and type.
 pub(crate) struct Entry<C: ?Sized> {
     pub component: Arc<C>,
     pub schema: Schema,
@@ -31,7 +30,7 @@ pub(crate) struct Entry<C: ?Sized> {
     pub capability: Option<Arc<str>>,
 }
 
-/// A managed resource likewise.
+/// A managed resource with its cached metadata.
 pub(crate) struct Registered {
     pub resource: Arc<dyn ErasedResource>,
     pub schema: Schema,
@@ -49,7 +48,7 @@ pub(crate) struct Identity {
     pub ty: Type,
 }
 
-/// A function likewise.
+/// A function with its cached signature.
 pub(crate) struct Function {
     pub function: Arc<dyn ErasedFunction>,
     pub signature: FunctionSignature,
@@ -58,13 +57,13 @@ pub(crate) struct Function {
 
 type ByName<T> = BTreeMap<Arc<str>, T>;
 
-/// Everything.
+/// All components of a provider.
 #[derive(Default)]
 pub(crate) struct Catalog {
     pub schema: Arc<ProviderSchema>,
     pub config_type: Option<Type>,
     pub server_capabilities: ServerCapabilities,
-    /// What was left out, and why.
+    /// Warnings about skipped components.
     pub diagnostics: Diagnostics,
     pub resources: ByName<Registered>,
     pub data_sources: ByName<Entry<dyn ErasedDataSource>>,
@@ -76,7 +75,7 @@ pub(crate) struct Catalog {
     pub capabilities: ByName<Arc<dyn ErasedCapability>>,
 }
 
-/// The provider's own parts, which do not change.
+/// The immutable inputs from the builder.
 #[derive(Clone)]
 pub(crate) struct Parts {
     pub name: String,
@@ -91,8 +90,7 @@ enum Fault {
     Other(String),
 }
 
-/// Puts a catalog together from the provider's own components, which must all be without fault, and those of its hub, of
-/// which faulty ones are left out with a warning.
+/// Builds the catalog. Invalid builder components are errors. Invalid hub components are skipped with a warning.
 pub(crate) fn assemble(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Catalog, BuildError> {
     let (components, broken) = taken_apart(&parts.components);
     if let Some(Broken { component, reason }) = broken.into_iter().next() {
@@ -131,12 +129,14 @@ fn assemble_parts(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Cat
                 name: name.to_string(),
             });
         }
-        // A component's own description of itself is its code too, and may panic.
+        // Schema methods are provider code and may panic.
         let added = catch_unwind(AssertUnwindSafe(|| catalog.add(&mut schema, &component, name, registration)));
         let fault = match added {
             Ok(Ok(())) => continue,
             Ok(Err(fault)) => fault,
-            Err(panic) => Fault::Other(format!("it panicked while describing itself: {}", message_of(&*panic))),
+            Err(panic) => {
+                Fault::Other(format!("the component panicked while declaring its schema: {}", message_of(&*panic)))
+            }
         };
         match fault {
             fault if from_hub => catalog.diagnostics.push(left_out(&component, &fault)),
@@ -168,7 +168,10 @@ fn left_out(component: &str, fault: &Fault) -> Diagnostic {
     };
     Diagnostic::warning(
         format!("The {component} is not available"),
-        format!("The provider leaves it out because it is faulty:{reason}\n\nPlease report this to its developers."),
+        format!(
+            "The provider skipped this component because it is invalid:{reason}\n\nReport this to the provider \
+             developers."
+        ),
     )
 }
 
@@ -192,7 +195,7 @@ fn merged_settings(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Sc
     }
     for (capability, component) in capabilities(parts, hub) {
         let settings = catch_unwind(AssertUnwindSafe(|| component.settings())).map_err(|panic| {
-            let reason = format!("it panicked while describing itself: {}", message_of(&*panic));
+            let reason = format!("the component panicked while declaring its schema: {}", message_of(&*panic));
             BuildError::Component {
                 provider: parts.name.clone(),
                 component: format!("capability {capability}"),
@@ -224,7 +227,7 @@ impl Catalog {
             ComponentKind::ListResource => self.list_resources.contains_key(name),
             ComponentKind::StateStore => self.state_stores.contains_key(name),
             ComponentKind::Capability => self.capabilities.contains_key(name),
-            // What it was made of is looked for instead.
+            // Composites are looked up by their parts.
             ComponentKind::Composite(_) => false,
         }
     }
@@ -270,19 +273,19 @@ impl Catalog {
             Component::Capability(capability) => {
                 self.capabilities.insert(name, Arc::clone(capability));
             }
-            // Taken apart before.
+            // Composites are already expanded.
             Component::Composite(_) => {}
         }
         Ok(())
     }
 
-    /// A list resource finds objects of a managed resource, by their identity.
+    /// Checks that each list resource has a managed resource with an identity.
     fn check_lists(&mut self, parts: &Parts, served: &mut ProviderSchema) -> Result<(), BuildError> {
         let without = |name: &&Arc<str>| self.resources.get(*name).is_none_or(|entry| entry.identity.is_none());
         let wrong: Vec<Arc<str>> = self.list_resources.keys().filter(without).cloned().collect();
         for name in wrong {
             let component = format!("list resource {name}");
-            let reason = "there is no managed resource of that name with an identity".to_owned();
+            let reason = "a managed resource with the same name and an identity schema is required".to_owned();
             let own = |(known, registration): &(Arc<str>, Registration)| {
                 *known == name && registration.component.kind() == ComponentKind::ListResource
             };
@@ -296,7 +299,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// The settings that each capability misses while the provider is not configured.
+    /// The missing settings of each capability in an unconfigured provider.
     pub fn all_missing(&self) -> BTreeMap<Arc<str>, Vec<Arc<str>>> {
         let nothing = empty_block(&self.schema.provider.block);
         let missing = |(name, capability): (&Arc<str>, &Arc<dyn ErasedCapability>)| {
@@ -341,7 +344,7 @@ fn resource_entry(
     }
     let upgrades = resource.state_upgrades();
     if let Some(gap) = upgrades.gap(schema.version) {
-        return Err(Fault::Other(format!("no step leads from version {gap} of its schema to the next")));
+        return Err(Fault::Other(format!("missing state upgrade step from schema version {gap}")));
     }
     Ok(Registered {
         resource: Arc::clone(resource),

@@ -1,4 +1,4 @@
-//! The procedures of data sources.
+//! Data source RPCs.
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{mark_sensitive, rules};
@@ -6,7 +6,7 @@ use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
 use super::{Server, decode, forbidden_deferral};
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 
 const KIND: &str = "data source";
@@ -49,7 +49,7 @@ async fn found(
     }
     server.ready(type_name, entry.capability.as_ref())?;
     let meta = server.meta(&request.provider_meta)?;
-    let operation = Operation { name: "read", component: type_name };
+    let operation = HandlerLabel { verb: "read", component: type_name };
     let mut secrets = Secrets::of(block, &config);
     let context = |call| {
         let context = server.context(call, type_name).with_capabilities(client).with_meta(meta);
@@ -58,7 +58,7 @@ async fn found(
     let read = server
         .run(call, operation, &secrets, |call| async { entry.component.read(&context(call), config).await })
         .await;
-    let read = read.map_err(|panic| server.said(operation, &secrets, panic.into()))?;
+    let read = read.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
     let mut diagnostics = read.diagnostics;
     diagnostics.extend(forbidden_deferral(operation, client, read.deferred));
     let state = match read.state {
@@ -66,20 +66,20 @@ async fn found(
             secrets.add(block, &state);
             if read.deferred.is_none() && !diagnostics.has_errors() {
                 let broken = rules::data_result(block, &state);
-                diagnostics.extend(broken.into_iter().map(|broken| operation.broken(broken)));
+                diagnostics.extend(broken.into_iter().map(|broken| operation.violation(broken)));
             }
             mark_sensitive(block, &state)
         }
         None if read.deferred.is_some() => Value::unknown(entry.ty.clone()),
         None => {
             if !diagnostics.has_errors() {
-                diagnostics.push(operation.error("It returned neither a result nor an error."));
+                diagnostics.push(operation.error("The provider returned neither a result nor an error."));
             }
             Value::null(entry.ty.clone())
         }
     };
-    let diagnostics = server.said(operation, &secrets, diagnostics);
-    // A result that breaks the rules must not be sent: the host might not even be able to decode it.
+    let diagnostics = server.finalize(operation, &secrets, diagnostics);
+    // Omit an invalid result, because the host might fail to decode it.
     let state = if diagnostics.has_errors() { DynamicValue::Absent } else { state.into() };
     Ok(ReadDataSourceResponse { state, diagnostics, deferred: read.deferred })
 }

@@ -1,4 +1,4 @@
-//! The procedures of ephemeral resources.
+//! Ephemeral resource RPCs.
 
 use bytes::Bytes;
 use denobridge_core::cty::Value;
@@ -8,7 +8,7 @@ use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
 use super::resource::decode_private;
 use super::{Server, decode, forbidden_deferral};
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 use crate::private::PrivateData;
 
@@ -55,7 +55,7 @@ async fn opened(
         return Ok(OpenEphemeralResourceResponse { result, deferred: Some(deferred), ..Default::default() });
     }
     server.ready(type_name, entry.capability.as_ref())?;
-    let operation = Operation { name: "opening", component: type_name };
+    let operation = HandlerLabel { verb: "open", component: type_name };
     let mut secrets = Secrets::of(block, &config);
     let mut private = PrivateData::default();
     let opened = {
@@ -65,7 +65,7 @@ async fn opened(
         let handler = |call| async { entry.component.open(&context(call), config, private).await };
         server.run(call, operation, &secrets, handler).await
     };
-    let opened = opened.map_err(|panic| server.said(operation, &secrets, panic.into()))?;
+    let opened = opened.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
     let mut diagnostics = opened.diagnostics;
     diagnostics.extend(forbidden_deferral(operation, client, opened.deferred));
     let result = match opened.result {
@@ -73,19 +73,19 @@ async fn opened(
             secrets.add(block, &result);
             if !diagnostics.has_errors() {
                 let broken = rules::ephemeral_result(block, &config, &result);
-                diagnostics.extend(broken.into_iter().map(|broken| operation.broken(broken)));
+                diagnostics.extend(broken.into_iter().map(|broken| operation.violation(broken)));
             }
             mark_sensitive(block, &result)
         }
         None if opened.deferred.is_some() => Value::unknown(entry.ty.clone()),
         None => {
             if !diagnostics.has_errors() {
-                diagnostics.push(operation.error("It returned neither a result nor an error."));
+                diagnostics.push(operation.error("The provider returned neither a result nor an error."));
             }
             Value::null(entry.ty.clone())
         }
     };
-    let diagnostics = server.said(operation, &secrets, diagnostics);
+    let diagnostics = server.finalize(operation, &secrets, diagnostics);
     let result = if diagnostics.has_errors() { DynamicValue::Absent } else { result.into() };
     let (renew_at, deferred) = (opened.renew_at, opened.deferred);
     Ok(OpenEphemeralResourceResponse { diagnostics, renew_at, result, private: private.encode(), deferred })
@@ -96,7 +96,7 @@ pub(super) async fn renew(
     call: &Call,
     request: RenewEphemeralResourceRequest,
 ) -> RenewEphemeralResourceResponse {
-    // Without its private data it could never be closed, so they come back whatever happens.
+    // Always return the private state, because closing requires it.
     let before = request.private.clone();
     match renewed(server, call, request).await {
         Ok(response) => response,
@@ -112,7 +112,7 @@ async fn renewed(
     let type_name = &request.type_name;
     let entry = server.find(&server.catalog().ephemeral_resources, KIND, type_name)?;
     let mut private = decode_private(&request.private, type_name)?;
-    let operation = Operation { name: "renewal", component: type_name };
+    let operation = HandlerLabel { verb: "renew", component: type_name };
     let renewed = {
         let private = &mut private;
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
@@ -122,8 +122,8 @@ async fn renewed(
             })
             .await
     };
-    let renewed = renewed.map_err(|panic| server.said(operation, &Secrets::default(), panic.into()))?;
-    let diagnostics = server.said(operation, &Secrets::default(), renewed.diagnostics);
+    let renewed = renewed.map_err(|panic| server.finalize(operation, &Secrets::default(), panic.into()))?;
+    let diagnostics = server.finalize(operation, &Secrets::default(), renewed.diagnostics);
     let private: Bytes = private.encode();
     Ok(RenewEphemeralResourceResponse { diagnostics, renew_at: renewed.renew_at, private })
 }
@@ -134,7 +134,7 @@ pub(super) async fn close(
     request: CloseEphemeralResourceRequest,
 ) -> CloseEphemeralResourceResponse {
     let type_name = &request.type_name;
-    let operation = Operation { name: "closing", component: type_name };
+    let operation = HandlerLabel { verb: "close", component: type_name };
     let closed = async {
         let entry = server.find(&server.catalog().ephemeral_resources, KIND, type_name)?;
         let private = decode_private(&request.private, type_name)?;
@@ -146,5 +146,5 @@ pub(super) async fn close(
             .await
     };
     let diagnostics = closed.await.unwrap_or_else(Into::into);
-    CloseEphemeralResourceResponse { diagnostics: server.said(operation, &Secrets::default(), diagnostics) }
+    CloseEphemeralResourceResponse { diagnostics: server.finalize(operation, &Secrets::default(), diagnostics) }
 }

@@ -1,5 +1,4 @@
-//! CallFunction. Functions work before the provider is configured, so it is not looked at whether it is, nor whether the
-//! capability that a function belongs to is.
+//! CallFunction. Functions do not require the provider or their capability to be configured.
 
 use denobridge_core::cty::Value;
 use denobridge_core::provider::*;
@@ -8,7 +7,7 @@ use denobridge_core::{Call, Diagnostic, DynamicValue};
 
 use super::Server;
 use crate::erased::argument_error;
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 
 pub(super) async fn call(server: &Server, call: &Call, request: CallFunctionRequest) -> CallFunctionResponse {
@@ -26,28 +25,32 @@ async fn called(server: &Server, call: &Call, request: CallFunctionRequest) -> R
     let entry = server.find(&server.catalog().functions, "function", name).map_err(about_no_argument)?;
     let signature = &entry.signature;
     let arguments = arguments(name, signature, &request.arguments)?;
-    // Who allows unknown arguments deals with them; for others the host answers, and this is what it answers.
+    // Like Terraform, return unknown if a parameter receives an unknown value that it does not allow.
     let parameters = parameters(signature, arguments.len());
     if parameters.zip(&arguments).any(|(parameter, argument)| !parameter.allow_unknown && !argument.is_wholly_known()) {
         return Ok(Value::unknown(signature.returns.without_optional()).into());
     }
-    let operation = Operation { name: "call", component: name };
+    let operation = HandlerLabel { verb: "call", component: name };
     let context = |call| server.context(call, name).with_capability(entry.capability.clone());
     let handler = |call| async { entry.function.call(&context(call), arguments).await };
     let result = server.run(call, operation, &Secrets::default(), handler).await.map_err(about_no_argument)??;
     if !result.ty().conforms_to(&signature.returns) {
-        let text = format!("It returned a {} instead of a {}.", result.ty(), signature.returns);
+        let text = format!(
+            "The function returned a value of type {}, but its declared return type is {}.",
+            result.ty(),
+            signature.returns
+        );
         return Err(about_no_argument(operation.error(text)));
     }
     Ok(result.into())
 }
 
-/// The arguments as values of the parameters' types.
+/// Decodes and validates the arguments.
 fn arguments(name: &str, signature: &FunctionSignature, given: &[DynamicValue]) -> Result<Vec<Value>, FunctionError> {
     let wanted = signature.parameters.len();
     if given.len() < wanted || (given.len() > wanted && signature.variadic.is_none()) {
         let at_least = if signature.variadic.is_some() { "at least " } else { "" };
-        let text = format!("{name} takes {at_least}{wanted} arguments, and was given {}.", given.len());
+        let text = format!("{name} takes {at_least}{wanted} arguments, but was given {}.", given.len());
         let argument = if given.len() > wanted { i64::try_from(wanted).ok() } else { None };
         return Err(FunctionError { text, argument });
     }
@@ -55,9 +58,9 @@ fn arguments(name: &str, signature: &FunctionSignature, given: &[DynamicValue]) 
         .zip(given)
         .enumerate()
         .map(|(index, (parameter, argument))| {
-            let value = argument
-                .decode(&parameter.ty.without_optional())
-                .map_err(|error| argument_error(index, format!("{} does not fit: {error}.", parameter.name)))?;
+            let value = argument.decode(&parameter.ty.without_optional()).map_err(|error| {
+                argument_error(index, format!("Invalid value for parameter {}: {error}.", parameter.name))
+            })?;
             if value.is_null() && !parameter.allow_null {
                 return Err(argument_error(index, format!("{} must not be null.", parameter.name)));
             }

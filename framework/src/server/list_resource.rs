@@ -1,4 +1,4 @@
-//! The procedures of list resources.
+//! List resource RPCs.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 
 use super::{Server, decode};
 use crate::erased::{Found, ListQuery, Listed};
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 
 const KIND: &str = "list resource";
@@ -43,7 +43,7 @@ pub(super) async fn list(server: &Server, call: &Call, request: ListResourceRequ
     ListResourceResponse { events }
 }
 
-/// Messages about the search as a whole.
+/// An event with diagnostics for the whole query.
 fn about(diagnostics: Diagnostics) -> ListResourceEvent {
     ListResourceEvent { diagnostics, ..ListResourceEvent::default() }
 }
@@ -60,11 +60,11 @@ fn listed(
     let secrets = Secrets::of(&entry.schema.block, &config);
     let context = server.context(call.clone(), &type_name).with_capability(entry.capability.clone());
     let component = Arc::clone(&entry.component);
-    // One at a time: the search goes on when its last find has been taken.
+    // A capacity of one applies backpressure to the handler.
     let (sender, finds) = mpsc::channel(1);
     let (worker, checker, call, searched) = (server.clone(), server.clone(), call.clone(), Arc::clone(&type_name));
     let work = async move {
-        let operation = Operation { name: "listing", component: &searched };
+        let operation = HandlerLabel { verb: "list", component: &searched };
         let found = Found(sender);
         let query = ListQuery { config, include_object, limit };
         let handler = |call| async {
@@ -72,7 +72,7 @@ fn listed(
             component.list(&context, query, &found).await
         };
         let diagnostics = worker.run(&call, operation, &secrets, handler).await.unwrap_or_else(Into::into);
-        worker.said(operation, &secrets, diagnostics)
+        worker.finalize(operation, &secrets, diagnostics)
     };
     let most = usize::try_from(limit).ok().filter(|limit| *limit > 0).unwrap_or(usize::MAX);
     let finds = Box::pin(stream::unfold((finds, 0), move |(mut finds, taken)| async move {
@@ -95,33 +95,33 @@ fn listed(
     Ok(found.chain(end).boxed())
 }
 
-/// What was found, as it may be sent.
+/// Validates a result and converts it to an event.
 fn event(server: &Server, type_name: &Arc<str>, listed: Listed, include_object: bool) -> ListResourceEvent {
-    let operation = Operation { name: "listing", component: type_name };
+    let operation = HandlerLabel { verb: "list", component: type_name };
     let Ok(resource) = server.resource(type_name) else { return ListResourceEvent::default() };
     let Listed { identity, display_name, object, mut diagnostics } = listed;
     let mut secrets = Secrets::default();
     if let Some(schema) = &resource.identity {
         let mut broken = rules::identity_result(&schema.schema, &identity, false);
         if identity.is_null() {
-            diagnostics.push(operation.error("It returned an object without an identity."));
+            diagnostics.push(operation.error("The provider returned an object without an identity."));
         }
-        diagnostics.extend(broken.drain(..).map(|broken| operation.broken(broken)));
+        diagnostics.extend(broken.drain(..).map(|broken| operation.violation(broken)));
     }
     let block = &resource.schema.block;
     let object = object.filter(|_| include_object).map(|object| {
         secrets.add(block, &object);
         let object = write_only_nulled(block, &object);
-        diagnostics.extend(rules::read_result(block, &object).into_iter().map(|broken| operation.broken(broken)));
+        diagnostics.extend(rules::read_result(block, &object).into_iter().map(|broken| operation.violation(broken)));
         mark_sensitive(block, &object)
     });
     if include_object && object.is_none() && !diagnostics.has_errors() {
         diagnostics.push(Diagnostic::warning(
             "Incomplete result",
-            format!("The whole {type_name} was asked for, and the provider returned its identity only."),
+            format!("The full {type_name} object was requested, but the provider returned only its identity."),
         ));
     }
-    let diagnostics = server.said(operation, &secrets, diagnostics);
+    let diagnostics = server.finalize(operation, &secrets, diagnostics);
     let sendable = |value: Value| if diagnostics.has_errors() { DynamicValue::Absent } else { value.into() };
     ListResourceEvent {
         identity: sendable(identity),

@@ -1,4 +1,4 @@
-//! The provider that a builder makes: decodes what is asked, dispatches it, and makes sure of what is answered.
+//! The `Provider` implementation that the builder returns. It decodes and dispatches requests and validates results.
 
 mod action;
 mod catalog;
@@ -27,7 +27,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::context::Context;
 use crate::discovery::Discovery;
-use crate::guard::{Operation, guarded};
+use crate::guard::{HandlerLabel, guarded};
 use crate::hub::Hub;
 use crate::instances::{Lifecycle, Turns};
 use crate::mask::Secrets;
@@ -36,16 +36,16 @@ use crate::validate as schema_check;
 
 use catalog::{Catalog, Parts, Registered};
 
-/// The provider. Cheap to clone, so that a stream can outlive the request that it answers.
+/// The provider. Cheap to clone, so that response streams can outlive their requests.
 #[derive(Clone)]
 pub(crate) struct Server(Arc<Shared>);
 
 struct Shared {
     parts: Parts,
     hub: Option<Arc<Hub>>,
-    /// What discovery came to, until there is a log to tell of it.
+    /// The discovery result, held until a log is available.
     discovery: Mutex<Option<Discovery>>,
-    /// The catalog, from the first request on; without a hub, from the start.
+    /// Built on the first request if there is a hub, and at startup otherwise.
     catalog: OnceLock<Catalog>,
     validate: Option<Validate>,
     configure: Option<Configure>,
@@ -53,27 +53,27 @@ struct Shared {
     configured: RwLock<Settings>,
     turns: Turns,
     lifecycle: Arc<Lifecycle>,
-    /// What the configuration of each state store came to.
+    /// The settings of each state store.
     stores: Mutex<BTreeMap<Arc<str>, StoreSettings>>,
-    /// Cancelled and replaced by StopProvider: what runs is to end, what comes later is served.
+    /// StopProvider cancels and replaces this token, so later requests are unaffected.
     stop: Mutex<CancellationToken>,
 }
 
-/// What the provider's configuration came to.
+/// The result of configuring the provider.
 #[derive(Default)]
 struct Settings {
     data: ProviderData,
-    /// The settings that each capability misses; `None` before there is a configuration.
+    /// The missing settings of each capability. `None` until the provider is configured.
     missing: Option<BTreeMap<Arc<str>, Vec<Arc<str>>>>,
     secrets: Secrets,
-    /// Everything is put off until there is another configuration.
+    /// Defers all operations until the provider is reconfigured.
     deferred: Option<Deferred>,
 }
 
-/// What the configuration of a state store came to.
+/// The result of configuring a state store.
 #[derive(Default)]
 struct StoreSettings {
-    /// The chunk size that was agreed on, in bytes; none before that.
+    /// The negotiated chunk size in bytes, if configured.
     chunk_size: Option<usize>,
     secrets: Secrets,
 }
@@ -95,7 +95,7 @@ impl Server {
         let hub = if discover.is_some() { Some(hub.unwrap_or_default()) } else { hub };
         let discovery = hub.as_ref().zip(discover).map(|(hub, module)| hub.discover(module));
         let parts = Parts { name, config_schema, meta_schema, components };
-        // What is in the hub by now is held to the same rules between components; more may come.
+        // Check the hub's current components for conflicts. More may be registered later.
         let (registered, _) = hub.as_ref().map(|hub| hub.contents()).unwrap_or_default();
         let first = catalog::assemble(&parts, &registered)?;
         let catalog = OnceLock::new();
@@ -133,11 +133,9 @@ impl Server {
                 None => Default::default(),
             };
             let mut catalog = catalog::assemble(parts, &registered).unwrap_or_else(|error| {
-                // Alone they fitted together when the provider was built.
+                // The builder's own components were already validated.
                 let mut catalog = catalog::assemble(parts, &[]).unwrap_or_default();
-                catalog
-                    .diagnostics
-                    .push(Diagnostic::error("The provider's components do not fit together", format!("{error}.")));
+                catalog.diagnostics.push(Diagnostic::error("Invalid provider implementation", format!("{error}.")));
                 catalog
             });
             catalog.diagnostics.extend(warnings);
@@ -156,14 +154,14 @@ impl Server {
     fn find<'s, T>(&self, among: &'s BTreeMap<Arc<str>, T>, kind: &str, name: &str) -> Result<&'s T, Diagnostic> {
         among.get(name).ok_or_else(|| {
             if name.is_empty() {
-                return Diagnostic::error("Invalid request", format!("The request names no {kind}."));
+                return Diagnostic::error("Invalid request", format!("The request does not specify the {kind} name."));
             }
             let title = format!("{}{} not found", kind[..1].to_uppercase(), &kind[1..]);
-            Diagnostic::error(title, format!("The provider {} has no {kind} called {name}.", self.name()))
+            Diagnostic::error(title, format!("The provider {} has no {kind} named {name}.", self.name()))
         })
     }
 
-    /// Whether components of a capability can work.
+    /// Checks that the component's capability is configured.
     fn ready(&self, component: &str, capability: Option<&Arc<str>>) -> Result<(), Diagnostic> {
         let Some(capability) = capability else { return Ok(()) };
         let configured = self.settings().missing.clone();
@@ -176,7 +174,7 @@ impl Server {
         Err(Diagnostic::error(
             format!("The capability {capability} is not configured"),
             format!(
-                "{component} needs it. Set {} in the configuration of the provider {}.",
+                "{component} requires this capability. Set {} in the configuration of the provider {}.",
                 names.join(", "),
                 self.name()
             ),
@@ -192,14 +190,14 @@ impl Server {
         Context::new(call, Arc::clone(type_name), data)
     }
 
-    /// The module's `provider_meta` block, where both sides have one.
+    /// Decodes the `provider_meta` block, if it is declared and set.
     fn meta(&self, meta: &DynamicValue) -> Result<Option<Value>, Diagnostic> {
         let Some(schema) = &self.catalog().schema.provider_meta else { return Ok(None) };
         let meta = decode(meta, &schema.implied_type(), "provider_meta", &format!("the provider {}", self.name()))?;
         Ok(Some(meta).filter(|meta| !meta.is_null()))
     }
 
-    /// Why everything is put off, if it is; only for those who can wait.
+    /// The provider-wide deferral reason, if the client allows deferral.
     fn deferred(&self, client: ClientCapabilities) -> Option<Deferred> {
         self.settings().deferred.filter(|_| client.deferral_allowed)
     }
@@ -208,12 +206,12 @@ impl Server {
         self.0.stop.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Runs a handler under the guard; StopProvider cancels its call, and it may still answer with what it has. Whatever it
-    /// logs shows neither these secrets nor the provider's own.
+    /// Runs a handler, catching panics and redacting `secrets` and the provider's secrets from its logs. StopProvider
+    /// cancels the call, but the handler may still return a partial result.
     async fn run<T, F: Future<Output = T>>(
         &self,
         call: &Call,
-        operation: Operation<'_>,
+        operation: HandlerLabel<'_>,
         secrets: &Secrets,
         handler: impl FnOnce(Call) -> F,
     ) -> Result<T, Diagnostic> {
@@ -230,7 +228,7 @@ impl Server {
         handler.await
     }
 
-    /// Checks a configuration, first against its schema: a component need not cope with what its schema forbids.
+    /// Validates a configuration against the schema first, so that `validate` only sees conforming values.
     async fn checked<F: Future<Output = Diagnostics>>(
         &self,
         call: &Call,
@@ -243,14 +241,14 @@ impl Server {
         if found.has_errors() {
             return found;
         }
-        let operation = Operation { name: "validation", component: type_name };
+        let operation = HandlerLabel { verb: "validate", component: type_name };
         let secrets = Secrets::of(block, config);
         let validated = self.run(call, operation, &secrets, validate).await.unwrap_or_else(Into::into);
-        self.said(operation, &secrets, validated)
+        self.finalize(operation, &secrets, validated)
     }
 
-    /// What a component said, fit to be read: every message says which operation it was, and no secret is in it.
-    fn said(&self, operation: Operation<'_>, secrets: &Secrets, diagnostics: Diagnostics) -> Diagnostics {
+    /// Fills in missing summaries and redacts secrets in a component's diagnostics.
+    fn finalize(&self, operation: HandlerLabel<'_>, secrets: &Secrets, diagnostics: Diagnostics) -> Diagnostics {
         let named: Diagnostics = diagnostics
             .into_iter()
             .map(|mut diagnostic| {
@@ -274,17 +272,20 @@ impl Server {
     }
 }
 
-/// The value of a request, or the message that it cannot be read.
+/// Decodes a request value.
 fn decode(value: &DynamicValue, ty: &Type, what: &str, of: &str) -> Result<Value, Diagnostic> {
     value.decode(ty).map_err(|error| {
-        Diagnostic::error(format!("The {what} of {of} cannot be read"), format!("It does not fit the schema: {error}."))
-            .at(error.path)
+        Diagnostic::error(
+            format!("Failed to decode the {what} of {of}"),
+            format!("The value does not match the schema: {error}."),
+        )
+        .at(error.path)
     })
 }
 
-/// An answer that was put off although nobody said that it may be (rule R17).
+/// Returns an error for a deferral that the client did not allow.
 fn forbidden_deferral(
-    operation: Operation<'_>,
+    operation: HandlerLabel<'_>,
     client: ClientCapabilities,
     deferred: Option<Deferred>,
 ) -> Option<Diagnostic> {
@@ -305,7 +306,7 @@ macro_rules! procedures {
     };
 }
 
-// Whatever goes wrong is part of the answer; there always is one.
+// Every RPC returns a response. Errors are reported as diagnostics.
 procedures! {
     get_metadata(GetMetadataRequest) -> GetMetadataResponse = provider::metadata;
     get_provider_schema(GetProviderSchemaRequest) -> GetProviderSchemaResponse = provider::schema;

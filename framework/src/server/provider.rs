@@ -1,4 +1,4 @@
-//! The procedures of the provider itself.
+//! Provider-level RPCs.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -9,12 +9,12 @@ use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
 use super::{Server, Settings, decode, forbidden_deferral, schema_check};
-use crate::guard::{Operation, message_of};
+use crate::guard::{HandlerLabel, message_of};
 use crate::mask::Secrets;
 use crate::provider::{ConfigureContext, Configured};
 
-/// There is no log while a provider is built, so the first request tells what was discovered then.
-fn tell_discovery(server: &Server, call: &Call) {
+/// Logs the discovery result on the first request, because no log exists at build time.
+fn log_discovery(server: &Server, call: &Call) {
     let discovery = server.0.discovery.lock().unwrap_or_else(PoisonError::into_inner).take();
     if let Some(discovery) = discovery {
         discovery.log(&**call.log_sink());
@@ -22,7 +22,7 @@ fn tell_discovery(server: &Server, call: &Call) {
 }
 
 pub(super) async fn metadata(server: &Server, call: &Call, _: GetMetadataRequest) -> GetMetadataResponse {
-    tell_discovery(server, call);
+    log_discovery(server, call);
     let catalog = server.catalog();
     fn names<T>(components: &BTreeMap<Arc<str>, T>) -> Vec<Arc<str>> {
         components.keys().cloned().collect()
@@ -41,7 +41,7 @@ pub(super) async fn metadata(server: &Server, call: &Call, _: GetMetadataRequest
 }
 
 pub(super) async fn schema(server: &Server, call: &Call, _: GetProviderSchemaRequest) -> GetProviderSchemaResponse {
-    tell_discovery(server, call);
+    log_discovery(server, call);
     let catalog = server.catalog();
     GetProviderSchemaResponse {
         schema: Arc::clone(&catalog.schema),
@@ -68,7 +68,7 @@ pub(super) async fn validate(
     ValidateProviderConfigResponse { diagnostics }
 }
 
-/// First the schema, then the provider's own rules and those of its capabilities.
+/// Runs schema validation, then the validators of the provider and its capabilities.
 fn checked(server: &Server, config: &Value) -> Diagnostics {
     let mut found = schema_check::configuration(server.config_block(), config);
     if found.has_errors() {
@@ -80,12 +80,12 @@ fn checked(server: &Server, config: &Value) -> Diagnostics {
     for (name, capability) in &server.catalog().capabilities {
         found.extend(judgement(name, || capability.validate(config)));
     }
-    let operation = Operation { name: "validation", component: server.name() };
-    server.said(operation, &Secrets::of(server.config_block(), config), found)
+    let operation = HandlerLabel { verb: "validate", component: server.name() };
+    server.finalize(operation, &Secrets::of(server.config_block(), config), found)
 }
 
 fn judgement(component: &str, validate: impl FnOnce() -> Diagnostics) -> Diagnostics {
-    let operation = Operation { name: "validation", component };
+    let operation = HandlerLabel { verb: "validate", component };
     catch_unwind(AssertUnwindSafe(validate))
         .unwrap_or_else(|panic| operation.error(format_args!("The provider panicked: {}", message_of(&*panic))).into())
 }
@@ -104,14 +104,14 @@ pub(super) async fn configure(
         Ok(config) => config,
         Err(diagnostic) => return ConfigureProviderResponse { diagnostics: diagnostic.into() },
     };
-    let operation = Operation { name: "configuration", component: server.name() };
+    let operation = HandlerLabel { verb: "configure", component: server.name() };
     let block = server.config_block();
     let secrets = Secrets::of(block, &config);
     let mut settings = match judged(server, &config) {
         Ok(settings) => settings,
         Err(panic) => {
             let diagnostic = operation.error(format_args!("The provider panicked: {panic}"));
-            return ConfigureProviderResponse { diagnostics: server.said(operation, &secrets, diagnostic.into()) };
+            return ConfigureProviderResponse { diagnostics: server.finalize(operation, &secrets, diagnostic.into()) };
         }
     };
     if let Some(diagnostic) = forbidden_deferral(operation, request.client_capabilities, settings.deferred) {
@@ -134,10 +134,10 @@ pub(super) async fn configure(
         settings.data = configured.data;
         *server.0.configured.write().unwrap_or_else(PoisonError::into_inner) = settings;
     }
-    ConfigureProviderResponse { diagnostics: server.said(operation, &secrets, configured.diagnostics) }
+    ConfigureProviderResponse { diagnostics: server.finalize(operation, &secrets, configured.diagnostics) }
 }
 
-/// What can be told from the configuration alone, or what the provider's code panicked with.
+/// Derives the capability and deferral settings from the configuration. Returns the message of any panic.
 fn judged(server: &Server, config: &Value) -> Result<Settings, String> {
     catch_unwind(AssertUnwindSafe(|| {
         let capabilities = server.catalog().capabilities.iter();

@@ -1,4 +1,4 @@
-//! Whether a function is one that Terraform accepts.
+//! Validates function signatures.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ pub(super) fn check(name: &str, signature: &FunctionSignature) -> Result<(), Str
             return Err(format!("the parameter name {:?} is not an identifier", parameter.name));
         }
         if !names.insert(&parameter.name) {
-            return Err(format!("two parameters are called {:?}", parameter.name));
+            return Err(format!("duplicate parameter name {:?}", parameter.name));
         }
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! The procedures of state stores. Stores see whole states; here they are cut into chunks and joined from them.
+//! State store RPCs. This module splits and joins chunks so that stores handle complete states.
 
 use std::sync::{Arc, PoisonError};
 
@@ -12,15 +12,15 @@ use super::catalog::Entry;
 use super::{Server, decode};
 use crate::context::Context;
 use crate::erased::ErasedStateStore;
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 
 const KIND: &str = "state store";
 
-/// The chunk size, in bytes, where the asker wants none in particular. Terraform's own default.
+/// Terraform's default chunk size in bytes, used if the client requests none.
 const DEFAULT_CHUNK: usize = 8 << 20;
 
-/// Largest state that is taken, in bytes.
+/// The maximum state size in bytes.
 const MAX_STATE: usize = MAX_MESSAGE_BYTES;
 
 type Store = Entry<dyn ErasedStateStore>;
@@ -35,14 +35,14 @@ fn context(server: &Server, entry: &Store, call: Call, type_name: &Arc<str>) -> 
     server.context(call, type_name).with_capability(entry.capability.clone())
 }
 
-/// The secrets of the store's configuration, which go with every later request.
+/// The secrets in the store's configuration, which are redacted from all later requests.
 fn secrets(server: &Server, type_name: &str) -> Secrets {
     let stores = server.0.stores.lock().unwrap_or_else(PoisonError::into_inner);
     stores.get(type_name).map(|settings| settings.secrets.clone()).unwrap_or_default()
 }
 
-fn said(server: &Server, operation: Operation<'_>, diagnostics: Diagnostics) -> Diagnostics {
-    server.said(operation, &secrets(server, operation.component), diagnostics)
+fn finalize(server: &Server, operation: HandlerLabel<'_>, diagnostics: Diagnostics) -> Diagnostics {
+    server.finalize(operation, &secrets(server, operation.component), diagnostics)
 }
 
 pub(super) async fn validate(
@@ -67,7 +67,7 @@ pub(super) async fn configure(
     request: ConfigureStateStoreRequest,
 ) -> ConfigureStateStoreResponse {
     let type_name = &request.type_name;
-    let operation = Operation { name: "configuration", component: type_name };
+    let operation = HandlerLabel { verb: "configure", component: type_name };
     let wanted = usize::try_from(request.chunk_size).ok().filter(|size| *size > 0).unwrap_or(DEFAULT_CHUNK);
     let chunk_size = wanted.min(MAX_STATE);
     let configured = async {
@@ -77,13 +77,13 @@ pub(super) async fn configure(
         let handler =
             |call| async { entry.component.configure(&context(server, entry, call, type_name), config).await };
         let diagnostics = server.run(call, operation, &secrets, handler).await.unwrap_or_else(Into::into);
-        let diagnostics = server.said(operation, &secrets, diagnostics);
+        let diagnostics = server.finalize(operation, &secrets, diagnostics);
         let mut stores = server.0.stores.lock().unwrap_or_else(PoisonError::into_inner);
         let settings = stores.entry(Arc::clone(type_name)).or_default();
         if !diagnostics.has_errors() {
             settings.chunk_size = Some(chunk_size);
         }
-        // Also what was refused may be remembered by the store, and be in what it says later.
+        // The store may retain and later report secrets from a rejected configuration.
         settings.secrets.extend(&secrets);
         Ok::<_, Diagnostic>(diagnostics)
     };
@@ -93,7 +93,7 @@ pub(super) async fn configure(
 
 pub(super) async fn read(server: &Server, call: &Call, request: ReadStateBytesRequest) -> ReadStateBytesResponse {
     let type_name = &request.type_name;
-    let operation = Operation { name: "reading of a state", component: type_name };
+    let operation = HandlerLabel { verb: "read state from", component: type_name };
     let state = async {
         let entry = store(server, type_name)?;
         let handler =
@@ -106,12 +106,12 @@ pub(super) async fn read(server: &Server, call: &Call, request: ReadStateBytesRe
             let size = stores.get(type_name).and_then(|settings| settings.chunk_size).unwrap_or(DEFAULT_CHUNK);
             stream::iter(cut(state.unwrap_or_default(), size).map(Ok)).boxed()
         }
-        Err(diagnostics) => stream::iter([Err(said(server, operation, diagnostics))]).boxed(),
+        Err(diagnostics) => stream::iter([Err(finalize(server, operation, diagnostics))]).boxed(),
     };
     ReadStateBytesResponse { chunks }
 }
 
-/// The chunks of a state; none of an empty one.
+/// Splits a state into chunks. An empty state has none.
 fn cut(state: Bytes, size: usize) -> impl Iterator<Item = StateChunk> {
     let offset = |at: usize| i64::try_from(at).unwrap_or(i64::MAX);
     (0..state.len()).step_by(size.max(1)).map(move |start| {
@@ -128,7 +128,7 @@ fn cut(state: Bytes, size: usize) -> impl Iterator<Item = StateChunk> {
 pub(super) async fn write(server: &Server, call: &Call, request: WriteStateBytesRequest) -> WriteStateBytesResponse {
     let WriteStateBytesRequest { type_name, state_id, chunks } = request;
     let type_name = &type_name;
-    let operation = Operation { name: "writing of a state", component: type_name };
+    let operation = HandlerLabel { verb: "write state to", component: type_name };
     let written = async {
         let entry = store(server, type_name)?;
         let state = joined(chunks).await.map_err(|reason| Diagnostic::error(operation.failed(), reason))?;
@@ -137,35 +137,35 @@ pub(super) async fn write(server: &Server, call: &Call, request: WriteStateBytes
         server.run(call, operation, &secrets(server, type_name), handler).await
     };
     let diagnostics = written.await.unwrap_or_else(Into::into);
-    WriteStateBytesResponse { diagnostics: said(server, operation, diagnostics) }
+    WriteStateBytesResponse { diagnostics: finalize(server, operation, diagnostics) }
 }
 
-/// The whole of which these are the parts. Part of a state must never be kept as if it were all of it.
+/// Joins chunks, and fails unless they form a complete state.
 async fn joined(mut chunks: BoxStream<'static, StateChunk>) -> Result<Bytes, String> {
     let mut state = BytesMut::new();
     let mut total = 0;
     while let Some(chunk) = chunks.next().await {
         total = usize::try_from(chunk.total_length).map_err(|_| "The length of the state is negative.".to_owned())?;
         if total > MAX_STATE {
-            return Err(format!("The state has {total} bytes; no more than {MAX_STATE} are taken."));
+            return Err(format!("The state is {total} bytes, which exceeds the limit of {MAX_STATE} bytes."));
         }
         if usize::try_from(chunk.start) != Ok(state.len()) {
-            return Err(format!("A part of the state begins at byte {}, but {} was due.", chunk.start, state.len()));
+            return Err(format!("Received a state chunk at offset {}, expected offset {}.", chunk.start, state.len()));
         }
         if state.len() + chunk.bytes.len() > total {
-            return Err(format!("There are more bytes than the {total} that were announced."));
+            return Err(format!("Received more than the declared {total} bytes of state."));
         }
         state.extend_from_slice(&chunk.bytes);
     }
     if state.len() != total {
-        return Err(format!("Only {} of {total} bytes came; nothing was changed.", state.len()));
+        return Err(format!("Received only {} of {total} bytes. The stored state was not changed.", state.len()));
     }
     Ok(state.freeze())
 }
 
 pub(super) async fn lock(server: &Server, call: &Call, request: LockStateRequest) -> LockStateResponse {
     let type_name = &request.type_name;
-    let operation = Operation { name: "locking of a state", component: type_name };
+    let operation = HandlerLabel { verb: "lock state in", component: type_name };
     let locked = async {
         let entry = store(server, type_name)?;
         let handler = |call| async {
@@ -175,19 +175,20 @@ pub(super) async fn lock(server: &Server, call: &Call, request: LockStateRequest
         server.run(call, operation, &secrets(server, type_name), handler).await?
     };
     match locked.await {
-        Ok(lock_id) if lock_id.is_empty() => {
-            LockStateResponse { lock_id, diagnostics: operation.error("It returned no lock id.").into() }
-        }
+        Ok(lock_id) if lock_id.is_empty() => LockStateResponse {
+            lock_id,
+            diagnostics: operation.error("The provider returned an empty lock ID.").into(),
+        },
         Ok(lock_id) => LockStateResponse { lock_id, diagnostics: Diagnostics::new() },
         Err(diagnostics) => {
-            LockStateResponse { lock_id: String::new(), diagnostics: said(server, operation, diagnostics) }
+            LockStateResponse { lock_id: String::new(), diagnostics: finalize(server, operation, diagnostics) }
         }
     }
 }
 
 pub(super) async fn unlock(server: &Server, call: &Call, request: UnlockStateRequest) -> UnlockStateResponse {
     let type_name = &request.type_name;
-    let operation = Operation { name: "unlocking of a state", component: type_name };
+    let operation = HandlerLabel { verb: "unlock state in", component: type_name };
     let unlocked = async {
         let entry = store(server, type_name)?;
         let handler = |call| async {
@@ -196,12 +197,12 @@ pub(super) async fn unlock(server: &Server, call: &Call, request: UnlockStateReq
         };
         server.run(call, operation, &secrets(server, type_name), handler).await
     };
-    UnlockStateResponse { diagnostics: said(server, operation, unlocked.await.unwrap_or_else(Into::into)) }
+    UnlockStateResponse { diagnostics: finalize(server, operation, unlocked.await.unwrap_or_else(Into::into)) }
 }
 
 pub(super) async fn list(server: &Server, call: &Call, request: GetStatesRequest) -> GetStatesResponse {
     let type_name = &request.type_name;
-    let operation = Operation { name: "listing of states", component: type_name };
+    let operation = HandlerLabel { verb: "list states in", component: type_name };
     let listed = async {
         let entry = store(server, type_name)?;
         let handler = |call| async { entry.component.list(&context(server, entry, call, type_name)).await };
@@ -210,19 +211,19 @@ pub(super) async fn list(server: &Server, call: &Call, request: GetStatesRequest
     match listed.await {
         Ok(state_ids) => GetStatesResponse { state_ids, diagnostics: Diagnostics::new() },
         Err(diagnostics) => {
-            GetStatesResponse { state_ids: Vec::new(), diagnostics: said(server, operation, diagnostics) }
+            GetStatesResponse { state_ids: Vec::new(), diagnostics: finalize(server, operation, diagnostics) }
         }
     }
 }
 
 pub(super) async fn delete(server: &Server, call: &Call, request: DeleteStateRequest) -> DeleteStateResponse {
     let type_name = &request.type_name;
-    let operation = Operation { name: "deletion of a state", component: type_name };
+    let operation = HandlerLabel { verb: "delete state from", component: type_name };
     let deleted = async {
         let entry = store(server, type_name)?;
         let handler =
             |call| async { entry.component.delete(&context(server, entry, call, type_name), &request.state_id).await };
         server.run(call, operation, &secrets(server, type_name), handler).await
     };
-    DeleteStateResponse { diagnostics: said(server, operation, deleted.await.unwrap_or_else(Into::into)) }
+    DeleteStateResponse { diagnostics: finalize(server, operation, deleted.await.unwrap_or_else(Into::into)) }
 }

@@ -1,4 +1,4 @@
-//! The provider that a builder makes, asked as a host asks it.
+//! Tests the built provider through the `Provider` trait.
 
 pub(crate) mod fixtures;
 mod hub;
@@ -191,7 +191,7 @@ async fn what_cannot_be_decoded_is_no_deletion() {
     };
     let response = provider().apply_resource_change(&Call::new(), request).await.unwrap();
     assert_eq!(state(&response.new_state), made("a"));
-    assert_eq!(summaries(&response.diagnostics), ["The planned state of test_thing cannot be read"]);
+    assert_eq!(summaries(&response.diagnostics), ["Failed to decode the planned state of test_thing"]);
 }
 
 #[tokio::test]
@@ -199,7 +199,7 @@ async fn a_panic_is_a_diagnostic() {
     let response = create("panic").await;
     assert!(response.new_state.is_null());
     let diagnostic = response.diagnostics.iter().next().unwrap();
-    assert_eq!(diagnostic.summary, "The creation of test_thing failed");
+    assert_eq!(diagnostic.summary, "Failed to create test_thing");
     assert!(diagnostic.detail.starts_with("The provider panicked: deliberate 1\n"), "{}", diagnostic.detail);
 }
 
@@ -254,7 +254,7 @@ async fn a_read_gives_private_data_back_and_keeps_what_it_cannot_reach() {
         ("a", true, None),
         ("gone", false, None),
         ("unreachable", true, Some("unreachable")),
-        ("panic", true, Some("The read of test_thing failed")),
+        ("panic", true, Some("Failed to read test_thing")),
     ] {
         let response = read(name).await;
         assert_eq!(!response.new_state.is_null(), exists, "{name}");
@@ -281,7 +281,7 @@ async fn an_invalid_configuration_is_not_planned() {
     assert!(response.planned_state.is_null());
     assert_eq!(summaries(&response.diagnostics), ["invalid name"]);
     let response = plan("panic in validate").await;
-    assert_eq!(summaries(&response.diagnostics), ["The validation of test_thing failed"]);
+    assert_eq!(summaries(&response.diagnostics), ["Failed to validate test_thing"]);
     assert!(!plan("a").await.diagnostics.has_errors());
 }
 
@@ -301,11 +301,11 @@ async fn a_state_of_this_version_may_have_other_attributes() {
 #[tokio::test]
 async fn states_that_cannot_be_read_are_named() {
     for (version, json, summary) in [
-        (1, "{}", "The stored state is too old"),
-        (3, "{}", "The stored state is too new"),
-        (2, "{", "The stored state of a test_thing cannot be read"),
-        (2, "", "The stored state of a test_thing cannot be read"),
-        (2, r#"{"name":[]}"#, "The stored state of a test_thing cannot be read"),
+        (1, "{}", "Unable to upgrade resource state"),
+        (3, "{}", "State was written by a newer provider version"),
+        (2, "{", "Failed to read the stored state of test_thing"),
+        (2, "", "Failed to read the stored state of test_thing"),
+        (2, r#"{"name":[]}"#, "Failed to read the stored state of test_thing"),
     ] {
         let response = upgrade(version, json).await;
         assert_eq!(summaries(&response.diagnostics), [summary], "{json}");
@@ -316,8 +316,11 @@ async fn states_that_cannot_be_read_are_named() {
 async fn a_state_of_another_type_is_told_with_what_to_do() {
     let response = upgrade(2, r#"{"name":[]}"#).await;
     let detail = &response.diagnostics.iter().next().unwrap().detail;
-    assert!(detail.starts_with("\"name\" does not fit the schema: string is required. It was stored by"), "{detail}");
-    assert!(detail.ends_with("or a later one whose schema has a higher version."), "{detail}");
+    assert!(
+        detail.starts_with("\"name\" does not match the schema: string is required. The provider changed"),
+        "{detail}"
+    );
+    assert!(detail.ends_with("or a later release with a higher schema version."), "{detail}");
 }
 
 #[tokio::test]
@@ -348,7 +351,7 @@ async fn stopping_ends_what_runs_and_nothing_else() {
     });
     tokio::task::yield_now().await;
     provider.stop_provider(&Call::new(), StopProviderRequest {}).await.unwrap();
-    let response = tokio::time::timeout(Duration::from_secs(1), running).await.unwrap().unwrap();
+    let response = tokio::time::timeout(Duration::from_secs(30), running).await.unwrap().unwrap();
     assert_eq!(state(&response.new_state), made("slow"), "what was made is kept");
     assert!(!read("a").await.diagnostics.has_errors());
 }

@@ -1,4 +1,4 @@
-//! An action, with types.
+//! Typed actions.
 //!
 //! ```
 //! use denobridge_framework::prelude::*;
@@ -40,37 +40,40 @@ use crate::erased::{ActionPlan, ErasedAction, Progress};
 use crate::model::{Model, ModelProblem, ModelValue};
 use crate::schema::SchemaProblem;
 
-/// An action: something that is done and leaves no object to keep, such as a reboot.
+/// An operation with side effects and no state, such as a reboot.
+///
+/// Terraform calls `validate`, `plan` and `invoke`, in that order. Register an action with
+/// [`crate::ProviderBuilder::add_action`].
 pub trait Action: Send + Sync + 'static {
     /// The configuration.
     type Config: Model;
 
-    /// The schema. The model's own, unless it is written by hand; see [`super::Resource::schema`].
+    /// Returns the schema, which is derived from the model by default. See [`super::Resource::schema`].
     fn schema(&self) -> Schema {
         Self::Config::schema(0)
     }
 
-    /// Checks a configuration; see [`super::Resource::validate`].
+    /// Validates the configuration. Runs under the same conditions as [`super::Resource::validate`].
     ///
     /// # Errors
-    /// The configuration is not accepted.
+    /// Return an error to reject the configuration.
     fn validate(&self, context: &Context, config: &Self::Config) -> Result<(), Failure> {
         let _ = (context, config);
         Ok(())
     }
 
-    /// Whether it can be planned only once the provider's configuration is known, the one reason that Terraform takes for
-    /// putting off an action. Asked only of those who can wait for an answer.
+    /// Returns whether to defer until the provider configuration is known, the only reason that Terraform accepts for
+    /// actions. Called before `plan`, and only if the client allows deferral.
     fn defer(&self, context: &Context, config: &Self::Config) -> impl Future<Output = bool> + Send {
         let _ = (context, config);
         async { false }
     }
 
-    /// Says whether it could be done. Not asked while a part of the configuration is unknown for which the model has no
-    /// room.
+    /// Checks during planning that the action can run. It must have no side effects. Skipped while the configuration
+    /// has unknown values that the model cannot represent.
     ///
     /// # Errors
-    /// It could not be done.
+    /// Return an error to fail the plan.
     fn plan(
         &self,
         context: &Context,
@@ -80,10 +83,11 @@ pub trait Action: Send + Sync + 'static {
         async { Ok(()) }
     }
 
-    /// Does it, and tells on the way how far it is. Dropped where nobody waits for its end any more.
+    /// Runs the action during apply. Read [`Invocation::config`] and send updates to [`Invocation::progress`]. The
+    /// future is dropped if the client stops listening.
     ///
     /// # Errors
-    /// It was not done, or not wholly.
+    /// Return an error if the action did not complete.
     fn invoke(
         &self,
         context: &Context,
@@ -91,17 +95,17 @@ pub trait Action: Send + Sync + 'static {
     ) -> impl Future<Output = Result<(), Failure>> + Send;
 }
 
-/// What a run of an action is given.
+/// The request for [`Action::invoke`].
 pub struct Invocation<'r, M> {
     /// The configuration.
     pub config: M,
-    /// Where to tell how far it is.
+    /// Sends progress messages to the user.
     pub progress: &'r Progress,
-    /// What the user should know although all went well.
+    /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }
 
-/// A typed action as the server sees it.
+/// Adapts the typed component to its erased trait.
 pub(super) struct Bridge<A>(pub A);
 
 #[async_trait]

@@ -1,4 +1,4 @@
-//! A capability, with types.
+//! Typed capabilities.
 
 use std::sync::Arc;
 
@@ -11,31 +11,31 @@ use super::values;
 use crate::erased::{ErasedCapability, unset_settings};
 use crate::model::Model;
 
-/// A part of a provider with settings of its own, which become part of the provider's configuration. It is configured or
-/// not, and its components work only when it is; see [`crate::ProviderBuilder::component_of`]. The provider's configure
-/// function reads the settings with [`super::Configuration::settings`].
+/// An optional group of components whose settings are merged into the provider configuration. The components work only
+/// when the capability is configured. Add them with [`crate::ProviderBuilder::component_of`], and read the settings
+/// with [`super::Configuration::settings`].
 pub trait Capability: Send + Sync + 'static {
-    /// The settings. What is `required` must be set whether or not the capability is used, so most are optional.
+    /// The settings. Prefer optional fields: `required` ones must be set even if the capability is unused.
     type Settings: Model;
 
-    /// Checks the settings; called often, so it must be quick and not look at the outside world. Not called while a part is
-    /// unknown that the model has no room for.
+    /// Validates the settings whenever the provider configuration is validated. It must be fast and must not do IO.
+    /// Skipped while the settings have unknown values that the model cannot represent.
     ///
     /// # Errors
-    /// The settings are not accepted.
+    /// Return an error to reject the settings.
     fn validate(&self, settings: &Self::Settings) -> Result<(), Failure> {
         let _ = settings;
         Ok(())
     }
 
-    /// The settings that its components need; all of them, unless this says otherwise. It is configured when none of these
-    /// is left out.
+    /// Returns the settings that must be set to enable the capability. The default, an empty list, requires all of
+    /// them.
     fn needed(&self) -> Vec<&'static str> {
         Vec::new()
     }
 }
 
-/// A typed capability as the server sees it.
+/// Adapts the typed component to its erased trait.
 pub(super) struct Bridge<C>(pub C);
 
 impl<C: Capability> ErasedCapability for Bridge<C> {

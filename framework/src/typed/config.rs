@@ -1,4 +1,4 @@
-//! A provider's own configuration, with types.
+//! Typed provider configuration.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use super::failure::Failure;
 use crate::model::{Model, ModelError, ModelValue};
 use crate::provider::{ConfigureContext, Configured, ProviderBuilder};
 
-/// What configuring a provider is given.
+/// The request for [`ProviderBuilder::configured_by`].
 #[derive(Clone, Debug)]
 pub struct Configuration<M> {
     whole: Value,
@@ -20,32 +20,33 @@ pub struct Configuration<M> {
     pub config: M,
     /// Cancellation, deadline and log.
     pub call: Call,
-    /// Version of the asker.
+    /// The client's Terraform version.
     pub terraform_version: String,
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     pub client_capabilities: ClientCapabilities,
 }
 
 impl<M> Configuration<M> {
-    /// The settings of a capability, which are part of the same configuration.
+    /// Returns a capability's settings from the provider configuration.
     ///
     /// # Errors
-    /// The model has no room for them.
+    /// Fails if the settings cannot be converted to their model.
     pub fn settings<C: Capability>(&self) -> Result<C::Settings, ModelError> {
         C::Settings::from_value(&self.whole)
     }
 }
 
 impl ProviderBuilder {
-    /// The `provider_meta` block of modules as a model; components read it with [`crate::Context::meta`].
+    /// Declares the `provider_meta` schema from a model. Components read it with [`crate::Context::meta`].
     #[must_use]
     pub fn meta<M: Model>(self) -> Self {
         self.meta_schema(M::schema(0))
     }
 
-    /// The provider's configuration and what is made of it: a client, a pool. Components get that from
-    /// [`crate::Context::provider_data`]. A configuration with parts that are not known yet, for which the model has no
-    /// room, is an error that names them.
+    /// Declares the provider configuration as model `M` and sets the function that handles it.
+    ///
+    /// `configure` runs after validation and returns shared data, such as an API client, that components get from
+    /// [`crate::Context::data`]. An unknown value that `M` cannot represent is an error that names the attribute.
     #[must_use]
     pub fn configured_by<M, T, F, R>(self, configure: F) -> Self
     where

@@ -1,4 +1,4 @@
-//! A data source, with types.
+//! Typed data sources.
 //!
 //! ```
 //! use denobridge_framework::prelude::*;
@@ -40,35 +40,38 @@ use crate::erased::{DataRead, ErasedDataSource};
 use crate::model::{Model, ToValue};
 use crate::schema::SchemaProblem;
 
-/// A data source: something that is looked up and never changed.
+/// A read-only lookup. Register it with [`crate::ProviderBuilder::add_data_source`].
 pub trait DataSource: Send + Sync + 'static {
-    /// The values of a lookup: what the configuration asks, and what is found.
+    /// The configuration arguments and computed results.
     type Model: Model;
 
-    /// The schema. The model's own, unless it is written by hand; see [`super::Resource::schema`].
+    /// Returns the schema, which is derived from the model by default. See [`super::Resource::schema`].
     fn schema(&self) -> Schema {
         Self::Model::schema(0)
     }
 
-    /// Checks a configuration; see [`super::Resource::validate`].
+    /// Validates the configuration. Runs under the same conditions as [`super::Resource::validate`].
     ///
     /// # Errors
-    /// The configuration is not accepted.
+    /// Return an error to reject the configuration.
     fn validate(&self, context: &Context, config: &Self::Model) -> Result<(), Failure> {
         let _ = (context, config);
         Ok(())
     }
 
-    /// Why it cannot be looked up yet, if so. Asked only of those who can wait for an answer.
+    /// Returns a reason to defer, if any. Called before `read`, and only if the client allows deferral.
     fn defer(&self, context: &Context, config: &Self::Model) -> impl Future<Output = Option<Deferred>> + Send {
         let _ = (context, config);
         async { None }
     }
 
-    /// Looks it up. In what it returns, everything is known, and what the configuration sets is as it was.
+    /// Reads the data source. Runs during planning, or during apply if it depends on pending changes.
+    ///
+    /// Return [`Asked::config`] with its computed attributes set. Configured values must not change, and no value may
+    /// be unknown.
     ///
     /// # Errors
-    /// It is not there, or cannot be looked up.
+    /// Return an error if the object does not exist or the lookup fails.
     fn read(
         &self,
         context: &Context,
@@ -76,15 +79,15 @@ pub trait DataSource: Send + Sync + 'static {
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send;
 }
 
-/// What an operation is given that has a configuration and nothing else.
+/// A request that contains only a configuration.
 pub struct Asked<'r, M> {
     /// The configuration.
     pub config: M,
-    /// What the user should know although all went well.
+    /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }
 
-/// A typed data source as the server sees it.
+/// Adapts the typed component to its erased trait.
 pub(super) struct Bridge<D>(pub D);
 
 #[async_trait]

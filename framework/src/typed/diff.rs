@@ -1,4 +1,4 @@
-//! What differs between two states.
+//! Compares two states.
 
 use std::sync::Arc;
 
@@ -8,16 +8,15 @@ use denobridge_core::planning::same_value;
 /// One attribute or block that differs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct FieldChange {
-    /// Its name.
+    /// The attribute or block name.
     pub name: Arc<str>,
-    /// What it was; `None` when there was no object.
+    /// The old value, or `None` for a create.
     pub old: Option<Value>,
-    /// What it becomes; `None` when there will be no object.
+    /// The new value, or `None` for a delete.
     pub new: Option<Value>,
 }
 
-/// The attributes and blocks in which two objects of one schema differ, by name. A null object has none, so that a creation
-/// changes all of them and a deletion too.
+/// Returns the top-level attributes and blocks that differ, sorted by name. If one object is null, all of them differ.
 #[must_use]
 pub fn changes(old: &Value, new: &Value) -> Vec<FieldChange> {
     let names =

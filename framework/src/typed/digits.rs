@@ -1,7 +1,7 @@
-//! Numbers keep their digits on their way through a model.
+//! Preserves the precision of numbers that pass through a model.
 //!
-//! A field of type `f64` holds the double that is nearest to what the user wrote, and Terraform compares all digits:
-//! `1 - 0.99` has 154 of them, and a state that has the double's seventeen instead is "inconsistent" to it.
+//! An `f64` field rounds the configured number, but Terraform compares all digits. For example, `1 - 0.99` has 154
+//! digits, and Terraform rejects a result with only 17 as inconsistent.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,25 +10,24 @@ use denobridge_core::cty::{Number, Value, ValueKind};
 
 use crate::model::ToValue;
 
-/// A value that a model was made of, and what the model has kept of it.
+/// An exact value and its rounded copy from a model.
 pub(super) struct Given {
     exact: Value,
     held: Value,
 }
 
 impl Given {
-    /// `model` was made of `exact`.
+    /// Records that `model` was converted from `exact`.
     pub(super) fn to(exact: &Value, model: &impl ToValue) -> Self {
         Self { exact: exact.clone(), held: model.to_value() }
     }
 
-    /// `made`, with all digits of the numbers that were given, wherever it has what the model has kept of them. Elements of
-    /// lists are compared by place.
+    /// Restores the exact numbers wherever `made` still has the rounded ones. Lists are matched by index.
     pub(super) fn complete(&self, made: Value) -> Value {
         complete(made, &self.held, &self.exact)
     }
 
-    /// The same for one attribute.
+    /// Like [`Self::complete`], for one attribute.
     pub(super) fn complete_attribute(&self, name: &str, made: Value) -> Value {
         match (self.held.attribute(name), self.exact.attribute(name)) {
             (Some(held), Some(exact)) => complete(made, held, exact),
@@ -87,8 +86,7 @@ fn by_name(entries: &Entries, held: &Entries, exact: &Entries) -> Arc<Entries> {
     Arc::new(entries.iter().map(one).collect())
 }
 
-/// Elements of sets have no place: one that the model has held, but that was not given so, is the one that was given and of
-/// which a double is left.
+/// Set elements have no index, so match each rounded element with the exact element that rounds to it.
 fn by_likeness(items: &[Value], held: &[Value], exact: &[Value]) -> Vec<Value> {
     let given: Vec<&Value> = exact.iter().filter(|exact| !held.contains(exact)).collect();
     let shortened = held.iter().filter(|held| !exact.contains(held));
@@ -96,7 +94,7 @@ fn by_likeness(items: &[Value], held: &[Value], exact: &[Value]) -> Vec<Value> {
     let pairs: Vec<(&Value, &Value)> =
         shortened.filter_map(|held| Some((held, *given.iter().find(|exact| is_left(held, exact))?))).collect();
     let one = |item: &Value| {
-        // What was unknown is known now.
+        // Unknown values may have become known.
         let is_held = |held: &Value| agree(item, held, &|item, held| item == held || !held.is_known());
         match pairs.iter().find(|(held, _)| is_held(held)) {
             Some((held, exact)) => complete(item.clone(), held, exact),
@@ -106,7 +104,7 @@ fn by_likeness(items: &[Value], held: &[Value], exact: &[Value]) -> Vec<Value> {
     items.iter().map(one).collect()
 }
 
-/// Whether the number is the exact one but for what a double has no room for; what is no number must be the same.
+/// Whether `item` equals `exact` or its nearest double.
 fn is_left_of(item: &Value, exact: &Value) -> bool {
     match (item.as_number(), exact.as_number()) {
         (Some(number), Some(exact)) => number == exact || Number::from_f64(exact.to_f64()).as_ref() == Some(number),
@@ -114,7 +112,7 @@ fn is_left_of(item: &Value, exact: &Value) -> bool {
     }
 }
 
-/// Whether two values have the same parts, of which each two agree.
+/// Whether two values have the same structure and all pairs of leaves match.
 fn agree(left: &Value, right: &Value, leaves: &impl Fn(&Value, &Value) -> bool) -> bool {
     if let (Some(left), Some(right)) = (left.as_entries(), right.as_entries()) {
         return left.len() == right.len()
@@ -215,7 +213,7 @@ mod tests {
         };
         assert_eq!(attribute(|prices| prices.one = 0.02, "one"), number("0.02"));
         assert_eq!(attribute(|prices| prices.list[1] += 1.0, "list").as_elements().unwrap()[1], number("1.01"));
-        // Exact numbers are what they say, also where a double would be the same.
+        // `Number` fields stay exact, even if they round to the same double.
         assert_eq!(attribute(|prices| prices.exact = "0.01".parse().unwrap(), "exact"), number("0.01"));
         assert_eq!(attribute(|prices| prices.whole -= 1, "whole"), number("9007199254740992"));
         let rules = attribute(|prices| prices.rule[0].cost = 5.0, "rule");
@@ -234,7 +232,7 @@ mod tests {
         let (exact, held) = (set(&[EXACT, "0.5", "7"]), set(&["0.01", "0.5", "7"]));
         assert_eq!(complete(set(&["0.01", "7"]), &held, &exact), set(&[EXACT, "7"]));
         assert_eq!(complete(set(&["0.02"]), &held, &exact), set(&["0.02"]));
-        // Which of the two is left, nobody knows.
+        // The surviving element is ambiguous.
         let (exact, held) = (set(&[EXACT, "0.01"]), set(&["0.01"]));
         assert_eq!(complete(set(&["0.01"]), &held, &exact), set(&["0.01"]));
     }

@@ -1,4 +1,4 @@
-//! An ephemeral resource, with types.
+//! Typed ephemeral resources.
 //!
 //! ```
 //! use denobridge_framework::prelude::*;
@@ -53,50 +53,55 @@ use crate::model::{Model, ToValue};
 use crate::private::PrivateData;
 use crate::schema::SchemaProblem;
 
-/// An ephemeral resource: something that is there for the time of a run, such as a token, and is stored nowhere.
+/// A temporary value, such as a token, that is never stored in plan or state.
 ///
-/// `#[ephemeral_resource]` on the `impl` fills in [`EphemeralResource::Private`] where it is left out.
+/// Terraform opens and closes the resource separately for plan and apply. Add `#[ephemeral_resource]` to the `impl` to
+/// default [`EphemeralResource::Private`] to `()`.
 pub trait EphemeralResource: Sized + Send + Sync + 'static {
-    /// The values: what the configuration asks, and what is opened.
+    /// The configuration arguments and computed results.
     type Model: Model;
 
-    /// What renewing and closing need to know; `()` for nothing.
+    /// Data passed from `open` to `renew` and `close`. Use `()` for none.
     type Private: Private;
 
-    /// The schema. The model's own, unless it is written by hand; see [`super::Resource::schema`].
+    /// Returns the schema, which is derived from the model by default. See [`super::Resource::schema`].
     fn schema(&self) -> Schema {
         Self::Model::schema(0)
     }
 
-    /// Checks a configuration; see [`super::Resource::validate`].
+    /// Validates the configuration. Runs under the same conditions as [`super::Resource::validate`].
     ///
     /// # Errors
-    /// The configuration is not accepted.
+    /// Return an error to reject the configuration.
     fn validate(&self, context: &Context, config: &Self::Model) -> Result<(), Failure> {
         let _ = (context, config);
         Ok(())
     }
 
-    /// Why it cannot be opened yet, if so. Asked only of those who can wait for an answer.
+    /// Returns a reason to defer, if any. Called before `open`, and only if the client allows deferral.
     fn defer(&self, context: &Context, config: &Self::Model) -> impl Future<Output = Option<Deferred>> + Send {
         let _ = (context, config);
         async { None }
     }
 
-    /// Opens it. In what it returns, everything is known, and what the configuration sets is as it was.
+    /// Opens the resource when a plan or apply needs it.
+    ///
+    /// Return [`Opening::config`] with its computed attributes set. Configured values must not change, and no value may
+    /// be unknown. Save anything that `renew` or `close` needs in [`Opening::private`].
     ///
     /// # Errors
-    /// It cannot be opened.
+    /// Return an error if the resource cannot be opened.
     fn open(
         &self,
         context: &Context,
         opening: Opening<'_, Self>,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send;
 
-    /// Keeps it open longer. Called only when [`Opening::renew_at`] or [`Renewing::renew_at`] was set.
+    /// Extends the resource's lifetime when [`Opening::renew_at`] passes. It can update the private data but not the
+    /// result. Set [`Renewing::renew_at`] to be called again.
     ///
     /// # Errors
-    /// It could not be renewed.
+    /// Return an error if the resource cannot be renewed.
     fn renew(
         &self,
         context: &Context,
@@ -106,47 +111,47 @@ pub trait EphemeralResource: Sized + Send + Sync + 'static {
         async { Ok(()) }
     }
 
-    /// Ends it.
+    /// Releases the resource when the run no longer needs it. It receives only the private data.
     ///
     /// # Errors
-    /// It could not be ended.
+    /// Return an error if the resource cannot be released.
     fn close(&self, context: &Context, closing: Closing<'_, Self>) -> impl Future<Output = Result<(), Failure>> + Send {
         let _ = (context, closing);
         async { Ok(()) }
     }
 }
 
-/// What opening is given.
+/// The request for [`EphemeralResource::open`].
 pub struct Opening<'r, E: EphemeralResource> {
     /// The configuration.
     pub config: E::Model,
-    /// What renewing and closing will be given.
+    /// Data to pass to `renew` and `close`.
     pub private: &'r mut E::Private,
-    /// When to renew it; `None`, which it is at first: never.
+    /// Set this to schedule a renewal. Initially `None`.
     pub renew_at: &'r mut Option<SystemTime>,
-    /// What the user should know although all went well.
+    /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }
 
-/// What renewing is given.
+/// The request for [`EphemeralResource::renew`].
 pub struct Renewing<'r, E: EphemeralResource> {
-    /// What opening left; what it is afterwards is given to the next.
+    /// Data from `open` or the last `renew`. Changes are passed to the next call.
     pub private: &'r mut E::Private,
-    /// When to renew it again; `None`, which it is at first: never.
+    /// Set this to schedule a renewal. Initially `None`.
     pub renew_at: &'r mut Option<SystemTime>,
-    /// What the user should know although all went well.
+    /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }
 
-/// What closing is given.
+/// The request for [`EphemeralResource::close`].
 pub struct Closing<'r, E: EphemeralResource> {
-    /// What opening or the last renewal left.
+    /// Data from `open` or the last `renew`.
     pub private: &'r E::Private,
-    /// What the user should know although all went well.
+    /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }
 
-/// A typed ephemeral resource as the server sees it.
+/// Adapts the typed component to its erased trait.
 pub(super) struct Bridge<E>(pub E);
 
 #[async_trait]

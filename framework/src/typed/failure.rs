@@ -1,4 +1,4 @@
-//! What went wrong, as handlers say it.
+//! Handler errors.
 
 use std::any::Any;
 use std::error::Error;
@@ -8,54 +8,54 @@ use denobridge_core::{Diagnostic, Diagnostics};
 
 use crate::model::ModelError;
 
-/// An operation that failed. Made from any error by `?`; the framework adds which operation on which component it was, and
-/// the error's causes follow in the detail.
+/// An error from a handler. The `?` operator converts any error to a `Failure`. The diagnostic's summary then names the
+/// operation and component, and its detail contains the error chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
-    /// The first one may be without a summary, which the server then writes.
+    /// The server fills in empty summaries.
     diagnostics: Diagnostics,
 }
 
-/// What an operation that makes or changes an object comes to: the object, or what is left of it.
+/// The result of a create or update: the new state, or an error with optional partial state.
 pub type Outcome<M> = Result<M, Incomplete<M>>;
 
-/// A failed operation, and what exists nevertheless. A creation that failed halfway keeps what it made: Terraform then
-/// knows the object, and replaces it the next time.
+/// An error with optional partial state. If a failed create returns a state, Terraform stores the object as tainted and
+/// replaces it in the next apply.
 #[derive(Clone, Debug)]
 pub struct Incomplete<M> {
-    /// What exists; `None` when nothing has changed.
+    /// The partial state, or `None` if nothing changed.
     pub state: Option<M>,
-    /// What went wrong.
+    /// The error.
     pub failure: Failure,
 }
 
 impl Failure {
-    /// A failure with a message of its own: one line, and what happened and what to do about it.
+    /// Creates an error from a one-line summary and a detail that explains the cause and the fix.
     #[must_use]
     pub fn new(summary: impl Into<String>, detail: impl Into<String>) -> Self {
         Self { diagnostics: Diagnostic::error(summary, detail).into() }
     }
 
-    /// The same failure about one part of the configuration.
+    /// Attaches the error to an attribute path.
     #[must_use]
     pub fn at(self, attribute: Path) -> Self {
         let diagnostics = self.diagnostics.into_iter().map(|diagnostic| diagnostic.at(attribute.clone())).collect();
         Self { diagnostics }
     }
 
-    /// A failure with these messages.
+    /// Creates a failure from diagnostics.
     #[must_use]
     pub fn of(diagnostics: Diagnostics) -> Self {
         Self { diagnostics }
     }
 
-    /// The same failure, and what exists nevertheless.
+    /// Attaches the partial state that a failed create or update left behind.
     #[must_use]
     pub fn leaving<M>(self, state: M) -> Incomplete<M> {
         Incomplete { state: Some(state), failure: self }
     }
 
-    /// The messages for the user. One without a summary gets it from the server, which knows the operation.
+    /// Returns the diagnostics. The server fills in empty summaries from the operation.
     #[must_use]
     pub fn into_diagnostics(self) -> Diagnostics {
         self.diagnostics
@@ -74,7 +74,7 @@ impl<E: Error + Send + Sync + 'static> From<E> for Failure {
         if let Some(error) = error.downcast_ref::<ModelError>() {
             return Self { diagnostics: error.to_diagnostic().into() };
         }
-        // The cast is undone by the one type that it was made from.
+        // This downcast restores the original type and cannot fail.
         let detail = error.downcast_ref::<E>().map(|error| chain(error)).unwrap_or_default();
         Self::new("", detail)
     }
@@ -92,7 +92,7 @@ impl<M, E: Error + Send + Sync + 'static> From<E> for Incomplete<M> {
     }
 }
 
-/// An error with its causes, as one sentence per line. Causes that the message above already tells are left out.
+/// Formats an error chain with one cause per line, skipping causes that the text already includes.
 pub(super) fn chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();

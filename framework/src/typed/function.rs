@@ -1,4 +1,4 @@
-//! A function, with types.
+//! Typed provider functions.
 //!
 //! ```
 //! use denobridge_framework::prelude::*;
@@ -27,33 +27,33 @@ use super::failure::chain;
 use crate::context::Context;
 use crate::erased::{self, ErasedFunction};
 
-/// A function: the same arguments always give the same result, and nothing changes anywhere. It works before the provider
-/// is configured, so it must not need [`Context::data`].
+/// A provider function. It must be deterministic and free of side effects. It can run before the provider is
+/// configured, so it must not depend on [`Context::data`].
 ///
-/// Made by `#[function]` on a Rust function, whose signature says everything: see the attribute's documentation.
+/// Implement this trait by adding `#[function]` to a Rust function.
 pub trait Function: Send + Sync + 'static {
     /// The name, as in `provider::example::name(…)`.
     const NAME: &'static str;
 
-    /// Parameters and result.
+    /// Returns the parameters and return type.
     fn signature() -> FunctionSignature;
 
-    /// Computes the result. `arguments` are in order and of the parameters' types, variadic ones at the end.
+    /// Computes the result. `arguments` match the parameters in order and type, with variadic arguments last.
     fn call(context: &Context, arguments: Vec<Value>) -> impl Future<Output = Result<Value, FunctionFailure>> + Send;
 }
 
-/// Why a function has no result. Made from any error by `?`.
+/// An error from a provider function. The `?` operator converts any error to this type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FunctionFailure(FunctionError);
 
 impl FunctionFailure {
-    /// A failure that is no argument's fault. A sentence, without secrets.
+    /// Creates an error that is not tied to an argument. `text` should be a sentence and must not contain secrets.
     #[must_use]
     pub fn new(text: impl Into<String>) -> Self {
         Self(FunctionError { text: text.into(), argument: None })
     }
 
-    /// A failure that an argument caused, counted from 0; variadic ones count on. Terraform points at it.
+    /// Creates an error for the argument at a zero-based index, including variadic ones. Terraform highlights it.
     #[must_use]
     pub fn argument(index: usize, text: impl Into<String>) -> Self {
         Self(erased::argument_error(index, text))
@@ -72,7 +72,7 @@ impl From<FunctionFailure> for FunctionError {
     }
 }
 
-/// A typed function as the server sees it.
+/// Adapts the typed component to its erased trait.
 pub(super) struct Bridge<F>(PhantomData<fn() -> F>);
 
 impl<F> Default for Bridge<F> {

@@ -1,4 +1,4 @@
-//! What tells the objects of a resource apart, with a type.
+//! Typed resource identities.
 
 use denobridge_core::cty::Value;
 use denobridge_core::schema::IdentitySchema;
@@ -6,19 +6,19 @@ use denobridge_core::schema::IdentitySchema;
 use crate::model::{Model, ModelError, ToValue};
 use crate::schema;
 
-/// The identity of a resource's objects: a [`Model`] without blocks, or `()` for resources whose objects have none. An
-/// import by identity needs the attributes that are `required` and accepts the others.
+/// A resource identity: a [`Model`] without blocks, or `()` for none. Its `required` attributes are required for
+/// import, and the others are optional.
 pub trait Identity: Sized + Send + Sync + 'static {
-    /// The schema; `None` where there is no identity. `version` is that of the stored form.
+    /// Returns the identity schema with the given version, or `None` for `()`.
     fn identity_schema(version: i64) -> Option<IdentitySchema>;
 
-    /// Reads an identity.
+    /// Converts a value to an identity.
     ///
     /// # Errors
-    /// The model has no room for the value.
+    /// Fails if the value cannot be converted to the model.
     fn from_identity(value: &Value) -> Result<Self, ModelError>;
 
-    /// The value.
+    /// Converts `self` to a value.
     fn to_identity(&self) -> Value;
 }
 

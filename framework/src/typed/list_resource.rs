@@ -1,4 +1,4 @@
-//! A list resource, with types.
+//! Typed list resources.
 
 use std::future::Future;
 
@@ -16,34 +16,33 @@ use crate::erased::{self, ErasedListResource, ListQuery};
 use crate::model::{Model, ToValue};
 use crate::schema::SchemaProblem;
 
-/// A list resource: finds existing objects of a managed resource, which must have an identity and is registered under the
-/// same name.
+/// Lists existing objects of a managed resource. That resource must have an identity and the same type name.
 pub trait ListResource: Send + Sync + 'static {
-    /// What restricts the search.
+    /// The query configuration, such as filters.
     type Config: Model;
 
-    /// The managed resource whose objects it finds.
+    /// The managed resource to list.
     type Resource: Resource;
 
-    /// The schema of what restricts the search. The model's own, unless it is written by hand; see
-    /// [`Resource::schema`].
+    /// Returns the query schema, which is derived from the model by default. See [`Resource::schema`].
     fn schema(&self) -> Schema {
         Self::Config::schema(0)
     }
 
-    /// Checks a configuration; see [`Resource::validate`].
+    /// Validates the configuration. Runs under the same conditions as [`Resource::validate`].
     ///
     /// # Errors
-    /// The configuration is not accepted.
+    /// Return an error to reject the configuration.
     fn validate(&self, context: &Context, config: &Self::Config) -> Result<(), Failure> {
         let _ = (context, config);
         Ok(())
     }
 
-    /// Finds objects and hands over each as it is found, to [`Finds::push`].
+    /// Runs during `terraform query`. Pass each object that matches [`Search::config`] to [`Finds::push`], and stop
+    /// when it returns `false`.
     ///
     /// # Errors
-    /// The search ended too early. What has been handed over counts.
+    /// Return an error if the listing is incomplete. Results that were already pushed are still delivered.
     fn list(
         &self,
         context: &Context,
@@ -51,28 +50,28 @@ pub trait ListResource: Send + Sync + 'static {
     ) -> impl Future<Output = Result<(), Failure>> + Send;
 }
 
-/// What a search is given.
+/// The request for [`ListResource::list`].
 pub struct Search<'r, M, R> {
     /// The configuration.
     pub config: M,
-    /// Whether whole objects are wanted; without them, [`Find::object`] may be left out.
+    /// Whether the client requested full objects. If not, [`Find::object`] may be omitted.
     pub include_object: bool,
-    /// How many are wanted at most.
+    /// The maximum number of results.
     pub limit: i64,
-    /// Takes what is found.
+    /// The sink for results.
     pub finds: Finds<'r, R>,
-    /// What the user should know although all went well.
+    /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }
 
-/// Takes what a search finds.
+/// A sink for list results.
 pub struct Finds<'r, R> {
     found: &'r erased::Found,
     of: std::marker::PhantomData<fn() -> R>,
 }
 
 impl<R: Resource> Finds<'_, R> {
-    /// Hands over one object and waits until it is taken. `false` when no more are wanted, and the search can end.
+    /// Sends one result, waiting for buffer space. Returns `false` if the listing should stop.
     pub async fn push(&self, find: Find<R>) -> bool {
         let Find { identity, display_name, object, warnings } = find;
         let object = object.map(|object| object.to_value());
@@ -81,26 +80,26 @@ impl<R: Resource> Finds<'_, R> {
     }
 }
 
-/// One object that was found.
+/// One list result.
 pub struct Find<R: Resource> {
-    /// Its identity.
+    /// The object's identity, which must not contain unknown values.
     pub identity: R::Identity,
-    /// What people call it.
+    /// A human-readable name.
     pub display_name: String,
-    /// The whole object, where it is wanted.
+    /// The full object, if requested.
     pub object: Option<R::Model>,
-    /// What there is to say about it.
+    /// Warnings about this result.
     pub warnings: Diagnostics,
 }
 
 impl<R: Resource> Find<R> {
-    /// An object by its identity.
+    /// Creates a result without the full object.
     #[must_use]
     pub fn new(identity: R::Identity, display_name: impl Into<String>) -> Self {
         Self { identity, display_name: display_name.into(), object: None, warnings: Diagnostics::new() }
     }
 
-    /// The same with the whole object.
+    /// Attaches the full object.
     #[must_use]
     pub fn with_object(mut self, object: R::Model) -> Self {
         self.object = Some(object);
@@ -108,7 +107,7 @@ impl<R: Resource> Find<R> {
     }
 }
 
-/// A typed list resource as the server sees it.
+/// Adapts the typed component to its erased trait.
 pub(super) struct Bridge<L>(pub L);
 
 #[async_trait]

@@ -35,7 +35,7 @@
 //! # let _ = provider;
 //! ```
 //!
-//! Behind the traits stands a bridge to [`crate::erased`]; the server knows no other kind of component.
+//! Each trait is adapted to its counterpart in [`crate::erased`], which the server calls.
 
 mod action;
 mod capability;

@@ -1,4 +1,4 @@
-//! Whether a schema written by hand and the model that holds its values agree.
+//! Checks that a custom schema matches its model.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use denobridge_core::schema::{Attribute, AttributeType, Block, Schema};
 use crate::model::Model;
 use crate::schema::{SchemaFault, SchemaProblem};
 
-/// Everything in which `schema` and the model `M` disagree, each with its path.
+/// Returns all mismatches between `schema` and model `M`, with their paths.
 pub(super) fn disagreements<M: Model>(component: &str, schema: &Schema) -> Vec<SchemaProblem> {
     let mut found = Found { component, model: M::NAME, path: Path::root(), problems: Vec::new() };
     found.blocks(&schema.block, &M::definition().build());

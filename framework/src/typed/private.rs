@@ -1,4 +1,4 @@
-//! Private data with a type.
+//! Typed private state.
 
 use denobridge_core::Diagnostic;
 use serde::Serialize;
@@ -6,27 +6,27 @@ use serde::de::DeserializeOwned;
 
 use crate::private::PrivateData;
 
-/// What a provider remembers about an object without showing it. Anything that serde can write as JSON; `()` for nothing.
+/// Provider data that is stored with an object but hidden from users. It must serialize as JSON. Use `()` for none.
 pub trait Private: Serialize + DeserializeOwned + Default + Send + Sync + 'static {}
 
 impl<T: Serialize + DeserializeOwned + Default + Send + Sync + 'static> Private for T {}
 
-/// The key under which the whole of it is kept.
+/// The key that stores the typed value.
 const KEY: &str = "typed";
 
 pub(super) fn load<P: Private>(data: &PrivateData, type_name: &str) -> Result<P, Diagnostic> {
     match data.get(KEY) {
         Ok(stored) => Ok(stored.unwrap_or_default()),
         Err(error) => {
-            Err(Diagnostic::error(format!("The private data of a {type_name} cannot be read"), format!("{error}.")))
+            Err(Diagnostic::error(format!("Failed to read the private state of {type_name}"), format!("{error}.")))
         }
     }
 }
 
-/// Writes it back, unless it is nothing and nothing was there.
+/// Stores the value, unless it is unchanged, or null and not yet stored.
 pub(super) fn store<P: Private>(private: &P, data: &mut PrivateData, type_name: &str) -> Result<(), Diagnostic> {
     let unwritable = |reason: String| {
-        Diagnostic::error(format!("The private data of a {type_name} cannot be stored"), format!("{reason}."))
+        Diagnostic::error(format!("Failed to store the private state of {type_name}"), format!("{reason}."))
     };
     let json = serde_json::to_value(private).map_err(|error| unwritable(error.to_string()))?;
     let before = data.get::<serde_json::Value>(KEY).ok().flatten();

@@ -1,4 +1,4 @@
-//! Typed components as components of a provider or a hub.
+//! Registers typed components with a builder or hub.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ macro_rules! kinds {
                 }
             )*
 
-            /// A function made by `#[function]`.
+            /// Wraps a function defined with `#[function]`.
             #[must_use]
             pub fn function<F: Function>() -> Self {
                 Self::Function(Arc::new(function::Bridge::<F>::default()))
@@ -44,13 +44,13 @@ macro_rules! kinds {
                 }
             )*
 
-            /// A function made by `#[function]`, under the name that it has there.
+            /// Adds a function defined with `#[function]`, under [`Function::NAME`].
             #[must_use]
             pub fn add_function<F: Function>(self) -> Self {
                 self.component(F::NAME, Component::function::<F>())
             }
 
-            /// A state store under Terraform's name for it.
+            /// Adds a state store with its full type name.
             #[must_use]
             pub fn add_state_store<S: StateStore>(self, name: impl Into<Arc<str>>) -> Self {
                 self.component(name, Component::state_store::<S>())
@@ -60,16 +60,16 @@ macro_rules! kinds {
 }
 
 kinds! {
-    /// A managed resource, under Terraform's name for it such as `example_thing`.
+    /// A managed resource. Register it with its full type name, such as `example_thing`.
     add_resource, resource(Resource);
-    /// A data source, under Terraform's name for it.
+    /// A data source. Register it with its full type name.
     add_data_source, data_source(DataSource);
-    /// An ephemeral resource, under Terraform's name for it.
+    /// An ephemeral resource. Register it with its full type name.
     add_ephemeral_resource, ephemeral_resource(EphemeralResource);
-    /// An action, under Terraform's name for it.
+    /// An action. Register it with its full type name.
     add_action, action(Action);
-    /// A list resource, under the name of the managed resource whose objects it finds.
+    /// A list resource. Register it with the name of its managed resource.
     add_list_resource, list_resource(ListResource);
-    /// A capability, whose name is for messages and for [`ProviderBuilder::component_of`].
+    /// A capability. Diagnostics and [`ProviderBuilder::component_of`] refer to it by name.
     add_capability, capability(Capability);
 }

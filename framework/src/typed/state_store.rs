@@ -1,4 +1,4 @@
-//! A state store, with types.
+//! Typed state stores.
 
 use std::future::Future;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -17,46 +17,46 @@ use crate::erased::ErasedStateStore;
 use crate::model::Model;
 use crate::schema::SchemaProblem;
 
-/// A state store: keeps Terraform's states. The type that implements this is the store once it is configured, such as a
-/// client with its bucket; [`StateStore::configure`] makes it.
+/// A storage backend for Terraform state. The implementing type is the configured store, such as a client and a bucket
+/// name. [`StateStore::configure`] constructs it. Methods handle complete states, not chunks.
 pub trait StateStore: Sized + Send + Sync + 'static {
     /// The configuration.
     type Config: Model;
 
-    /// The schema. The model's own, unless it is written by hand; see [`super::Resource::schema`].
+    /// Returns the schema, which is derived from the model by default. See [`super::Resource::schema`].
     #[must_use]
     fn schema() -> Schema {
         Self::Config::schema(0)
     }
 
-    /// Checks a configuration; see [`super::Resource::validate`].
+    /// Validates the configuration. Runs under the same conditions as [`super::Resource::validate`].
     ///
     /// # Errors
-    /// The configuration is not accepted.
+    /// Return an error to reject the configuration.
     fn validate(context: &Context, config: &Self::Config) -> Result<(), Failure> {
         let _ = (context, config);
         Ok(())
     }
 
-    /// Makes the store, before anything else is asked of it.
+    /// Constructs the store from [`Asked::config`]. Called after validation and before any state operation.
     ///
     /// # Errors
-    /// It cannot be used with this configuration.
+    /// Return an error if the store cannot be used with this configuration.
     fn configure(
         context: &Context,
         asked: Asked<'_, Self::Config>,
     ) -> impl Future<Output = Result<Self, Failure>> + Send;
 
-    /// The state of that name; `None` when there is none yet.
+    /// Returns the state named `state_id`, or `None` if it does not exist. Called when Terraform loads state.
     ///
     /// # Errors
-    /// It cannot be read.
+    /// Return an error if the state cannot be read.
     fn read(&self, context: &Context, state_id: &str) -> impl Future<Output = Result<Option<Bytes>, Failure>> + Send;
 
-    /// Keeps a state under that name.
+    /// Creates or overwrites a state when Terraform saves it. Called only after all chunks have arrived.
     ///
     /// # Errors
-    /// It could not be written; the state from before is as it was.
+    /// Return an error if the write fails. The previous state must remain intact.
     fn write(
         &self,
         context: &Context,
@@ -64,10 +64,10 @@ pub trait StateStore: Sized + Send + Sync + 'static {
         state: Bytes,
     ) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// Locks a state and returns what unlocks it. `operation` is what the lock is for, for others to read.
+    /// Locks a state before an operation and returns a non-empty lock ID. `operation` describes the lock's purpose.
     ///
     /// # Errors
-    /// Someone else has the lock, or it cannot be taken.
+    /// Return an error if the state is already locked or the lock cannot be acquired.
     fn lock(
         &self,
         context: &Context,
@@ -75,10 +75,10 @@ pub trait StateStore: Sized + Send + Sync + 'static {
         operation: &str,
     ) -> impl Future<Output = Result<String, Failure>> + Send;
 
-    /// Unlocks a state.
+    /// Releases the lock that [`StateStore::lock`] returned, after the operation finishes.
     ///
     /// # Errors
-    /// The lock is another's, or it could not be released.
+    /// Return an error if `lock_id` does not match or the lock cannot be released.
     fn unlock(
         &self,
         context: &Context,
@@ -86,20 +86,20 @@ pub trait StateStore: Sized + Send + Sync + 'static {
         lock_id: &str,
     ) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// The names of all states.
+    /// Returns the IDs of all states. Called when Terraform lists workspaces.
     ///
     /// # Errors
-    /// They cannot be listed.
+    /// Return an error if the states cannot be listed.
     fn list(&self, context: &Context) -> impl Future<Output = Result<Vec<String>, Failure>> + Send;
 
-    /// Deletes a state. One that is not there is no failure.
+    /// Deletes a state when Terraform deletes its workspace. Deleting a missing state must succeed.
     ///
     /// # Errors
-    /// It could not be deleted.
+    /// Return an error if the state cannot be deleted.
     fn delete(&self, context: &Context, state_id: &str) -> impl Future<Output = Result<(), Failure>> + Send;
 }
 
-/// A typed state store as the server sees it: none until it is configured.
+/// Adapts a typed state store to its erased trait. Empty until configured.
 pub(super) struct Bridge<S>(RwLock<Option<Arc<S>>>);
 
 impl<S> Default for Bridge<S> {

@@ -1,4 +1,4 @@
-//! What the attributes' code calls, so that it stays short. Not for use by hand.
+//! Helpers for macro-generated code. Do not call them directly.
 
 use std::fmt::Display;
 
@@ -11,7 +11,7 @@ use crate::model::{ModelValue, ToValue};
 pub use denobridge_core::cty::Value;
 pub use denobridge_core::schema::FunctionSignature;
 
-/// A parameter that takes a `T`, whose room for null and unknown is what may be passed.
+/// Declares a parameter of type `T`. It allows null and unknown values if `T` can represent them.
 #[must_use]
 pub fn parameter<T: ModelValue>(name: &str, description: &str) -> FunctionParameter {
     FunctionParameter {
@@ -32,19 +32,19 @@ pub fn markdown(text: &str) -> Description {
     }
 }
 
-/// What a function returns.
+/// The return type of a provider function.
 #[diagnostic::on_unimplemented(
-    message = "a function of a provider cannot return `{Self}`",
-    note = "it returns a type that can be a field of a model, or a Result of one with FunctionFailure"
+    message = "provider functions cannot return `{Self}`",
+    note = "return a type that implements `ModelValue`, or a `Result` of that type and `FunctionFailure`"
 )]
 pub trait Returned {
-    /// What it is when it did not fail.
+    /// The success type.
     type Good: ModelValue;
 
-    /// The value, or why there is none.
+    /// Converts the error to a [`FunctionFailure`].
     ///
     /// # Errors
-    /// It failed.
+    /// Returns the function's error.
     fn settled(self) -> Result<Self::Good, FunctionFailure>;
 }
 
@@ -56,26 +56,26 @@ impl<T: ModelValue, E: Into<FunctionFailure>> Returned for Result<T, E> {
     }
 }
 
-/// The type of what a function returns.
+/// The Terraform type of a function's result.
 #[must_use]
 pub fn returns<R: Returned>() -> Type {
     R::Good::ty()
 }
 
-/// What a function returned, as a value.
+/// Converts a function's result to a value.
 ///
 /// # Errors
-/// It failed.
+/// Returns the function's error.
 pub fn returned<R: Returned>(outcome: R) -> Result<Value, FunctionFailure> {
     outcome.settled().map(|good| good.to_value())
 }
 
-/// What makes a component: the component itself, or a `Result` of it.
+/// The result of a constructor: a component or a `Result` of one.
 pub trait Made<C> {
-    /// The component, or why there is none.
+    /// Returns the constructed component.
     ///
     /// # Errors
-    /// It could not be made.
+    /// Returns the constructor's error message.
     fn made(self) -> Result<C, String>;
 }
 
@@ -91,10 +91,10 @@ impl<C, E: Display> Made<C> for Result<C, E> {
     }
 }
 
-/// A component for discovery.
+/// Returns the constructed component.
 ///
 /// # Errors
-/// It could not be made.
+/// Returns the constructor's error message.
 pub fn made<C, M: Made<C>>(component: M) -> Result<C, String> {
     component.made()
 }
@@ -106,29 +106,29 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    /// All of them.
+    /// Wraps the arguments of a call.
     #[must_use]
     pub fn new(arguments: Vec<Value>) -> Self {
         Self { index: 0, left: arguments.into_iter() }
     }
 
-    /// The next one.
+    /// Converts the next argument.
     ///
     /// # Errors
-    /// It does not fit; the failure points at it.
+    /// Fails with the argument's index if it is missing or invalid.
     #[allow(clippy::should_implement_trait)] // each is of a type of its own
     pub fn next<T: ModelValue>(&mut self) -> Result<T, FunctionFailure> {
         let index = self.index;
         self.index += 1;
         let fault = |text: String| FunctionFailure::argument(index, text);
-        let value = self.left.next().ok_or_else(|| fault("It is missing.".to_owned()))?;
-        T::from_value(&value).map_err(|error| fault(format!("It cannot be used: {error}.")))
+        let value = self.left.next().ok_or_else(|| fault("The argument is missing.".to_owned()))?;
+        T::from_value(&value).map_err(|error| fault(format!("Invalid argument: {error}.")))
     }
 
-    /// All that are left.
+    /// Converts the remaining arguments.
     ///
     /// # Errors
-    /// One does not fit; the failure points at it.
+    /// Fails with the index of the first invalid argument.
     pub fn rest<T: ModelValue>(&mut self) -> Result<Vec<T>, FunctionFailure> {
         let count = self.left.len();
         (0..count).map(|_| self.next()).collect()

@@ -138,7 +138,7 @@ fn f2_a_schema_that_disagrees_with_its_model_is_refused_with_all_faults() {
         ]
     );
     let text = error.to_string();
-    assert!(text.starts_with("provider test has 5 faults in its schemas:\n  - resource test_thing, Tags: "), "{text}");
+    assert!(text.starts_with("provider test has 5 errors in its schemas:\n  - resource test_thing, Tags: "), "{text}");
     let agreed = resource_schema([string("id").computed(), string("name")]).build();
     assert!(ProviderBuilder::new("test").add_resource("test_thing", HandWritten(agreed)).build().is_ok());
 }

@@ -1,7 +1,7 @@
-//! What must hold for every input, whoever makes it: no panic, and whatever is read can be written and read again.
+//! Properties that must hold for any input: decoders never panic, and decoded values round-trip.
 //!
-//! Each function takes the bytes of one input, and panics where a property does not hold. The fuzz targets and the ordinary
-//! tests call the same functions.
+//! Each function takes one input and panics if a property is violated. The fuzz targets and the property tests share
+//! these functions.
 #![allow(clippy::unwrap_used, clippy::panic)] // A property that does not hold is a panic.
 
 mod state;
@@ -13,7 +13,7 @@ use denobridge_core::{DynamicValue, limits};
 
 pub use state::raw_state;
 
-/// Types that values are read as when the input names none.
+/// The types to try if the input specifies none.
 fn usual_types() -> [Type; 4] {
     let object = Type::object([("name", Type::String), ("size", Type::Number), ("on", Type::Bool)]);
     [
@@ -24,8 +24,7 @@ fn usual_types() -> [Type; 4] {
     ]
 }
 
-/// The types to read a value as, and its bytes: the input is a type in JSON and the value, with a zero byte between them, or
-/// a value alone.
+/// Splits the input into candidate types and a value. The value may be preceded by a JSON type and a zero byte.
 fn typed(data: &[u8]) -> Vec<(Type, &[u8])> {
     let named = data.iter().position(|byte| *byte == 0).and_then(|end| {
         let ty = type_codec::decode(&data[..end]).ok()?;
@@ -37,20 +36,20 @@ fn typed(data: &[u8]) -> Vec<(Type, &[u8])> {
     }
 }
 
-/// A value in MessagePack: what is read is of its type, and is written in a form that is read as the same.
+/// Checks that a decoded MessagePack value matches its type and round-trips.
 pub fn msgpack(data: &[u8]) {
     for (ty, bytes) in typed(data) {
         let Ok(value) = msgpack_codec::decode(bytes, &ty) else { continue };
         let again = msgpack_codec::encode(&value, &ty).unwrap();
         comes_back(&again, &value, &ty);
-        assert_eq!(msgpack_codec::encode(&value, &ty).unwrap(), again, "as {ty}: there is one form");
+        assert_eq!(msgpack_codec::encode(&value, &ty).unwrap(), again, "as {ty}: the encoding is not canonical");
         if value.is_wholly_known() {
             through_json(&value, &ty);
         }
     }
 }
 
-/// A value in JSON: what is read is wholly known, and is written in a form that is read as the same.
+/// Checks that a decoded JSON value is fully known and round-trips.
 pub fn json(data: &[u8]) {
     for (ty, bytes) in typed(data) {
         let Ok(value) = json_codec::decode(bytes, &ty) else { continue };
@@ -61,8 +60,7 @@ pub fn json(data: &[u8]) {
     }
 }
 
-/// What was written of a value is read as it, but for numbers that are exactly a double: they are the double's shortest decimal
-/// then, as in Terraform core.
+/// Checks a round trip. As in Terraform, a number that is exactly a double becomes that double's shortest decimal.
 fn comes_back(written: &[u8], value: &Value, ty: &Type) {
     let read = msgpack_codec::decode(written, ty).unwrap();
     assert!(read == *value || is_printed_shorter(value), "as {ty}: {value:?} became {read:?}");
@@ -82,15 +80,14 @@ fn through_json(value: &Value, ty: &Type) {
     assert_eq!(&json_codec::from_json(&json, ty).unwrap(), value, "as {ty}");
 }
 
-/// A type in JSON: what is read is written in a form that is read as the same.
+/// Checks that a decoded type round-trips.
 pub fn type_json(data: &[u8]) {
     let Ok(ty) = type_codec::decode(data) else { return };
     assert_eq!(type_codec::decode(&type_codec::encode(&ty)).unwrap(), ty);
     assert!(data.len() <= limits::MAX_MESSAGE_BYTES);
 }
 
-/// The line by which a plugin says where it listens, and the variable that says where one listens already: read or
-/// refused with words that are not longer than a person reads.
+/// Checks that handshake lines and reattach configurations either parse or fail with a short error.
 pub fn handshake(data: &[u8]) {
     const READABLE: usize = 2_000;
     let Ok(text) = std::str::from_utf8(data) else { return };

@@ -1,4 +1,4 @@
-//! Stored states and identities on their way to the current version.
+//! Fuzzes state and identity upgrades.
 
 use std::sync::{Arc, LazyLock};
 
@@ -19,7 +19,7 @@ use futures::executor::block_on;
 
 const TYPE: &str = "fuzz_thing";
 
-/// The version of the schema; a step leads there from 1, and none from 0.
+/// The schema version. There is an upgrade step from version 1 but not from 0.
 const CURRENT: i64 = 2;
 
 static PROVIDER: LazyLock<Arc<dyn Provider>> = LazyLock::new(|| {
@@ -117,8 +117,7 @@ impl ErasedResource for Thing {
     }
 }
 
-/// A stored state or identity of any version (the first byte): what comes of it is an error, or an object that Terraform
-/// core accepts.
+/// Checks that upgrading a state or identity returns an error or a valid object. The first byte is the version.
 pub fn raw_state(data: &[u8]) {
     let Some((version, stored)) = data.split_first() else { return };
     let version = i64::from(*version % 4);
@@ -130,7 +129,7 @@ pub fn raw_state(data: &[u8]) {
         let state = response.upgraded_state.decode(&block.implied_type()).unwrap().without_marks_deep();
         assert!(!state.is_null(), "neither a state nor an error");
         assert_eq!(rules::upgraded_state(&block, &state), []);
-        assert!(version == 1 || version == CURRENT, "there is no way from version {version}");
+        assert!(version == 1 || version == CURRENT, "no upgrade path exists from version {version}");
     }
     let request = UpgradeResourceIdentityRequest { type_name: TYPE.into(), version, raw_identity: raw };
     identity(&block_on(PROVIDER.upgrade_resource_identity(&Call::new(), request)).unwrap());

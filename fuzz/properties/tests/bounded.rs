@@ -1,10 +1,10 @@
-//! The properties of the fuzz targets, for a bounded number of inputs: some as they come, and more that are nearly right.
+//! Runs the fuzz properties on a bounded number of random and mutated inputs.
 
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
 
-/// Inputs that are right, to be damaged.
+/// Valid inputs to mutate.
 const SEEDS: [&[u8]; 16] = [
     b"[\"list\",\"string\"]\0\x92\xa1a\xa1b",
     b"\"number\"\0\xcb\x3f\xf8\x00\x00\x00\x00\x00\x00",
@@ -24,7 +24,7 @@ const SEEDS: [&[u8]; 16] = [
     br#"{"any":{"type":["object",{"a":"number"}],"value":{"a":1e400}},"step":[{"value":1}]}"#,
 ];
 
-/// An input with a few bytes of others, here or there.
+/// A seed with a few mutated bytes.
 fn nearly_right() -> impl Strategy<Value = Vec<u8>> {
     let change = (any::<Index>(), any::<Index>(), vec(any::<u8>(), 0..3));
     (select(&SEEDS[..]), vec(change, 0..4), proptest::option::of(0..4_u8)).prop_map(|(seed, changes, version)| {
@@ -89,7 +89,7 @@ fn a_number_that_is_printed_shorter_is_no_difference() {
     denobridge_properties::json(b"\"number\"\x0010000000000000.4375");
 }
 
-/// The seeds reach what they are meant to reach: most inputs that are nearly right are not refused at the door.
+/// The seeds must be valid, so that mutations get past the first checks.
 #[test]
 fn the_seeds_are_read() {
     for seed in SEEDS {

@@ -7,8 +7,7 @@ use super::{Mode, convert, convertible, dynamic, element_type, mismatch, primiti
 use crate::cty::failure::Failure;
 use crate::cty::{ObjectType, PathStep, Type, Value, ValueKind, unify};
 
-/// The value as type `wanted`. `given` is the type it is declared with: its own, or dynamic for an element of a collection
-/// of dynamic.
+/// Converts a value to `wanted`. `given` is its declared type, which is dynamic for elements of a dynamic collection.
 pub(super) fn apply(value: &Value, given: &Type, wanted: &Type, mode: Mode) -> Result<Value, Failure> {
     if given == wanted || *wanted == Type::Dynamic {
         return Ok(value.clone());
@@ -22,7 +21,7 @@ pub(super) fn apply(value: &Value, given: &Type, wanted: &Type, mode: Mode) -> R
 
 fn known(value: &Value, given: &Type, wanted: &Type, mode: Mode) -> Result<Value, Failure> {
     match (value.kind(), given, wanted) {
-        // Only now is it seen what the value is.
+        // The concrete type is only available from the value.
         (_, Type::Dynamic, _) => convert(value, wanted).map_err(|error| {
             let steps = error.path.steps().iter().rev().cloned();
             steps.fold(Failure::new(error.message), Failure::within)
@@ -101,7 +100,7 @@ fn collection_to_collection(value: &Value, items: &[Value], wanted: &Type, mode:
         ValueKind::List(given, _) | ValueKind::Set(given, _) => given,
         _ => &Type::Dynamic,
     };
-    // How many elements a set has is not known while they may turn out equal, so there is no list of them yet.
+    // Unknown set elements may turn out equal, so the length of the list is unknown.
     let unsettled = matches!(value.kind(), ValueKind::Set(..)) && items.len() > 1 && !value.is_wholly_known();
     if unsettled && !is_set {
         return Ok(Value::unknown(Type::list(given.clone())));
@@ -117,7 +116,7 @@ fn collection(is_set: bool, element: Type, items: Vec<Value>) -> Value {
     if is_set { Value::set(element, items) } else { Value::list(element, items) }
 }
 
-/// A list or set of elements, at least one, whose types must agree.
+/// Builds a non-empty list or set. The element types must match.
 fn collect(is_set: bool, mut items: Vec<Value>) -> Result<Value, Failure> {
     let kind = if is_set { "set" } else { "list" };
     let element = common_type(items.iter_mut())
@@ -125,7 +124,7 @@ fn collect(is_set: bool, mut items: Vec<Value>) -> Result<Value, Failure> {
     Ok(collection(is_set, element, items))
 }
 
-/// The one type of all parts, which parts of no type of their own take; `None` if they differ.
+/// Finds the common type and assigns it to untyped elements. Returns `None` if the types differ.
 fn common_type<'v>(parts: impl Iterator<Item = &'v mut Value>) -> Option<Type> {
     let mut common = Type::Dynamic;
     let mut untyped = Vec::new();
@@ -204,7 +203,7 @@ fn object_to_map(
     map(converted, "attribute")
 }
 
-/// A map of entries, at least one, whose types must agree.
+/// Builds a non-empty map. The element types must match.
 fn map(mut entries: BTreeMap<Arc<str>, Value>, part: &str) -> Result<Value, Failure> {
     let element = common_type(entries.values_mut())
         .ok_or_else(|| Failure::new(format!("{part} types must all match for conversion to map")))?;

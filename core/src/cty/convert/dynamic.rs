@@ -1,10 +1,10 @@
-//! What becomes of null and unknown values, which have a type and nothing to look into.
+//! Converts null and unknown values.
 
 use super::Mode;
 use crate::cty::{ObjectType, Refinement, Type, Value, ValueKind, unify};
 use std::sync::Arc;
 
-/// A null or unknown value as type `wanted`, if it is one.
+/// Converts the value to `wanted` if it is null or unknown.
 pub(super) fn convert(value: &Value, wanted: &Type) -> Option<Value> {
     let wanted = wanted.to_value_type();
     match value.kind() {
@@ -16,7 +16,7 @@ pub(super) fn convert(value: &Value, wanted: &Type) -> Option<Value> {
     }
 }
 
-/// An unknown of `given` as an unknown of `wanted`, with what is known of it as far as it stays true.
+/// Converts an unknown value, preserving the refinements that remain true.
 fn unknown(given: &Type, refinement: Option<&Refinement>, wanted: Type) -> Value {
     let not_null = refinement.is_some_and(|refinement| refinement.not_null);
     let (length_min, length_max) = lengths(given, refinement, &wanted);
@@ -29,7 +29,7 @@ fn lengths(given: &Type, refinement: Option<&Refinement>, wanted: &Type) -> (Opt
     match (given, wanted) {
         (Type::Object(object), Type::Map(_)) => exactly(object.attributes.len()),
         (Type::Tuple(types), Type::List(_)) => exactly(types.len()),
-        // Elements of a set may turn out equal, but some are left if there were any.
+        // Set elements may turn out equal, but a non-empty set stays non-empty.
         (Type::Tuple(types), Type::Set(_)) => (Some(types.len().min(1) as u64), Some(types.len() as u64)),
         (given, Type::Set(_)) if given.is_collection() => {
             let bounds = refinement.map(|refinement| (refinement.length_min, refinement.length_max));
@@ -43,7 +43,7 @@ fn lengths(given: &Type, refinement: Option<&Refinement>, wanted: &Type) -> (Opt
     }
 }
 
-/// `wanted` with every dynamic in it replaced by what `given` has in its place, where it has something.
+/// Replaces each dynamic part of `wanted` with the corresponding part of `given`, if any.
 fn replace_dynamic(given: &Type, wanted: &Type) -> Type {
     if *given == Type::Dynamic || !wanted.has_dynamic() {
         return wanted.clone();

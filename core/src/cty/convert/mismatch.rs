@@ -1,4 +1,4 @@
-//! Why there is no conversion between two types, in the words that Terraform's users know.
+//! Explains impossible conversions with the same messages as Terraform.
 
 use super::{Mode, convertible};
 use crate::cty::{ObjectType, Type};
@@ -38,7 +38,7 @@ pub(super) fn message(given: &Type, wanted: &Type) -> String {
     }
 }
 
-/// Missing attributes before attributes of a wrong type, and of those the first that no conversion at all can help.
+/// Reports missing attributes first, then the first attribute that has no conversion at all.
 fn objects(given: &ObjectType, wanted: &ObjectType) -> String {
     let missing: Vec<String> = wanted
         .attributes
@@ -70,7 +70,7 @@ fn parts_of_structure<'t>(mut parts: impl Iterator<Item = (String, &'t Type)>, e
     }
 }
 
-/// Whether it helps to say what was given. Where it could work with another value, the type is not the problem.
+/// Whether to name the actual type. It is omitted if another value of that type could convert.
 fn names_both(given: &Type, wanted: &Type) -> bool {
     if given.is_collection() && wanted.is_collection() {
         return false;
@@ -81,7 +81,7 @@ fn names_both(given: &Type, wanted: &Type) -> bool {
         || matches!((given, wanted), (Type::Tuple(_), Type::Object(_)))
 }
 
-/// What a name is said of: a type that something has, or one that is asked for.
+/// Whether a name describes an actual type or a constraint.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Use {
     Type,

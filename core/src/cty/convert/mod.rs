@@ -1,7 +1,7 @@
-//! Conversion of values between types, as go-cty does it.
+//! Converts values between types, following go-cty.
 //!
-//! Whether there is a conversion is decided on types alone ([`convertible`]); only then is the value walked ([`apply`]),
-//! with both types at hand, since what happens to a value depends on the type it was declared with.
+//! The types alone decide whether a conversion exists. The value is then traversed with both types, because the result
+//! depends on its declared type.
 
 use thiserror::Error;
 
@@ -14,30 +14,30 @@ mod primitive;
 
 pub(super) use primitive::parse_bool;
 
-/// Why a value cannot become a type.
+/// A conversion error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{}{message}", super::msgpack::at(path))]
 pub struct ConvertError {
-    /// Where in the value.
+    /// The attribute path.
     pub path: Path,
-    /// What is wrong there, as Terraform says it ("a number is required").
+    /// The message, in Terraform's wording ("a number is required").
     pub message: String,
 }
 
-/// Which conversions count.
+/// The permitted conversions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Mode {
-    /// Those that every value of the type survives.
+    /// Conversions that succeed for every value.
     Safe,
-    /// Also those that some values do not survive, or that lose something.
+    /// Also conversions that can fail or lose information.
     Unsafe,
 }
 
-/// The value as type `ty`, unsafe conversions included. Where `ty` is dynamic the value keeps its type; the elements of a
-/// collection of dynamic get the most general type among them.
+/// Converts a value to `ty`, allowing unsafe conversions. A dynamic target preserves the value's type. The elements of
+/// a dynamic collection are unified to their most general type.
 ///
 /// # Errors
-/// There is no conversion, or this value does not survive it.
+/// Fails if no conversion exists or the conversion fails for this value.
 pub fn convert(value: &Value, ty: &Type) -> Result<Value, ConvertError> {
     let given = value.ty();
     if given == *ty.to_value_type() {
@@ -60,7 +60,7 @@ pub(super) fn convertible(given: &Type, wanted: &Type, mode: Mode) -> bool {
     let is_unsafe = mode == Mode::Unsafe;
     match (given, wanted) {
         (_, Type::Dynamic) => true,
-        // What a dynamic value is will only be seen in the value.
+        // The concrete type is only available from the value.
         (Type::Dynamic, _) => is_unsafe,
         (Type::Number | Type::Bool, Type::String) => true,
         (Type::String, Type::Number | Type::Bool) => is_unsafe,
@@ -85,7 +85,7 @@ pub(super) fn convertible(given: &Type, wanted: &Type, mode: Mode) -> bool {
         (Type::Object(given), Type::Map(wanted)) => {
             given.attributes.is_empty() || element_type(given.attributes.values(), wanted, mode, false).is_some()
         }
-        // A map may lack attributes, and what an optional one holds is only looked at when the map has it.
+        // A map may lack attributes. Optional attributes are checked only if the map has them.
         (Type::Map(given), Type::Object(wanted)) => {
             is_unsafe
                 && wanted

@@ -17,7 +17,7 @@ pub(super) fn convert(value: &Value, wanted: &Type) -> Result<Value, Failure> {
     }
 }
 
-/// Text as a bool: `true` or `1`, `false` or `0`. The error helps those who write it as Python does.
+/// Parses `true`, `1`, `false` or `0`. The error suggests lowercase for spellings such as `True`.
 pub(in crate::cty) fn parse_bool(text: &str) -> Result<bool, String> {
     match text {
         "true" | "1" => return Ok(true),

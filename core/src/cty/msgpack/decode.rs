@@ -14,7 +14,7 @@ pub(super) fn decode(bytes: &[u8], ty: &Type) -> Result<Value, Failure> {
     let ty = ty.to_value_type();
     let mut reader = Reader::new(bytes);
     let value = value(&mut reader, &ty, MAX_DEPTH)?;
-    if reader.is_at_end() { Ok(value) } else { Err(Failure::new("extra data after the value")) }
+    if reader.is_at_end() { Ok(value) } else { Err(Failure::new("unexpected trailing data after the value")) }
 }
 
 /// Decodes the attributes of an object one by one. Skips invalid ones, and stops where the data is malformed.
@@ -66,7 +66,7 @@ fn value(reader: &mut Reader<'_>, ty: &Type, depth: usize) -> Result<Value, Fail
     }
 }
 
-/// Every form of number, since encoders choose by size and language.
+/// Accepts every numeric encoding, because encoders differ.
 pub(super) fn number(reader: &mut Reader<'_>) -> Result<Number, Failure> {
     match reader.numeral()? {
         Numeral::Signed(value) => Ok(Number::from(value)),
@@ -138,9 +138,9 @@ fn attributes(reader: &mut Reader<'_>, object: &ObjectType, depth: usize) -> Res
     Ok(ValueKind::Object(Arc::new(attributes)).into())
 }
 
-/// A value that brings its type: an array of the type as JSON and the value.
+/// Reads a dynamic value: an array of its JSON-encoded type and the value.
 fn dynamic(reader: &mut Reader<'_>, depth: usize) -> Result<Value, Failure> {
-    const REQUIRED: &str = "a type and a value of it are required";
+    const REQUIRED: &str = "invalid dynamic value: expected a [type, value] pair";
     if reader.array_length(REQUIRED)? != 2 {
         return Err(Failure::new(REQUIRED));
     }

@@ -13,11 +13,11 @@ use crate::limits::MAX_DEPTH;
 pub(super) fn encode(value: &Value, ty: &Type) -> Result<Vec<u8>, Failure> {
     let mut out = Writer::default();
     write(value, ty, MAX_DEPTH, &mut out)?;
-    // Lengths are written in at most four bytes; none of them exceeds the whole.
-    if u32::try_from(out.bytes.len()).is_err() {
-        return Err(Failure::new("the value needs more than 4 GiB"));
+    // Lengths have at most 32 bits. If the total fits, every length does.
+    if u32::try_from(out.bytes.as_slice().len()).is_err() {
+        return Err(Failure::new("the encoded value exceeds the 4 GiB limit"));
     }
-    Ok(out.bytes)
+    Ok(out.bytes.into_vec())
 }
 
 /// Writes one value that nests at most `depth` levels.
@@ -67,7 +67,7 @@ fn write(value: &Value, ty: &Type, depth: usize, out: &mut Writer) -> Result<(),
     Ok(())
 }
 
-/// A number: an integer of 64 bits, a double that is exactly it, or else its decimal text.
+/// Writes a 64-bit integer or a double if that is exact, and a decimal string otherwise.
 pub(super) fn number(number: &Number, out: &mut Writer) {
     if let Some(integer) = number.to_i64() {
         return out.integer(integer);
@@ -100,7 +100,7 @@ fn object_attributes(
     if given.next().is_some() { Err(missing_or_unsupported(attributes, object)) } else { Ok(()) }
 }
 
-/// A value together with its type, except for what has none.
+/// Writes a value with its type, unless it is an untyped null or unknown.
 fn dynamic(value: &Value, depth: usize, out: &mut Writer) -> Result<(), Failure> {
     let ty = value.ty();
     if ty == Type::Dynamic {

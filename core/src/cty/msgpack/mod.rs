@@ -1,7 +1,7 @@
-//! Values as MessagePack, directed by their type, as Terraform sends them.
+//! The type-directed MessagePack encoding that Terraform uses on the wire.
 //!
-//! The format itself is small enough to be read and written here: its reader checks every length against what is left
-//! before anything is allocated, and knows the extension values that carry unknowns.
+//! `rmp` handles the primitives. The reader checks every length against the remaining input before allocating. Unknown
+//! values use extension types.
 
 use bytes::Bytes;
 use thiserror::Error;
@@ -18,33 +18,33 @@ mod write;
 
 pub(crate) use decode::valid_attributes;
 
-/// Why bytes are not a value of a type.
+/// A decoding error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{}{message}", at(path))]
 pub struct DecodeError {
-    /// Where in the value.
+    /// The attribute path.
     pub path: Path,
-    /// What is wrong there; never quotes the value.
+    /// The error message. Never includes a value.
     pub message: String,
 }
 
-/// Why a value cannot be encoded as a type.
+/// An encoding error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{}{message}", at(path))]
 pub struct EncodeError {
-    /// Where in the value.
+    /// The attribute path.
     pub path: Path,
-    /// What is wrong there; never quotes the value.
+    /// The error message. Never includes a value.
     pub message: String,
 }
 
-/// A path as the beginning of a message.
+/// Formats a path as a message prefix.
 pub(super) fn at(path: &Path) -> String {
     if path.is_root() { String::new() } else { format!("{path}: ") }
 }
 
 impl EncodeError {
-    /// A value had to be decoded before it could be encoded, and that failed.
+    /// Wraps a decoding error that occurred during re-encoding.
     #[must_use]
     pub fn from_decode(error: DecodeError) -> Self {
         Self { path: error.path, message: error.message }
@@ -57,10 +57,10 @@ impl From<json::JsonError> for DecodeError {
     }
 }
 
-/// Reads a value of type `ty`.
+/// Decodes a value of type `ty`.
 ///
 /// # Errors
-/// The bytes are not such a value, or exceed [`crate::limits`].
+/// Fails if the input is invalid for `ty` or exceeds [`crate::limits`].
 pub fn decode(bytes: &[u8], ty: &Type) -> Result<Value, DecodeError> {
     decode::decode(bytes, ty).map_err(|failure| {
         let (path, message) = failure.into_parts();

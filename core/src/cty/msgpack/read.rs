@@ -1,14 +1,17 @@
-//! Reading MessagePack's own parts: numbers, text, and the headers of what has parts.
+//! Reads MessagePack primitives, checking every length against the remaining input.
+
+use rmp::Marker;
+use rmp::decode::{self, ValueReadError};
 
 use crate::cty::failure::Failure;
 
-/// A position in bytes. Every read fails at the end instead of going past it.
+/// A cursor over the input. Reading past the end is an error.
 #[derive(Clone)]
 pub(super) struct Reader<'b> {
     bytes: &'b [u8],
 }
 
-/// A number as it was written.
+/// A number in its wire encoding.
 pub(super) enum Numeral<'b> {
     Signed(i64),
     Unsigned(u64),
@@ -22,8 +25,16 @@ pub(super) struct Extension<'b> {
     pub(super) body: &'b [u8],
 }
 
-fn ended() -> Failure {
-    Failure::new("the data ends early")
+fn truncated() -> Failure {
+    Failure::new("unexpected end of data")
+}
+
+/// Converts an `rmp` error. `required` is the message for a type mismatch.
+fn checked<T>(result: Result<T, ValueReadError>, required: &'static str) -> Result<T, Failure> {
+    result.map_err(|error| match error {
+        ValueReadError::TypeMismatch(_) => Failure::new(required),
+        _ => truncated(),
+    })
 }
 
 impl<'b> Reader<'b> {
@@ -35,125 +46,72 @@ impl<'b> Reader<'b> {
         self.bytes.is_empty()
     }
 
-    /// The marker of the next item, not consumed.
-    pub(super) fn peek(&self) -> Result<u8, Failure> {
-        self.bytes.first().copied().ok_or_else(ended)
+    fn peek(&self) -> Result<Marker, Failure> {
+        self.bytes.first().copied().map(Marker::from_u8).ok_or_else(truncated)
     }
 
-    fn take(&mut self, count: usize) -> Result<&'b [u8], Failure> {
-        let (taken, rest) = self.bytes.split_at_checked(count).ok_or_else(ended)?;
-        self.bytes = rest;
-        Ok(taken)
+    fn take(&mut self, count: u32) -> Result<&'b [u8], Failure> {
+        self.bytes.split_off(..count as usize).ok_or_else(truncated)
     }
 
-    fn array<const N: usize>(&mut self) -> Result<[u8; N], Failure> {
-        let (taken, rest) = self.bytes.split_first_chunk().ok_or_else(ended)?;
-        self.bytes = rest;
-        Ok(*taken)
-    }
-
-    fn marker(&mut self) -> Result<u8, Failure> {
-        self.array::<1>().map(|[byte]| byte)
-    }
-
-    /// A big-endian length of `size` bytes.
-    fn length(&mut self, size: usize) -> Result<usize, Failure> {
-        let bytes = self.take(size)?;
-        Ok(bytes.iter().fold(0, |length, byte| length << 8 | usize::from(*byte)))
-    }
-
-    /// Consumes a nil if that is next.
+    /// Consumes the next item if it is nil.
     pub(super) fn take_nil(&mut self) -> bool {
-        let found = self.bytes.first() == Some(&0xc0);
-        if found {
-            self.bytes = &self.bytes[1..];
-        }
-        found
+        matches!(self.peek(), Ok(Marker::Null)) && self.take(1).is_ok()
     }
 
     pub(super) fn bool(&mut self) -> Result<bool, Failure> {
-        match self.marker()? {
-            0xc2 => Ok(false),
-            0xc3 => Ok(true),
-            _ => Err(Failure::new("a bool is required")),
-        }
+        checked(decode::read_bool(&mut self.bytes), "a bool is required")
     }
 
-    /// Text or bytes, which older encoders do not tell apart.
+    /// Reads a string or binary item. Older encoders do not distinguish them.
     pub(super) fn blob(&mut self, required: &'static str) -> Result<&'b [u8], Failure> {
-        let length = match self.marker()? {
-            marker @ 0xa0..=0xbf => usize::from(marker & 0x1f),
-            0xc4 | 0xd9 => self.length(1)?,
-            0xc5 | 0xda => self.length(2)?,
-            0xc6 | 0xdb => self.length(4)?,
-            _ => return Err(Failure::new(required)),
+        let length = match self.peek()? {
+            Marker::Bin8 | Marker::Bin16 | Marker::Bin32 => decode::read_bin_len(&mut self.bytes),
+            _ => decode::read_str_len(&mut self.bytes),
         };
-        self.take(length)
+        self.take(checked(length, required)?)
     }
 
     pub(super) fn text(&mut self, required: &'static str) -> Result<&'b str, Failure> {
-        std::str::from_utf8(self.blob(required)?).map_err(|_| Failure::new("text is not UTF-8"))
+        std::str::from_utf8(self.blob(required)?).map_err(|_| Failure::new("the string is not valid UTF-8"))
     }
 
     pub(super) fn numeral(&mut self) -> Result<Numeral<'b>, Failure> {
+        use Marker::{F32, F64, FixNeg, FixPos, I8, I16, I32, I64, U8, U16, U32, U64};
         let numeral = match self.peek()? {
-            marker @ (0x00..=0x7f | 0xe0..=0xff) => {
-                self.marker()?;
-                Numeral::Signed(i64::from(marker.cast_signed()))
-            }
-            0xca => Numeral::Double(f64::from(f32::from_be_bytes(self.after_marker()?))),
-            0xcb => Numeral::Double(f64::from_be_bytes(self.after_marker()?)),
-            0xcc => Numeral::Unsigned(u8::from_be_bytes(self.after_marker()?).into()),
-            0xcd => Numeral::Unsigned(u16::from_be_bytes(self.after_marker()?).into()),
-            0xce => Numeral::Unsigned(u32::from_be_bytes(self.after_marker()?).into()),
-            0xcf => Numeral::Unsigned(u64::from_be_bytes(self.after_marker()?)),
-            0xd0 => Numeral::Signed(i8::from_be_bytes(self.after_marker()?).into()),
-            0xd1 => Numeral::Signed(i16::from_be_bytes(self.after_marker()?).into()),
-            0xd2 => Numeral::Signed(i32::from_be_bytes(self.after_marker()?).into()),
-            0xd3 => Numeral::Signed(i64::from_be_bytes(self.after_marker()?)),
-            _ => Numeral::Text(self.text("a number is required")?),
+            F32 => decode::read_f32(&mut self.bytes).ok().map(f64::from).map(Numeral::Double),
+            F64 => decode::read_f64(&mut self.bytes).ok().map(Numeral::Double),
+            U8 | U16 | U32 | U64 => decode::read_int(&mut self.bytes).ok().map(Numeral::Unsigned),
+            FixPos(_) | FixNeg(_) | I8 | I16 | I32 | I64 => decode::read_int(&mut self.bytes).ok().map(Numeral::Signed),
+            _ => return self.text("a number is required").map(Numeral::Text),
         };
-        Ok(numeral)
+        numeral.ok_or_else(truncated)
     }
 
-    fn after_marker<const N: usize>(&mut self) -> Result<[u8; N], Failure> {
-        self.marker()?;
-        self.array()
-    }
-
-    /// The length of an array whose items follow. No more items than bytes are left can be claimed.
+    /// Reads an array header. Each item needs at least one byte of the remaining input.
     pub(super) fn array_length(&mut self, required: &'static str) -> Result<usize, Failure> {
-        let length = match self.marker()? {
-            marker @ 0x90..=0x9f => usize::from(marker & 0x0f),
-            0xdc => self.length(2)?,
-            0xdd => self.length(4)?,
-            _ => return Err(Failure::new(required)),
-        };
-        if length > self.bytes.len() { Err(ended()) } else { Ok(length) }
+        let length = checked(decode::read_array_len(&mut self.bytes), required)? as usize;
+        if length > self.bytes.len() { Err(truncated()) } else { Ok(length) }
     }
 
-    /// The length of a map whose entries follow, each of two bytes at least.
+    /// Reads a map header. Each entry needs at least two bytes of the remaining input.
     pub(super) fn map_length(&mut self, required: &'static str) -> Result<usize, Failure> {
-        let length = match self.marker()? {
-            marker @ 0x80..=0x8f => usize::from(marker & 0x0f),
-            0xde => self.length(2)?,
-            0xdf => self.length(4)?,
-            _ => return Err(Failure::new(required)),
-        };
-        if length > self.bytes.len() / 2 { Err(ended()) } else { Ok(length) }
+        let length = checked(decode::read_map_len(&mut self.bytes), required)? as usize;
+        if length > self.bytes.len() / 2 { Err(truncated()) } else { Ok(length) }
     }
 
     /// Skips one item of any type, with everything inside it.
     pub(super) fn skip(&mut self) -> Result<(), Failure> {
+        use Marker::{Bin8, Bin16, Bin32, FixStr, Str8, Str16, Str32};
         const REQUIRED: &str = "a value is required";
         let mut pending = 1_usize;
         while pending > 0 {
             let children = match self.peek()? {
-                0x80..=0x8f | 0xde | 0xdf => 2 * self.map_length(REQUIRED)?,
-                0x90..=0x9f | 0xdc | 0xdd => self.array_length(REQUIRED)?,
-                0xc0 | 0xc2 | 0xc3 => self.marker().map(|_| 0)?,
-                0xa0..=0xbf | 0xc4..=0xc6 | 0xd9..=0xdb => self.blob(REQUIRED).map(|_| 0)?,
-                0xc7..=0xc9 | 0xd4..=0xd8 => self.extension().map(|_| 0)?,
+                Marker::FixMap(_) | Marker::Map16 | Marker::Map32 => 2 * self.map_length(REQUIRED)?,
+                Marker::FixArray(_) | Marker::Array16 | Marker::Array32 => self.array_length(REQUIRED)?,
+                Marker::Null | Marker::False | Marker::True => self.take(1).map(|_| 0)?,
+                FixStr(_) | Str8 | Str16 | Str32 | Bin8 | Bin16 | Bin32 => self.blob(REQUIRED).map(|_| 0)?,
+                _ if self.extension()?.is_some() => 0,
                 _ => self.numeral().map(|_| 0)?,
             };
             pending = (pending - 1).saturating_add(children);
@@ -161,20 +119,13 @@ impl<'b> Reader<'b> {
         Ok(())
     }
 
-    /// The next item if it is an extension value.
+    /// Consumes the next item if it is an extension value.
     pub(super) fn extension(&mut self) -> Result<Option<Extension<'b>>, Failure> {
-        let marker = self.peek()?;
-        if !matches!(marker, 0xc7..=0xc9 | 0xd4..=0xd8) {
+        use Marker::{Ext8, Ext16, Ext32, FixExt1, FixExt2, FixExt4, FixExt8, FixExt16};
+        if !matches!(self.peek()?, FixExt1 | FixExt2 | FixExt4 | FixExt8 | FixExt16 | Ext8 | Ext16 | Ext32) {
             return Ok(None);
         }
-        self.marker()?;
-        let length = match marker {
-            0xc7 => self.length(1)?,
-            0xc8 => self.length(2)?,
-            0xc9 => self.length(4)?,
-            _ => 1 << (marker - 0xd4),
-        };
-        let code = self.marker()?.cast_signed();
-        Ok(Some(Extension { code, body: self.take(length)? }))
+        let header = decode::read_ext_meta(&mut self.bytes).map_err(|_| truncated())?;
+        Ok(Some(Extension { code: header.typeid, body: self.take(header.size)? }))
     }
 }

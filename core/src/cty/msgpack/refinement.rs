@@ -1,4 +1,4 @@
-//! Unknown values: extension values, with what is known of them in the body.
+//! Encodes unknown values as extensions, with refinements in the body.
 
 use super::decode::number;
 use super::read::{Extension, Reader};
@@ -9,7 +9,7 @@ use crate::cty::{Number, Refinement, Type, Value};
 use crate::limits::{MAX_REFINEMENT_BYTES, MAX_REFINEMENT_PREFIX_BYTES};
 
 /// The code of an extension that holds refinements; an unknown without any has code 0.
-const REFINED: u8 = 12;
+const REFINED: i8 = 12;
 
 /// The keys of the map in a refined unknown.
 mod key {
@@ -21,13 +21,13 @@ mod key {
     pub(super) const LENGTH_MAX: u64 = 6;
 }
 
-/// Reads an unknown value. Keys of later versions are skipped, which only loses knowledge.
+/// Reads an unknown value. Unrecognized keys are ignored, which only makes the refinement less precise.
 pub(super) fn decode(extension: &Extension<'_>, ty: &Type) -> Result<Value, Failure> {
     if extension.body.len() <= 1 {
         return Ok(Value::unknown(ty.clone()));
     }
-    if extension.code.cast_unsigned() != REFINED {
-        return Err(Failure::new(format!("no value has the extension code {}", extension.code)));
+    if extension.code != REFINED {
+        return Err(Failure::new(format!("unsupported MessagePack extension code {}", extension.code)));
     }
     if extension.body.len() > MAX_REFINEMENT_BYTES {
         return Err(Failure::new(format!("the refinement of an unknown value exceeds {MAX_REFINEMENT_BYTES} bytes")));
@@ -46,9 +46,9 @@ pub(super) fn decode(extension: &Extension<'_>, ty: &Type) -> Result<Value, Fail
             key::NUMBER_MAX if *ty == Type::Number => refinement.number_max = Some(bound(&mut reader)?),
             key::LENGTH_MIN if ty.is_collection() => refinement.length_min = Some(integer(&mut reader)?),
             key::LENGTH_MAX if ty.is_collection() => refinement.length_max = Some(integer(&mut reader)?),
-            // An unknown of no type has no refinements, and what a later version knows is no business of ours.
+            // Ignore refinements of untyped values and keys from later versions.
             key::STRING_PREFIX..=key::LENGTH_MAX if *ty != Type::Dynamic => {
-                return Err(Failure::new(format!("a refinement that {ty} cannot have")));
+                return Err(Failure::new(format!("invalid refinement for an unknown value of type {ty}")));
             }
             _ => return Ok(Value::unknown_refined(ty.clone(), refinement)),
         }
@@ -68,7 +68,7 @@ fn invalid(_: Failure) -> Failure {
 }
 
 fn contradiction() -> Failure {
-    Failure::new("the refinement of an unknown value contradicts itself")
+    Failure::new("the unknown value has conflicting refinements")
 }
 
 fn integer(reader: &mut Reader<'_>) -> Result<u64, Failure> {
@@ -114,17 +114,17 @@ pub(super) fn encode(refinement: Option<&Refinement>, out: &mut Writer) {
             body.unsigned(bound);
         }
     }
-    // A body beyond the bound, which only bounds of thousands of digits reach, would be refused: say less instead.
-    if entries == 0 || body.bytes.len() >= MAX_REFINEMENT_BYTES {
+    // Decoders reject an oversized body, so drop the refinement. Only bounds with thousands of digits get here.
+    if entries == 0 || body.bytes.as_slice().len() >= MAX_REFINEMENT_BYTES {
         return out.extension(0, &[0]);
     }
     let mut whole = Writer::default();
     whole.map_length(entries);
-    whole.bytes.append(&mut body.bytes);
-    out.extension(REFINED, &whole.bytes);
+    whole.bytes.as_mut_vec().extend_from_slice(body.bytes.as_slice());
+    out.extension(REFINED, whole.bytes.as_slice());
 }
 
-/// The beginning of a prefix that is short enough. The last character goes too, since what follows might combine with it.
+/// Truncates a long prefix. Also drops the last character, which could combine with the next one.
 fn shorten(prefix: &str) -> &str {
     if prefix.len() <= MAX_REFINEMENT_PREFIX_BYTES {
         return prefix;

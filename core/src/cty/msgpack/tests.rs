@@ -3,14 +3,14 @@ use crate::cty::{Number, Refinement, ValueKind, type_json};
 use crate::limits::MAX_DEPTH;
 
 fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(bytes)
 }
 
 fn unhex(text: &str) -> Vec<u8> {
-    (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
+    hex::decode(text).unwrap()
 }
 
-/// The value has exactly this form, and the form is read as the value.
+/// Checks that the value encodes to exactly these bytes and decodes back.
 fn check(value: &Value, ty: &Type, expected: &str) {
     assert_eq!(hex(&encode(value, ty).unwrap()), expected, "{value:?}");
     assert_eq!(decode(&unhex(expected), ty).unwrap(), *value, "{expected}");
@@ -35,8 +35,8 @@ fn numbers_take_their_shortest_exact_form() {
     check(&number("1e-7"), &Type::Number, "a9302e30303030303031");
 }
 
-/// go-cty sends what is exactly a double as a double, and prints and compares that by its shortest decimal. A text would keep
-/// the digits, but core's own copy of the plan has the double, and what is planned again for the apply must equal that.
+/// go-cty sends exact doubles as doubles and compares them by their shortest decimal. A string would preserve the
+/// digits, but the apply-time plan must equal Terraform's copy, which has the double.
 #[test]
 fn a_double_that_is_printed_shorter_is_what_is_printed() {
     for (exact, bytes, printed) in [
@@ -102,7 +102,7 @@ fn refinements_that_cannot_hold_are_refused() {
     ] {
         assert!(decode(&unhex(bytes), &ty).is_err(), "{bytes}");
     }
-    assert_eq!(refused("c7030d8101c2", &Type::String), "no value has the extension code 13");
+    assert_eq!(refused("c7030d8101c2", &Type::String), "unsupported MessagePack extension code 13");
 }
 
 #[test]
@@ -181,9 +181,9 @@ fn claims_beyond_the_data_are_refused_before_allocation() {
         ("92", Type::Dynamic),
         ("", Type::Bool),
     ] {
-        assert_eq!(refused(bytes, &ty), "the data ends early", "{bytes}");
+        assert_eq!(refused(bytes, &ty), "unexpected end of data", "{bytes}");
     }
-    assert_eq!(refused("c3c3", &Type::Bool), "extra data after the value");
+    assert_eq!(refused("c3c3", &Type::Bool), "unexpected trailing data after the value");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! R9 and R11: whether a later answer keeps what the plan promised. Terraform core: `objchange.AssertObjectCompatible`.
+//! Checks that later responses are consistent with the plan, like Terraform's `objchange.AssertObjectCompatible`.
 
 use super::{Found, Rule, Violation};
 use crate::cty::{PathStep, Refinement, Type, Value, ValueKind};
@@ -8,8 +8,8 @@ use crate::planning::conformance::type_conforms;
 use crate::planning::sensitive::{is_sensitive, mark_sensitive};
 use crate::schema::{Block, NestedBlock, Nesting};
 
-/// R11: checks the state after apply against the planned one. Known parts are as planned, unknown ones are filled within
-/// their type and refinements. Not for deletions, and core leaves it out when the answer has errors of its own.
+/// Checks the new state against the plan. Known values must match, and unknown values must satisfy their type and
+/// refinements. Terraform skips this check for deletes and for responses with errors.
 #[must_use]
 pub fn apply_result(block: &Block, planned: &Value, actual: &Value) -> Vec<Violation> {
     let mut found = Compatibility { rule: Rule::AppliedAsPlanned, found: Found::default() };
@@ -17,8 +17,8 @@ pub fn apply_result(block: &Block, planned: &Value, actual: &Value) -> Vec<Viola
     found.found.violations
 }
 
-/// R9: checks the plan made at apply time, when more is known, against the one that the user has seen. The action must be
-/// the same, but that an update may turn out to be none; known values stay, unknown ones may become known.
+/// Checks the apply-time plan against the original. The action must match, except that an update may become a no-op.
+/// Known values must not change, and unknown values may become known.
 #[must_use]
 pub fn final_plan(block: &Block, first: (Action, &Value), last: (Action, &Value)) -> Vec<Violation> {
     let mut found = Compatibility { rule: Rule::FinalPlan, found: Found::default() };
@@ -45,7 +45,7 @@ impl Compatibility {
         self.found.path.pop();
     }
 
-    /// What `check` finds, taken out again.
+    /// Runs `check` and returns its violations without recording them.
     fn apart(&mut self, check: impl FnOnce(&mut Self)) -> Vec<Violation> {
         let before = self.found.violations.len();
         check(self);
@@ -124,7 +124,7 @@ impl Compatibility {
         }
     }
 
-    /// Map blocks whose content has dynamic attributes, which makes objects of them.
+    /// Checks map blocks with dynamic attributes, which are represented as objects.
     fn keyed_blocks(&mut self, nested: &NestedBlock, planned: &Value, actual: &Value) {
         for (step, planned) in elements(planned) {
             match actual.step(&step).cloned() {
@@ -191,8 +191,7 @@ impl Compatibility {
         }
     }
 
-    /// Elements of sets cannot be told apart by name, so each only needs a counterpart that it may have become or come
-    /// from.
+    /// Set elements have no keys, so each only needs a compatible counterpart.
     fn set(
         &mut self,
         planned: &Value,
@@ -221,7 +220,7 @@ impl Compatibility {
             self.add(format!("planned set element {:?} does not correlate with any element in actual", hide(element)));
         }
         if self.found.violations.len() > before {
-            // The other side would only say the same again.
+            // The reverse check would report the same mismatch.
             return;
         }
         for (element, _) in actual.iter().zip(actual_paired).filter(|(_, paired)| !paired) {
@@ -242,7 +241,7 @@ fn shown_step(step: &PathStep) -> String {
     }
 }
 
-/// Whether a value can be what a refinement said about it. An unknown value can.
+/// Whether a value can satisfy a refinement. An unknown value always can.
 fn may_hold(refinement: &Refinement, actual: &Value) -> bool {
     if !actual.is_known() {
         return true;

@@ -1,13 +1,12 @@
-//! The rules that Terraform core holds a provider's answers to. Each function looks at one kind of answer and returns
-//! what is wrong with it; an empty list means that core would accept it.
+//! Terraform Core's rules for provider responses. Each function returns the violations in one kind of response. An
+//! empty list means that Terraform would accept it.
 //!
-//! The numbers R1 to R19 are this project's; each rule names where in Terraform core it comes from. R8 (plan a
-//! replacement a second time, from nothing) and R12 (what is kept of a failed apply) tell the host what to do rather than
-//! what an answer must be. R18 and R19 are about several answers, or a stream of them. So these four have no function
-//! here: see the framework's `host`.
+//! The codes R1 to R19 are specific to denobridge. Four have no function here and are implemented by the framework's
+//! `host`: R8 (plan a replacement again as a create) and R12 (keep the state of a failed apply) describe host
+//! behaviour, and [`Rule::Validation`] and [`Rule::Protocol`] span several responses.
 //!
-//! Core tolerates violations of R3, R4, R5 and R11 by providers that say they use the old SDK
-//! (`legacy_type_system`); that is for the caller to decide.
+//! Terraform tolerates violations of R3, R4, R5 and R11 from providers that set `legacy_type_system`. The caller
+//! decides whether to do the same.
 
 mod apply;
 mod plan;
@@ -23,48 +22,48 @@ pub use results::{
     object_conforms, read_result, upgraded_state, value_conforms, write_only_null,
 };
 
-/// A rule that an answer can break.
+/// A rule that a response can violate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Rule {
-    /// R1: a returned object is of its schema's type.
+    /// R1: a returned object matches its schema's type.
     Conformance,
-    /// R2: something is planned exactly where the configuration wants something; a destroy plan is null.
+    /// R2: the plan is null exactly when the configuration is null.
     PlanExistence,
-    /// R3: an attribute is planned as configured or as it was, unless it is the provider's to compute.
+    /// R3: a planned attribute equals its configured or prior value, unless the provider computes it.
     PlanAttribute,
     /// R4: nested attributes are planned in the configured number and under the configured keys.
     PlanNestedAttribute,
     /// R5: nested blocks are planned in the configured number and under the configured keys, and never null or unknown.
     PlanBlock,
-    /// R6: write-only attributes are null in every answer.
+    /// R6: write-only attributes are null in every response.
     WriteOnly,
     /// R7: a path that requires replacement exists.
     RequiresReplacePath,
-    /// R9: planning again at apply time, with more known, says the same.
+    /// R9: the apply-time plan is consistent with the original plan.
     FinalPlan,
-    /// R10: after apply everything is known, and something is there exactly if it was not deleted.
+    /// R10: the state after apply is fully known, and is null only after a delete.
     KnownAfterApply,
-    /// R11: what was planned is what apply returns.
+    /// R11: the state after apply matches the plan.
     AppliedAsPlanned,
-    /// R13: what a read returns is known.
+    /// R13: the state from a read is fully known.
     ReadResult,
     /// R13: an import finds an object that can be read.
     Import,
     /// R14: upgraded state is known and of the current schema.
     Upgrade,
-    /// R15: the result of a data source is there and known.
+    /// R15: a data source result is non-null and fully known.
     DataSource,
-    /// R15: the result of an ephemeral resource is what its configuration says.
+    /// R15: an ephemeral resource result matches its configuration.
     Ephemeral,
     /// R16: an identity is of its schema's type, and known once the object exists.
     Identity,
-    /// R17: a provider puts off an answer only if it was told that it may.
+    /// R17: a provider defers only if the client allows it.
     Deferral,
-    /// R18: the same configuration is judged the same each time: it is validated in several walks of one run.
+    /// R18: validation is deterministic. Terraform validates a configuration several times per run.
     Validation,
-    /// R19: an answer has the parts that its procedure demands: a function's result or its error, and the same for the
-    /// same arguments; one end of an action, with nothing after it; no more objects than asked for, each with its
-    /// identity; a state in adjoining chunks of the size that was agreed on.
+    /// R19: a response is well-formed. A function returns a deterministic result or an error. An action ends with one
+    /// completion event. List results have identities and respect the limit. State chunks are contiguous and have the
+    /// negotiated size.
     Protocol,
 }
 
@@ -93,7 +92,7 @@ impl Rule {
         }
     }
 
-    /// What Terraform calls it when the rule is broken.
+    /// The diagnostic summary for a violation.
     #[must_use]
     pub fn summary(self) -> &'static str {
         match self {
@@ -112,21 +111,21 @@ impl Rule {
             Self::Import => "Provider produced invalid import result",
             Self::Ephemeral => "Provider produced invalid ephemeral resource instance",
             Self::Identity => "Provider produced invalid identity",
-            Self::Deferral => "Provider deferred changes when that was not allowed",
-            Self::Validation => "Provider validated inconsistently",
-            Self::Protocol => "Provider produced an answer that the protocol does not allow",
+            Self::Deferral => "Provider returned an unexpected deferral",
+            Self::Validation => "Provider produced inconsistent validation results",
+            Self::Protocol => "Provider returned an invalid response",
         }
     }
 }
 
-/// One thing that is wrong with an answer.
+/// A rule violation in a response.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Violation {
-    /// The rule that is broken.
+    /// The violated rule.
     pub rule: Rule,
-    /// Where; root for the whole object.
+    /// The affected attribute. Empty for the whole resource.
     pub path: Path,
-    /// What is wrong there. Never shows a sensitive value.
+    /// The error message. Never includes a sensitive value.
     pub message: String,
 }
 
@@ -137,13 +136,11 @@ impl Violation {
         Self { rule, path, message: message.into() }
     }
 
-    /// The violation as an error about `subject`, a resource in the user's words.
+    /// Converts the violation to an error for the resource address `subject`.
     #[must_use]
     pub fn to_diagnostic(&self, subject: &str) -> Diagnostic {
-        let detail = format!(
-            "{subject}: {self}.\n\nThis is a mistake in the provider (rule {}), not in the configuration.",
-            self.rule.code()
-        );
+        let detail =
+            format!("{subject}: {self}.\n\nThis is a bug in the provider. Report it to the provider developers.");
         Diagnostic::error(self.rule.summary(), detail).at(self.path.clone())
     }
 }
@@ -154,7 +151,7 @@ impl std::fmt::Display for Violation {
     }
 }
 
-/// Violations found on the way through a value.
+/// Collects violations while traversing a value.
 #[derive(Default)]
 struct Found {
     path: Path,

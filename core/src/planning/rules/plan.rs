@@ -1,4 +1,4 @@
-//! R2 to R6: whether a plan is one that the configuration allows. Terraform core: `objchange.AssertPlanValid`.
+//! Checks that a plan is valid for its configuration, like Terraform's `objchange.AssertPlanValid`.
 
 use std::sync::Arc;
 
@@ -11,11 +11,10 @@ use crate::schema::{Attribute, AttributeType, Block, NestedBlock, NestedObject, 
 const BLOCK_UNKNOWN: &str =
     "element representing nested block must not be unknown itself; set nested attribute values to unknown instead";
 
-/// Checks the planned state of `block` against prior state and configuration.
+/// Checks the planned state of `block` against the prior state and configuration.
 ///
-/// A provider may plan something else than what is configured only for computed attributes that the configuration leaves
-/// out, or by repeating the prior value, which says "what you wrote means what is there". `config` is what was sent,
-/// so computed blocks that it leaves out are null ([`crate::planning::unset_computed_blocks`]).
+/// The plan may differ from the configuration only for omitted computed attributes, or by repeating a prior value that
+/// is semantically equal. Pass `config` as it was sent, after [`crate::planning::unset_computed_blocks`].
 #[must_use]
 pub fn plan_result(block: &Block, prior: &Value, config: &Value, planned: &Value) -> Vec<Violation> {
     let mut found = Found::default();
@@ -36,7 +35,7 @@ impl Found {
         }
     }
 
-    /// R2, and whether there is anything further to check.
+    /// Checks that both values are null or both are non-null. Returns whether to continue.
     fn planned_existence(&mut self, rule: Rule, config: &Value, planned: &Value) -> bool {
         match (config.is_null(), planned.is_null()) {
             (false, true) => self.add(rule, "planned for absence but config wants existence"),
@@ -91,7 +90,7 @@ impl Found {
         self.add(Rule::PlanAttribute, message);
     }
 
-    /// R4.
+    /// Checks [`Rule::PlanNestedAttribute`].
     fn planned_nested_attribute(&mut self, nested: &NestedObject, prior: &Value, config: &Value, planned: &Value) {
         const RULE: Rule = Rule::PlanNestedAttribute;
         if !self.planned_existence(RULE, config, planned) {
@@ -122,8 +121,8 @@ impl Found {
                     }
                 }
             }
-            // Elements of sets have no name by which to tell which belong together: only their number can be checked,
-            // and that only as far as unknown ones may not turn out to be equal.
+            // Set elements cannot be correlated, so check only their count, allowing for unknown elements that may
+            // merge.
             Nesting::Set => {
                 let (least, most) = possible_lengths(planned);
                 let (config_least, config_most) = possible_lengths(config);
@@ -161,7 +160,7 @@ impl Found {
         self.violations.len() == before
     }
 
-    /// R5.
+    /// Checks [`Rule::PlanBlock`].
     fn planned_nested_block(&mut self, nested: &NestedBlock, prior: &Value, config: &Value, planned: &Value) {
         const RULE: Rule = Rule::PlanBlock;
         if planned.is_null() && nested.nesting != Nesting::Single {
@@ -207,7 +206,7 @@ impl Found {
 }
 
 fn shown_blocks(nested: &NestedBlock, value: &Value) -> String {
-    // A block of just this nested block lets the schema's marks do the hiding.
+    // Wrap the nested block so that its sensitive attributes can be marked.
     let whole = Block { blocks: vec![nested.clone()], ..Block::default() };
     let marked = mark_sensitive(&whole, &Value::object([(Arc::clone(&nested.name), value.clone())]));
     marked.attribute(&nested.name).map_or_else(String::new, |value| format!("{value:?}"))
@@ -227,13 +226,13 @@ fn length(value: &Value) -> usize {
     value.children().count()
 }
 
-/// How few and how many elements a known set can turn out to have: unknown ones may become equal to others.
+/// The minimum and maximum final length of a set, whose unknown elements may merge.
 fn possible_lengths(set: &Value) -> (usize, usize) {
     let most = length(set);
     if set.is_wholly_known() { (most, most) } else { (most.min(1), most) }
 }
 
-/// The element at the same place in another value: null where there is none, unknown where all is unknown.
+/// The corresponding element of another value: null if missing, unknown if that value is unknown.
 fn counterpart(other: &Value, step: &PathStep) -> Value {
     let found = match (step, other.kind()) {
         (_, ValueKind::Unknown(..)) => return Value::unknown(crate::cty::Type::Dynamic),

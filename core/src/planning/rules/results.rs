@@ -1,4 +1,4 @@
-//! The rules that look at one answer by itself, or beside its configuration.
+//! Rules that check a single response.
 
 use super::plan::plan_result;
 use super::{Found, Rule, Violation};
@@ -10,15 +10,14 @@ use crate::planning::{Action, compare};
 use crate::provider::{Deferred, ImportedResource};
 use crate::schema::{Block, IdentitySchema};
 
-/// R1: checks that an object is of its schema's type, with every attribute there. Null is of every type. Decoding has
-/// already told this of values that crossed a wire; values that never left the process are held to it here.
+/// Checks that an object has its schema's type and all its attributes. Null always conforms. This covers in-process
+/// values, which no decoder has checked.
 #[must_use]
 pub fn object_conforms(block: &Block, object: &Value) -> Vec<Violation> {
     mismatches(Rule::Conformance, block_mismatches(block, object))
 }
 
-/// R1 for what is not an object of a schema, such as the result of a function: checks that a value is of a type. Null is of
-/// every type.
+/// Checks that a value, such as a function result, has type `ty`. Null always conforms.
 #[must_use]
 pub fn value_conforms(ty: &Type, value: &Value) -> Vec<Violation> {
     mismatches(Rule::Conformance, type_mismatches(value, ty))
@@ -28,19 +27,18 @@ fn mismatches(rule: Rule, mismatches: Vec<Mismatch>) -> Vec<Violation> {
     mismatches.into_iter().map(|mismatch| Violation::new(rule, mismatch.path, mismatch.message)).collect()
 }
 
-/// R6: checks that write-only attributes are null. Terraform core: `ephemeral.ValidateWriteOnlyAttributes`.
+/// Checks that write-only attributes are null, like Terraform's `ephemeral.ValidateWriteOnlyAttributes`.
 #[must_use]
 pub fn write_only_null(block: &Block, object: &Value) -> Vec<Violation> {
     write_only_paths(block, object)
         .into_iter()
         .filter(|path| compare::apply_path(object, path).is_some_and(|value| !value.is_null()))
-        .map(|path| Violation::new(Rule::WriteOnly, path, "write-only attributes must be null in everything returned"))
+        .map(|path| Violation::new(Rule::WriteOnly, path, "write-only attributes must be null in every response"))
         .collect()
 }
 
-/// R10: checks that everything is known after apply, and that there is an object unless it was deleted. Terraform core:
-/// `NodeAbstractResourceInstance.apply`. What is wrongly unknown is stored as null
-/// ([`crate::planning::unknowns_as_null`]).
+/// Checks that the new state is fully known, and null only after a delete, like Terraform's
+/// `NodeAbstractResourceInstance.apply`. Store invalid state with [`crate::planning::unknowns_as_null`].
 #[must_use]
 pub fn known_after_apply(action: Action, actual: &Value) -> Vec<Violation> {
     let mut violations = unknowns(
@@ -51,7 +49,7 @@ pub fn known_after_apply(action: Action, actual: &Value) -> Vec<Violation> {
     let message = match (action, actual.is_null()) {
         (Action::Delete, false) => "after a delete, the provider returned a non-null object",
         (Action::Create | Action::Update | Action::Replace, true) => {
-            "the provider returned a null object although nothing was to be deleted"
+            "the provider returned a null object after a create or update"
         }
         _ => return violations,
     };
@@ -63,21 +61,20 @@ fn unknowns(rule: Rule, value: &Value, message: &str) -> Vec<Violation> {
     unknown_paths(value).into_iter().map(|path| Violation::new(rule, path, message)).collect()
 }
 
-/// R13 (with R1 and R6): checks what a read returned. Null is fine: the object is gone. Terraform core:
-/// `NodeAbstractResourceInstance.refresh`.
+/// Checks a read result, like Terraform's `NodeAbstractResourceInstance.refresh`. It must conform, be fully known and
+/// have no write-only values. Null means that the object no longer exists.
 #[must_use]
 pub fn read_result(block: &Block, state: &Value) -> Vec<Violation> {
     stored(Rule::ReadResult, "the returned state contains an unknown value", block, state)
 }
 
-/// R14 (with R1 and R6): checks upgraded state. Terraform core: `upgradeResourceState`.
+/// Checks upgraded state as for [`read_result`], like Terraform's `upgradeResourceState`.
 #[must_use]
 pub fn upgraded_state(block: &Block, state: &Value) -> Vec<Violation> {
     stored(Rule::Upgrade, "the upgraded state contains an unknown value", block, state)
 }
 
-/// R14 (with R1 and R6): checks the state that a resource took over from another type, which there must be. Terraform core:
-/// `crossTypeMover`.
+/// Checks moved state as for [`read_result`] and rejects null, like Terraform's `crossTypeMover`.
 #[must_use]
 pub fn moved_state(block: &Block, state: &Value) -> Vec<Violation> {
     if state.is_null() {
@@ -93,9 +90,9 @@ fn stored(rule: Rule, unknown: &str, block: &Block, state: &Value) -> Vec<Violat
     violations
 }
 
-/// R13: checks what an import found, of which there must be one object of a named type; `state` is its decoded value.
-/// Objects beside the first are allowed by `terraform import` but not by import blocks, so they are a violation only if
-/// `exactly_one`. Terraform core: `NodePlannableResourceInstance.importState`.
+/// Checks that an import returned an object with a type name, like Terraform's
+/// `NodePlannableResourceInstance.importState`. `state` is its decoded value. Set `exactly_one` for import blocks,
+/// which reject the additional objects that `terraform import` allows.
 #[must_use]
 pub fn imported(
     block: &Block,
@@ -111,7 +108,7 @@ pub fn imported(
         violations.push(broken("the import returned more than one resource"));
     }
     if first.type_name.is_empty() {
-        violations.push(broken("the import did not say of which type the resource is"));
+        violations.push(broken("the import returned a resource without a type name"));
     }
     if by_identity && first.identity.is_none() {
         violations.push(broken("the import by identity returned no identity"));
@@ -124,19 +121,23 @@ pub fn imported(
     violations
 }
 
-/// R15 (with R1): checks the result of a data source. Terraform core: `readDataSource`.
+/// Checks a data source result, like Terraform's `readDataSource`.
 #[must_use]
 pub fn data_result(block: &Block, result: &Value) -> Vec<Violation> {
     if result.is_null() {
         return vec![Violation::new(Rule::DataSource, Path::root(), "the provider returned a null object")];
     }
     let mut violations = object_conforms(block, result);
-    violations.extend(unknowns(Rule::DataSource, result, "the provider returned an unknown value; all must be known"));
+    violations.extend(unknowns(
+        Rule::DataSource,
+        result,
+        "the provider returned an unknown value; all data source values must be known",
+    ));
     violations
 }
 
-/// R15 (with R1): checks the result of an ephemeral resource, which is held to its configuration as the plan of a new
-/// object is. Terraform core: `openEphemeralResourceInstance`.
+/// Checks an ephemeral resource result against its configuration as for a create plan, like Terraform's
+/// `openEphemeralResourceInstance`.
 #[must_use]
 pub fn ephemeral_result(block: &Block, config: &Value, result: &Value) -> Vec<Violation> {
     let mut violations = object_conforms(block, result);
@@ -148,8 +149,8 @@ pub fn ephemeral_result(block: &Block, config: &Value, result: &Value) -> Vec<Vi
     violations
 }
 
-/// R16: checks an identity. Null is always fine. `may_be_unknown` for the plan of a create or a replacement: the object
-/// does not exist yet. Terraform core: `validateIdentity`, `validateIdentityKnown`.
+/// Checks an identity, like Terraform's `validateIdentity` and `validateIdentityKnown`. Null is always valid. Set
+/// `may_be_unknown` when planning a create or replacement.
 #[must_use]
 pub fn identity_result(schema: &IdentitySchema, identity: &Value, may_be_unknown: bool) -> Vec<Violation> {
     let mut violations = mismatches(Rule::Identity, type_mismatches(identity, &schema.implied_type()));
@@ -162,8 +163,7 @@ pub fn identity_result(schema: &IdentitySchema, identity: &Value, may_be_unknown
     violations
 }
 
-/// R16: checks that an object which already had an identity still has it. Terraform core leaves this to the provider SDKs,
-/// whose server refuses such an answer.
+/// Checks that an existing identity is unchanged. Terraform leaves this check to the provider SDKs.
 #[must_use]
 pub fn identity_kept(before: Option<&Value>, after: Option<&Value>) -> Vec<Violation> {
     match (before, after) {
@@ -174,20 +174,21 @@ pub fn identity_kept(before: Option<&Value>, after: Option<&Value>) -> Vec<Viola
     }
 }
 
-/// R17: checks whether the provider was allowed to put off its answer. Terraform core:
-/// `deferring.UnexpectedProviderDeferralDiagnostic`.
+/// Checks that a deferral was allowed, like Terraform's `deferring.UnexpectedProviderDeferralDiagnostic`.
 #[must_use]
 pub fn deferral(allowed: bool, deferred: Option<Deferred>) -> Vec<Violation> {
     let mut found = Found::default();
     if let (false, Some(reason)) = (allowed, deferred) {
         let reason = match reason {
-            Deferred::Unknown => "without a reason",
-            Deferred::ResourceConfigUnknown => "because the resource's configuration is not known yet",
-            Deferred::ProviderConfigUnknown => "because the provider's configuration is not known yet",
-            Deferred::AbsentPrerequisite => "because something that must exist first does not",
+            Deferred::Unknown => "no reason given",
+            Deferred::ResourceConfigUnknown => "the resource configuration is unknown",
+            Deferred::ProviderConfigUnknown => "the provider configuration is unknown",
+            Deferred::AbsentPrerequisite => "a prerequisite does not exist yet",
         };
-        found
-            .add(Rule::Deferral, format!("the provider put off its answer ({reason}), which it was not allowed to do"));
+        found.add(
+            Rule::Deferral,
+            format!("the provider deferred the operation ({reason}), but the client does not allow deferrals"),
+        );
     }
     found.violations
 }

@@ -59,12 +59,12 @@ fn everything_that_is_wrong_is_reported_with_its_place() {
     ]);
     let found = problems(&schema, &written);
     let expected = [
-        r#"path: the argument "path" is required, but it is not set"#,
-        r#"id: "id" is decided by the provider and cannot be set"#,
+        r#"path: the argument "path" is required, but the value is null"#,
+        r#"id: "id" is computed by the provider and cannot be set"#,
         r#"permissions.all: inappropriate value for attribute "all""#,
         r#"permissions.alow: an argument named "alow" is not expected here"#,
         r#"nic[1].port: inappropriate value for attribute "port""#,
-        r#"nic[2].port: the argument "port" is required, but it is not set"#,
+        r#"nic[2].port: the argument "port" is required, but the value is null"#,
         r#"nic: no more than 2 "nic" blocks are allowed, but there are 3"#,
         r#"props: an argument named "props" is not expected here"#,
     ];
@@ -79,7 +79,7 @@ fn everything_that_is_wrong_is_reported_with_its_place() {
 fn required_null_is_missing_and_wrong_shapes_are_named() {
     let schema = block(vec![attribute("path", Type::String, "r")], Vec::new());
     assert_eq!(problems(&schema, &object([("path", none())])).len(), 1);
-    assert_eq!(problems(&schema, &text("x")), ["an object is required, but this is a string"]);
+    assert_eq!(problems(&schema, &text("x")), ["expected an object, found a string"]);
     let blocks = block(Vec::new(), vec![nested_block("x", Nesting::Map, plain_and_computed())]);
     let found = problems(&blocks, &object([("x", text("y"))]));
     assert_eq!(found, [r#"x: inappropriate value for "x": a map is required, not a string"#]);

@@ -1,4 +1,4 @@
-//! Tables of tests for the proposed new state and every rule, and property tests that hold them to each other.
+//! Table and property tests for the proposed new state and the response rules.
 
 mod action;
 mod apply;

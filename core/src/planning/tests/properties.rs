@@ -1,5 +1,4 @@
-//! Whatever the schema, state and configuration: what core proposes is a plan that core accepts, and applying exactly
-//! what was planned is accepted too.
+//! For any schema, state and configuration, the proposed state is a valid plan and a valid apply result.
 
 use proptest::prelude::*;
 

@@ -49,7 +49,7 @@ fn r6_write_only() {
     assert_eq!(shown(&write_only_null(&schema(), &value(text("a"), none()))), [""; 0]);
     let broken = value(text("a"), text("hunter2"));
     let found = shown(&write_only_null(&schema(), &broken));
-    assert_eq!(found, ["R6 key: write-only attributes must be null in everything returned"]);
+    assert_eq!(found, ["R6 key: write-only attributes must be null in every response"]);
     assert_eq!(write_only_nulled(&schema(), &broken), value(text("a"), none()));
     let inside = block(
         vec![nested("n", Nesting::List, "o", vec![attribute("key", Type::String, "ow")])],
@@ -92,7 +92,7 @@ fn r10_known_after_apply() {
     );
     assert_eq!(
         shown(&known_after_apply(Action::Update, &null)),
-        ["R10 the provider returned a null object although nothing was to be deleted"]
+        ["R10 the provider returned a null object after a create or update"]
     );
 }
 
@@ -117,7 +117,7 @@ fn r13_import() {
     assert_eq!(check(&[found("t")], &there, false), [""; 0]);
     assert_eq!(check(&[], &there, false), ["R13 the import returned no resources"]);
     assert_eq!(check(&[found("t"), found("t")], &there, false), ["R13 the import returned more than one resource"]);
-    assert_eq!(check(&[found("")], &there, false), ["R13 the import did not say of which type the resource is"]);
+    assert_eq!(check(&[found("")], &there, false), ["R13 the import returned a resource without a type name"]);
     assert_eq!(check(&[found("t")], &there, true), ["R13 the import by identity returned no identity"]);
     assert_eq!(check(&[found("t")], &Value::null(Type::Dynamic), false), ["R13 the import returned a null resource"]);
 }

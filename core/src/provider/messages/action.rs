@@ -8,12 +8,12 @@ use super::{ClientCapabilities, Deferred};
 use crate::diagnostics::Diagnostics;
 use crate::dynamic_value::DynamicValue;
 
-/// What an action tells while it runs. A stream ends with `Completed`.
+/// An event from a running action. The stream ends with `Completed`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InvokeActionEvent {
-    /// A message for whoever watches.
+    /// A progress message.
     Progress(String),
-    /// The end, with everything that went wrong.
+    /// The final event, with the action's diagnostics.
     Completed(Diagnostics),
 }
 
@@ -29,7 +29,7 @@ pub struct ValidateActionConfigRequest {
 /// Response of `ValidateActionConfig`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ValidateActionConfigResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -40,16 +40,16 @@ pub struct PlanActionRequest {
     pub type_name: Arc<str>,
     /// The configuration.
     pub config: DynamicValue,
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     pub client_capabilities: ClientCapabilities,
 }
 
 /// Response of `PlanAction`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct PlanActionResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
-    /// Set when the provider cannot say yet; only if the asker allowed it.
+    /// The reason for deferring, if any. The client must allow deferral.
     pub deferred: Option<Deferred>,
 }
 
@@ -60,12 +60,12 @@ pub struct InvokeActionRequest {
     pub type_name: Arc<str>,
     /// The configuration.
     pub config: DynamicValue,
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     pub client_capabilities: ClientCapabilities,
 }
 
 /// Response of `InvokeAction`.
 pub struct InvokeActionResponse {
-    /// What the action tells, ending with [`InvokeActionEvent::Completed`].
+    /// The action's events, ending with [`InvokeActionEvent::Completed`].
     pub events: BoxStream<'static, InvokeActionEvent>,
 }

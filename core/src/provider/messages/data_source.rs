@@ -18,7 +18,7 @@ pub struct ValidateDataResourceConfigRequest {
 /// Response of `ValidateDataResourceConfig`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ValidateDataResourceConfigResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -31,7 +31,7 @@ pub struct ReadDataSourceRequest {
     pub config: DynamicValue,
     /// The module's `provider_meta` block.
     pub provider_meta: DynamicValue,
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     pub client_capabilities: ClientCapabilities,
 }
 
@@ -40,8 +40,8 @@ pub struct ReadDataSourceRequest {
 pub struct ReadDataSourceResponse {
     /// The result.
     pub state: DynamicValue,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
-    /// Set when the provider cannot say yet; only if the asker allowed it.
+    /// The reason for deferring, if any. The client must allow deferral.
     pub deferred: Option<Deferred>,
 }

@@ -21,7 +21,7 @@ pub struct ValidateEphemeralResourceConfigRequest {
 /// Response of `ValidateEphemeralResourceConfig`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ValidateEphemeralResourceConfigResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -32,22 +32,22 @@ pub struct OpenEphemeralResourceRequest {
     pub type_name: Arc<str>,
     /// The configuration.
     pub config: DynamicValue,
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     pub client_capabilities: ClientCapabilities,
 }
 
 /// Response of `OpenEphemeralResource`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct OpenEphemeralResourceResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
-    /// When to renew; none: never.
+    /// The next renewal time, if any.
     pub renew_at: Option<SystemTime>,
     /// The result.
     pub result: DynamicValue,
     /// Private data for renew and close.
     pub private: Bytes,
-    /// Set when the provider cannot say yet; only if the asker allowed it.
+    /// The reason for deferring, if any. The client must allow deferral.
     pub deferred: Option<Deferred>,
 }
 
@@ -63,9 +63,9 @@ pub struct RenewEphemeralResourceRequest {
 /// Response of `RenewEphemeralResource`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RenewEphemeralResourceResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
-    /// When to renew; none: never.
+    /// The next renewal time, if any.
     pub renew_at: Option<SystemTime>,
     /// Private data for the next renew and close.
     pub private: Bytes,
@@ -83,6 +83,6 @@ pub struct CloseEphemeralResourceRequest {
 /// Response of `CloseEphemeralResource`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct CloseEphemeralResourceResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }

@@ -7,9 +7,9 @@ use crate::dynamic_value::DynamicValue;
 /// A function's failure.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FunctionError {
-    /// What was wrong.
+    /// The error message.
     pub text: String,
-    /// Which argument, counted from 0.
+    /// The zero-based index of the invalid argument.
     pub argument: Option<i64>,
 }
 
@@ -18,7 +18,7 @@ pub struct FunctionError {
 pub struct CallFunctionRequest {
     /// The function's name.
     pub name: Arc<str>,
-    /// One value per argument, variadic ones apart.
+    /// One value per argument, including each variadic argument.
     pub arguments: Vec<DynamicValue>,
 }
 

@@ -12,11 +12,11 @@ use crate::dynamic_value::DynamicValue;
 pub struct ListResourceEvent {
     /// The object's identity.
     pub identity: DynamicValue,
-    /// What people call it.
+    /// A human-readable name.
     pub display_name: String,
-    /// The whole object, if asked for.
+    /// The full object, if requested.
     pub resource_object: Option<DynamicValue>,
-    /// What there is to say about it.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -27,16 +27,16 @@ pub struct ValidateListResourceConfigRequest {
     pub type_name: Arc<str>,
     /// The configuration.
     pub config: DynamicValue,
-    /// Whether whole objects are wanted; a bool, maybe unknown.
+    /// Whether to return full objects. A boolean that may be unknown.
     pub include_resource_object: DynamicValue,
-    /// How many at most; a number, maybe unknown.
+    /// The maximum number of results. A number that may be unknown.
     pub limit: DynamicValue,
 }
 
 /// Response of `ValidateListResourceConfig`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ValidateListResourceConfigResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -47,14 +47,14 @@ pub struct ListResourceRequest {
     pub type_name: Arc<str>,
     /// The configuration.
     pub config: DynamicValue,
-    /// Whether whole objects are wanted.
+    /// Whether to return full objects.
     pub include_resource_object: bool,
-    /// How many at most.
+    /// The maximum number of results.
     pub limit: i64,
 }
 
 /// Response of `ListResource`.
 pub struct ListResourceResponse {
-    /// What was found, as it is found.
+    /// The stream of results.
     pub events: BoxStream<'static, ListResourceEvent>,
 }

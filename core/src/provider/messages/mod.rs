@@ -1,7 +1,7 @@
-//! Requests and responses of the seam: protocol 6.11 with our own types.
+//! Requests and responses of the `Provider` trait, mirroring Terraform protocol 6.11.
 //!
-//! Where the protocol has a field we use its meaning and, but for words it shortens, its name. `type_name` is always
-//! Terraform's name of the component (`denobridge_resource`).
+//! Fields have the protocol's meanings and names, with abbreviations expanded. `type_name` is always the Terraform type
+//! name, such as `denobridge_resource`.
 
 mod action;
 mod data_source;
@@ -25,10 +25,10 @@ pub use provider::*;
 pub use resource::*;
 pub use state_store::*;
 
-/// What the asker can do.
+/// The protocol features that the client supports.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClientCapabilities {
-    /// The provider may answer that it cannot yet say ([`Deferred`]).
+    /// The provider may defer operations ([`Deferred`]).
     pub deferral_allowed: bool,
     /// Write-only attributes may be in schemas.
     pub write_only_attributes_allowed: bool,
@@ -38,20 +38,20 @@ pub struct ClientCapabilities {
     pub computed_blocks_allowed: bool,
 }
 
-/// What the provider can do.
+/// The protocol features that the provider supports.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ServerCapabilities {
-    /// Wants to plan deletions too.
+    /// The provider expects plan requests for deletes.
     pub plan_destroy: bool,
-    /// Works although the schema was not asked for first.
+    /// The provider works without a prior `GetProviderSchema` call.
     pub get_provider_schema_optional: bool,
-    /// Can take over the state of other resource types.
+    /// The provider can move state between resource types.
     pub move_resource_state: bool,
-    /// Can write configuration for existing objects.
+    /// The provider can generate configuration for existing objects.
     pub generate_resource_config: bool,
 }
 
-/// Why a provider cannot say yet.
+/// The reason for a deferral.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Deferred {
     /// No reason given.
@@ -60,15 +60,15 @@ pub enum Deferred {
     ResourceConfigUnknown,
     /// The provider's configuration has unknown values.
     ProviderConfigUnknown,
-    /// Something that must exist first does not.
+    /// A prerequisite does not exist yet.
     AbsentPrerequisite,
 }
 
-/// State as stored, before its schema version is known to be current.
+/// Stored state that may need an upgrade.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RawState {
     /// JSON; empty when the state is in `flatmap`.
     pub json: Bytes,
-    /// The form of Terraform before 0.12.
+    /// The legacy format from before Terraform 0.12.
     pub flatmap: BTreeMap<String, String>,
 }

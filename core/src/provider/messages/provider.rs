@@ -14,9 +14,9 @@ pub struct GetMetadataRequest {}
 /// Response of `GetMetadata`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct GetMetadataResponse {
-    /// What the provider can do.
+    /// The protocol features that the provider supports.
     pub server_capabilities: ServerCapabilities,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
     /// Type names.
     pub data_sources: Vec<Arc<str>>,
@@ -43,9 +43,9 @@ pub struct GetProviderSchemaRequest {}
 pub struct GetProviderSchemaResponse {
     /// The schema.
     pub schema: Arc<ProviderSchema>,
-    /// What the provider can do.
+    /// The protocol features that the provider supports.
     pub server_capabilities: ServerCapabilities,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -59,25 +59,25 @@ pub struct ValidateProviderConfigRequest {
 /// Response of `ValidateProviderConfig`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ValidateProviderConfigResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
 /// Request of `ConfigureProvider`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ConfigureProviderRequest {
-    /// Version of the asker.
+    /// The client's Terraform version.
     pub terraform_version: String,
     /// The configuration.
     pub config: DynamicValue,
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     pub client_capabilities: ClientCapabilities,
 }
 
 /// Response of `ConfigureProvider`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ConfigureProviderResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 

@@ -36,9 +36,9 @@ pub struct UpgradeResourceIdentityRequest {
 /// Response of `UpgradeResourceIdentity`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct UpgradeResourceIdentityResponse {
-    /// The identity in its current form.
+    /// The upgraded identity.
     pub upgraded_identity: DynamicValue,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -49,14 +49,14 @@ pub struct ValidateResourceConfigRequest {
     pub type_name: Arc<str>,
     /// The configuration.
     pub config: DynamicValue,
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     pub client_capabilities: ClientCapabilities,
 }
 
 /// Response of `ValidateResourceConfig`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ValidateResourceConfigResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -74,9 +74,9 @@ pub struct UpgradeResourceStateRequest {
 /// Response of `UpgradeResourceState`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct UpgradeResourceStateResponse {
-    /// The state in its current form.
+    /// The upgraded state.
     pub upgraded_state: DynamicValue,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -85,30 +85,30 @@ pub struct UpgradeResourceStateResponse {
 pub struct ReadResourceRequest {
     /// The component's type name.
     pub type_name: Arc<str>,
-    /// The state as last known.
+    /// The prior state.
     pub current_state: DynamicValue,
     /// The provider's private data; opaque to everyone else.
     pub private: Bytes,
     /// The module's `provider_meta` block.
     pub provider_meta: DynamicValue,
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     pub client_capabilities: ClientCapabilities,
-    /// The identity as last known.
+    /// The prior identity.
     pub current_identity: Option<DynamicValue>,
 }
 
 /// Response of `ReadResource`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ReadResourceResponse {
-    /// The state as found; null: gone.
+    /// The refreshed state, or null if the object no longer exists.
     pub new_state: DynamicValue,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
     /// The provider's private data to keep; empty erases it.
     pub private: Bytes,
-    /// Set when the provider cannot say yet; only if the asker allowed it.
+    /// The reason for deferring, if any. The client must allow deferral.
     pub deferred: Option<Deferred>,
-    /// The identity as found.
+    /// The refreshed identity.
     pub new_identity: Option<DynamicValue>,
 }
 
@@ -117,9 +117,9 @@ pub struct ReadResourceResponse {
 pub struct PlanResourceChangeRequest {
     /// The component's type name.
     pub type_name: Arc<str>,
-    /// The state before; null: create.
+    /// The prior state, or null for a create.
     pub prior_state: DynamicValue,
-    /// Configuration merged into the prior state; null: delete.
+    /// The configuration merged into the prior state, or null for a delete.
     pub proposed_new_state: DynamicValue,
     /// The configuration.
     pub config: DynamicValue,
@@ -127,30 +127,30 @@ pub struct PlanResourceChangeRequest {
     pub prior_private: Bytes,
     /// The module's `provider_meta` block.
     pub provider_meta: DynamicValue,
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     pub client_capabilities: ClientCapabilities,
-    /// The identity before.
+    /// The prior identity.
     pub prior_identity: Option<DynamicValue>,
-    /// Private data of the first plan, in an apply-time plan of an asker that keeps it.
+    /// The original plan's private data, if the client stores it for the apply-time plan.
     pub planned_private: Bytes,
 }
 
 /// Response of `PlanResourceChange`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct PlanResourceChangeResponse {
-    /// The state after, as far as known.
+    /// The planned state, which may contain unknown values.
     pub planned_state: DynamicValue,
-    /// What forces a replacement.
+    /// The attribute paths that force replacement.
     pub requires_replace: Vec<Path>,
     /// Private data for apply.
     pub planned_private: Bytes,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
-    /// The provider cannot keep to the consistency rules (old SDK only).
+    /// Relaxes the consistency rules. Only the legacy SDK sets this.
     pub legacy_type_system: bool,
-    /// Set when the provider cannot say yet; only if the asker allowed it.
+    /// The reason for deferring, if any. The client must allow deferral.
     pub deferred: Option<Deferred>,
-    /// The identity after, as far as known.
+    /// The planned identity, which may contain unknown values.
     pub planned_identity: Option<DynamicValue>,
 }
 
@@ -159,9 +159,9 @@ pub struct PlanResourceChangeResponse {
 pub struct ApplyResourceChangeRequest {
     /// The component's type name.
     pub type_name: Arc<str>,
-    /// The state before; null: create.
+    /// The prior state, or null for a create.
     pub prior_state: DynamicValue,
-    /// The state that was planned; null: delete.
+    /// The planned state, or null for a delete.
     pub planned_state: DynamicValue,
     /// The configuration.
     pub config: DynamicValue,
@@ -176,15 +176,15 @@ pub struct ApplyResourceChangeRequest {
 /// Response of `ApplyResourceChange`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ApplyResourceChangeResponse {
-    /// The state after. With errors: what exists nevertheless.
+    /// The new state, which may be partial if there are errors.
     pub new_state: DynamicValue,
     /// The provider's private data to keep; empty erases it.
     pub private: Bytes,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
-    /// The provider cannot keep to the consistency rules (old SDK only).
+    /// Relaxes the consistency rules. Only the legacy SDK sets this.
     pub legacy_type_system: bool,
-    /// The identity after.
+    /// The new identity.
     pub new_identity: Option<DynamicValue>,
 }
 
@@ -193,22 +193,22 @@ pub struct ApplyResourceChangeResponse {
 pub struct ImportResourceStateRequest {
     /// The component's type name.
     pub type_name: Arc<str>,
-    /// The id the user gave; empty when by identity.
+    /// The import ID. Empty when importing by identity.
     pub id: String,
-    /// What the asker can do.
+    /// The protocol features that the client supports.
     pub client_capabilities: ClientCapabilities,
-    /// The identity the user gave.
+    /// The identity to import.
     pub identity: Option<DynamicValue>,
 }
 
 /// Response of `ImportResourceState`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ImportResourceStateResponse {
-    /// What was found.
+    /// The imported objects.
     pub imported_resources: Vec<ImportedResource>,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
-    /// Set when the provider cannot say yet; only if the asker allowed it.
+    /// The reason for deferring, if any. The client must allow deferral.
     pub deferred: Option<Deferred>,
 }
 
@@ -226,22 +226,22 @@ pub struct GenerateResourceConfigRequest {
 pub struct GenerateResourceConfigResponse {
     /// The configuration.
     pub config: DynamicValue,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
 /// Request of `MoveResourceState`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct MoveResourceStateRequest {
-    /// Where the state comes from.
+    /// The source provider address.
     pub source_provider_address: String,
-    /// Its resource type there.
+    /// The source resource type.
     pub source_type_name: String,
     /// Version of the stored state.
     pub source_schema_version: i64,
     /// The stored state.
     pub source_state: RawState,
-    /// The resource type that takes it over.
+    /// The target resource type.
     pub target_type_name: Arc<str>,
     /// Private data of the source.
     pub source_private: Bytes,
@@ -256,7 +256,7 @@ pub struct MoveResourceStateRequest {
 pub struct MoveResourceStateResponse {
     /// The state in the new type.
     pub target_state: DynamicValue,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
     /// Private data to keep.
     pub target_private: Bytes,

@@ -8,7 +8,7 @@ use futures::stream::BoxStream;
 use crate::diagnostics::Diagnostics;
 use crate::dynamic_value::DynamicValue;
 
-/// Part of a state: its bytes and where they lie in the whole.
+/// A chunk of a state, with its byte range.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StateChunk {
     /// The bytes.
@@ -33,7 +33,7 @@ pub struct ValidateStateStoreConfigRequest {
 /// Response of `ValidateStateStoreConfig`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ValidateStateStoreConfigResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -44,14 +44,14 @@ pub struct ConfigureStateStoreRequest {
     pub type_name: Arc<str>,
     /// The configuration.
     pub config: DynamicValue,
-    /// Chunk size the asker wants, in bytes.
+    /// The requested chunk size in bytes.
     pub chunk_size: i64,
 }
 
 /// Response of `ConfigureStateStore`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ConfigureStateStoreResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
     /// Chunk size the provider will use, in bytes.
     pub chunk_size: i64,
@@ -62,7 +62,7 @@ pub struct ConfigureStateStoreResponse {
 pub struct ReadStateBytesRequest {
     /// The component's type name.
     pub type_name: Arc<str>,
-    /// Which state.
+    /// The state ID.
     pub state_id: String,
 }
 
@@ -76,7 +76,7 @@ pub struct ReadStateBytesResponse {
 pub struct WriteStateBytesRequest {
     /// The component's type name.
     pub type_name: Arc<str>,
-    /// Which state.
+    /// The state ID.
     pub state_id: String,
     /// The state in order.
     pub chunks: BoxStream<'static, StateChunk>,
@@ -85,7 +85,7 @@ pub struct WriteStateBytesRequest {
 /// Response of `WriteStateBytes`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct WriteStateBytesResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -94,18 +94,18 @@ pub struct WriteStateBytesResponse {
 pub struct LockStateRequest {
     /// The component's type name.
     pub type_name: Arc<str>,
-    /// Which state.
+    /// The state ID.
     pub state_id: String,
-    /// What the lock is for.
+    /// The operation that requires the lock.
     pub operation: String,
 }
 
 /// Response of `LockState`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LockStateResponse {
-    /// What unlocks it.
+    /// The lock ID.
     pub lock_id: String,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -114,16 +114,16 @@ pub struct LockStateResponse {
 pub struct UnlockStateRequest {
     /// The component's type name.
     pub type_name: Arc<str>,
-    /// Which state.
+    /// The state ID.
     pub state_id: String,
-    /// What locking returned.
+    /// The lock ID.
     pub lock_id: String,
 }
 
 /// Response of `UnlockState`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct UnlockStateResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -139,7 +139,7 @@ pub struct GetStatesRequest {
 pub struct GetStatesResponse {
     /// All states.
     pub state_ids: Vec<String>,
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
@@ -148,13 +148,13 @@ pub struct GetStatesResponse {
 pub struct DeleteStateRequest {
     /// The component's type name.
     pub type_name: Arc<str>,
-    /// Which state.
+    /// The state ID.
     pub state_id: String,
 }
 
 /// Response of `DeleteState`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DeleteStateResponse {
-    /// What the provider has to say.
+    /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }

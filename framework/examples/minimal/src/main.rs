@@ -1,8 +1,8 @@
-//! The smallest provider worth having: notes, each a file in a directory. A plugin for Terraform and for Pulumi.
+//! A minimal provider for Terraform and Pulumi. It manages notes, which it stores as files in a directory.
 use denobridge_framework::prelude::*;
 use std::{fs, io, path::PathBuf};
 
-/// A note, kept as a file.
+/// A note stored as a file.
 #[derive(Model)]
 struct Note {
     #[tf(computed, keep)]
@@ -14,7 +14,7 @@ struct Note {
 }
 
 fn plain(title: &str) -> Result<(), &'static str> {
-    if title.chars().all(char::is_alphanumeric) { Ok(()) } else { Err("must have only letters and digits") }
+    if title.chars().all(char::is_alphanumeric) { Ok(()) } else { Err("must contain only letters and digits") }
 }
 
 struct Notes(PathBuf);

@@ -1,5 +1,4 @@
-//! The smallest example provider, through its whole life in the embedded host, which holds every answer to Terraform core's
-//! rules.
+//! Tests the minimal provider's lifecycle in the in-process host.
 #![allow(clippy::unwrap_used)]
 
 #[allow(dead_code)] // an example has a main function
@@ -31,7 +30,7 @@ fn note(title: &str, text: Option<&str>) -> Value {
     Value::object([("title", Value::string(title))].into_iter().chain(text))
 }
 
-/// What was done and what is there now.
+/// Returns the applied action and the new state.
 fn changed(step: Step<Option<Converged>>) -> (Action, ResourceState) {
     let Converged { action, state } = step.expect_some();
     (action, state)
@@ -82,7 +81,7 @@ async fn what_fails_says_where_and_why() {
     let report = note_host.validate(&config).await.report;
     let refusal = report.diagnostics.errors().next().unwrap();
     assert_eq!(refusal.attribute.to_string(), "title");
-    assert_eq!(refusal.detail, "\"title\" must have only letters and digits.");
+    assert_eq!(refusal.detail, "\"title\" must contain only letters and digits.");
 
     let config = note_host.config(&note("first", None)).unwrap();
     let plan = note_host.plan(&config, None).await.expect_some();
@@ -91,12 +90,12 @@ async fn what_fails_says_where_and_why() {
     fs::write(&directory, "").unwrap();
     let report = note_host.apply(&plan, &config).await.report;
     let failure = report.diagnostics.errors().next().unwrap();
-    assert_eq!(failure.summary, "The creation of minimal_note failed");
+    assert_eq!(failure.summary, "Failed to create minimal_note");
     assert!(failure.detail.contains("os error"), "{}", failure.detail);
     fs::remove_file(directory).unwrap();
 }
 
-/// F1: the whole provider can be read in one sitting, and nothing of the wire is in it.
+/// F1: the provider is short and uses no wire types.
 #[test]
 fn f1_the_example_is_small_and_has_no_wire_types() {
     let text = include_str!("../src/main.rs");

@@ -1,4 +1,4 @@
-//! An action that copies the database while it is in use, and tells how far it is.
+//! An action that backs up the live database and reports progress.
 
 use denobridge_core::Call;
 use denobridge_framework::erased::Progress;
@@ -8,13 +8,13 @@ use rusqlite::backup::{Backup, StepResult};
 
 use crate::database::{DatabaseError, connected};
 
-/// A copy of the database.
+/// Creates a backup of the database.
 #[derive(Model)]
 pub(crate) struct Copy {
-    /// The file to write; one that exists is replaced.
+    /// Path of the backup file. An existing file is overwritten.
     #[tf(required)]
     to: String,
-    /// How many pages to copy before others have a turn. Default: 100.
+    /// Number of pages to copy before releasing the database lock. Defaults to 100.
     pages_per_step: Option<u16>,
 }
 
@@ -38,7 +38,7 @@ fn copied(database: &Connection, copy: &Copy, call: &Call, progress: &Progress) 
     let unfinished = |why: &str| DatabaseError::Refused(format!("{why} before {} was complete", copy.to));
     loop {
         if call.cancellation().is_cancelled() {
-            return Err(unfinished("it was stopped"));
+            return Err(unfinished("the backup was cancelled"));
         }
         let step = backup.step(pages.into())?;
         let state = backup.progress();
@@ -46,8 +46,8 @@ fn copied(database: &Connection, copy: &Copy, call: &Call, progress: &Progress) 
         match step {
             StepResult::Done => return Ok(()),
             StepResult::More => {}
-            // By now SQLite has waited as long as `busy_timeout` says.
-            _ => return Err(unfinished("others held the database for longer than busy_timeout")),
+            // SQLite has already waited for `busy_timeout`.
+            _ => return Err(unfinished("the database stayed locked for longer than busy_timeout")),
         }
     }
 }

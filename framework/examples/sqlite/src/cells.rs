@@ -1,16 +1,16 @@
-//! Terraform's values as SQLite's, and back.
+//! Conversions between Terraform values and SQLite values.
 
 use denobridge_core::cty::{Number, Type, Value, ValueKind};
 use rusqlite::types::Value as Cell;
 
 use crate::database::DatabaseError;
 
-/// What to store for a value.
+/// Converts a value to a SQLite cell.
 ///
 /// # Errors
-/// SQLite has nothing of the kind; `column` is named.
+/// Fails if SQLite cannot store the value. The error names `column`.
 pub(crate) fn cell(column: &str, value: &Value) -> Result<Cell, DatabaseError> {
-    let refused = |what: &str| DatabaseError::Refused(format!("the column \"{column}\" cannot hold {what}"));
+    let refused = |what: &str| DatabaseError::Refused(format!("column \"{column}\" cannot store {what}"));
     match value.kind() {
         ValueKind::Null(_) => Ok(Cell::Null),
         ValueKind::String(text) => Ok(Cell::Text(text.to_string())),
@@ -18,21 +18,21 @@ pub(crate) fn cell(column: &str, value: &Value) -> Result<Cell, DatabaseError> {
         ValueKind::Number(number) => match (number.to_i64(), number.to_f64_exact()) {
             (Some(integer), _) => Ok(Cell::Integer(integer)),
             (None, Some(double)) => Ok(Cell::Real(double)),
-            // A double that prints the same is what everybody means by a decimal such as 0.1.
+            // Accept the nearest double for decimals such as 0.1.
             (None, None) => match Number::from_f64(number.to_f64()) {
                 Some(near) if near.to_string() == number.to_string() || !number.is_integer() => {
                     Ok(Cell::Real(number.to_f64()))
                 }
-                _ => Err(refused("a whole number of more than 64 bits; write it as text")),
+                _ => Err(refused("an integer larger than 64 bits; pass it as a string")),
             },
         },
-        ValueKind::Unknown(..) => Err(refused("what is not known yet")),
-        _ => Err(refused("a list or an object; write it as text with jsonencode")),
+        ValueKind::Unknown(..) => Err(refused("an unknown value")),
+        _ => Err(refused("a list or an object; encode it with jsonencode")),
     }
 }
 
-/// What is stored, as a value. What `written` would have stored comes back as it was written: SQLite knows no bools, and
-/// turns text into a number where the column's type says so.
+/// Converts a cell to a value. Returns `written` if it is equivalent to the cell, because SQLite has no booleans and
+/// converts strings to numbers according to the column type.
 pub(crate) fn value(stored: &Cell, written: Option<&Value>) -> Value {
     if let Some(written) = written
         && let Ok(cell) = cell("", written)
@@ -49,13 +49,13 @@ pub(crate) fn value(stored: &Cell, written: Option<&Value>) -> Value {
     }
 }
 
-/// What is stored, as text: bytes in hexadecimal digits, nothing for null.
+/// Formats a cell as a string. Blobs are hex-encoded, and null returns `None`.
 pub(crate) fn text(stored: &Cell) -> Option<String> {
     match stored {
         Cell::Null => None,
         Cell::Integer(integer) => Some(integer.to_string()),
         Cell::Real(double) => Some(double.to_string()),
         Cell::Text(text) => Some(text.clone()),
-        Cell::Blob(bytes) => Some(bytes.iter().map(|byte| format!("{byte:02x}")).collect()),
+        Cell::Blob(bytes) => Some(hex::encode(bytes)),
     }
 }

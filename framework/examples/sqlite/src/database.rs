@@ -1,5 +1,5 @@
-//! The database file. Each operation opens it for itself: SQLite orders writers, also those of other processes, so nothing
-//! has to be shared between operations, and one that fails leaves nothing behind.
+//! Database access. Each operation opens its own connection. SQLite serializes writers across processes, so operations
+//! share no state, and a failed operation is rolled back.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,44 +9,44 @@ use denobridge_framework::prelude::*;
 use rusqlite::{Connection, Transaction, TransactionBehavior};
 use thiserror::Error;
 
-/// What configuring the provider makes.
+/// The provider data, created when the provider is configured.
 pub(crate) struct Database {
     /// The file.
     pub file: PathBuf,
     /// How long to wait for other writers.
     pub busy_timeout: Duration,
-    /// How long a token lives, in seconds.
+    /// Token lifetime in seconds.
     pub token_lifetime: u32,
 }
 
-/// What a module says in its `provider_meta` block.
+/// The `provider_meta` block of a module.
 #[derive(Model)]
 pub(crate) struct Module {
-    /// Who answers for the module. What it changes is then recorded in the table `_changes`.
+    /// Author of the module. If set, the module's changes are recorded in the `_changes` table.
     author: Option<String>,
 }
 
-/// Why the database did not do what it was asked.
+/// A database error.
 #[derive(Debug, Error)]
 pub(crate) enum DatabaseError {
-    /// The file cannot be used.
-    #[error("cannot open the database {file}")]
+    /// The file could not be opened.
+    #[error("failed to open the database {file}")]
     Open {
         /// The file.
         file: String,
-        /// What SQLite says.
+        /// The SQLite error.
         source: rusqlite::Error,
     },
     /// A statement failed.
     #[error("SQLite: {0}")]
     Sqlite(String),
-    /// Something else than SQLite said no.
+    /// The provider rejected the operation.
     #[error("{0}")]
     Refused(String),
 }
 
 impl From<rusqlite::Error> for DatabaseError {
-    /// Without its cause, which is the number of what the message says.
+    /// Drops the error's source, which only repeats the message as a numeric code.
     fn from(error: rusqlite::Error) -> Self {
         Self::Sqlite(error.to_string())
     }
@@ -61,8 +61,7 @@ impl Database {
     }
 }
 
-/// Does something with the database of the configured provider, on a thread that may block, and in one transaction: all
-/// of it is done or nothing.
+/// Runs `work` in a single transaction on a blocking thread.
 pub(crate) async fn transaction<T: Send + 'static>(
     context: &Context,
     work: impl FnOnce(&Connection) -> Result<T, DatabaseError> + Send + 'static,
@@ -83,7 +82,7 @@ pub(crate) async fn transaction<T: Send + 'static>(
     .await
 }
 
-/// The same without a transaction, for what cannot be in one or only reads.
+/// Runs `work` without a transaction, for reads and for operations that cannot run in one.
 pub(crate) async fn connected<T: Send + 'static>(
     context: &Context,
     work: impl FnOnce(&mut Connection) -> Result<T, DatabaseError> + Send + 'static,
@@ -95,7 +94,7 @@ pub(crate) async fn connected<T: Send + 'static>(
     }
 }
 
-/// A name as SQL has it.
+/// Quotes an SQL identifier.
 pub(crate) fn quoted(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }

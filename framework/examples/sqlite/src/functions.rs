@@ -1,25 +1,25 @@
-//! Functions for those who write SQL in a configuration.
+//! Provider functions for building SQL in a configuration.
 
 use denobridge_core::cty::Type;
 use denobridge_framework::prelude::*;
 
 use crate::database::quoted;
 
-/// A name as SQL has it
+/// Quotes an SQL identifier
 #[function]
 pub(crate) fn quote_identifier(
-    /// A table or column.
+    /// A table or column name.
     name: &str,
 ) -> Result<String, FunctionFailure> {
     identifier(0, name)
 }
 
-/// A query for columns of a table
+/// Builds a SELECT statement for a table
 #[function]
 pub(crate) fn select(
-    /// The table.
+    /// Name of the table.
     table: &str,
-    /// The columns; none of them means all.
+    /// Columns to select. Selects all columns if omitted.
     columns: &[String],
 ) -> Result<String, FunctionFailure> {
     let table = identifier(0, table)?;
@@ -29,17 +29,17 @@ pub(crate) fn select(
     Ok(format!("SELECT {columns} FROM {table}"))
 }
 
-/// What an SQL literal stands for
+/// Parses an SQL literal
 #[function]
 pub(crate) fn parse_literal(
-    /// A number, a text in single quotes, TRUE, FALSE or NULL.
+    /// A number, a single-quoted string, TRUE, FALSE or NULL.
     literal: &str,
 ) -> Result<Value, FunctionFailure> {
     let text = literal.trim();
     if let Some(inner) = text.strip_prefix('\'').and_then(|rest| rest.strip_suffix('\'')) {
-        // Inside, a quote is written twice.
+        // Quotes inside a literal are doubled.
         if inner.replace("''", "").contains('\'') {
-            return Err(FunctionFailure::argument(0, "the text ends before the literal does"));
+            return Err(FunctionFailure::argument(0, "unescaped quote in string literal"));
         }
         return Ok(Value::string(inner.replace("''", "'")));
     }
@@ -49,12 +49,15 @@ pub(crate) fn parse_literal(
         "FALSE" => Ok(Value::bool(false)),
         _ => match text.parse::<Number>() {
             Ok(number) => Ok(Value::number(number)),
-            Err(_) => Err(FunctionFailure::argument(0, "this is no number, text, bool or NULL as SQL has it")),
+            Err(_) => Err(FunctionFailure::argument(
+                0,
+                "invalid SQL literal: expected a number, a quoted string, TRUE, FALSE or NULL",
+            )),
         },
     }
 }
 
-/// The name as SQL has it, or what is wrong with the argument of that index.
+/// Quotes an identifier, or returns an error for the argument at `index`.
 fn identifier(index: usize, name: &str) -> Result<String, FunctionFailure> {
     match name {
         "" => Err(FunctionFailure::argument(index, "a name cannot be empty")),

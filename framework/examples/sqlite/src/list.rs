@@ -1,4 +1,4 @@
-//! A search for rows, as a list resource.
+//! A list resource for table rows.
 
 use denobridge_framework::prelude::*;
 use rusqlite::Connection;
@@ -6,13 +6,13 @@ use rusqlite::Connection;
 use crate::database::{DatabaseError, connected, quoted};
 use crate::row::{Row, RowIdentity, Rows};
 
-/// The rows of a table.
+/// Lists the rows of a table.
 #[derive(Model, Clone)]
 pub(crate) struct RowSearch {
-    /// The table.
+    /// Name of the table.
     #[tf(required)]
     table: String,
-    /// The columns whose values are wanted. No other is read, since any may hold a secret.
+    /// Columns to return. Other columns are omitted because they may contain secrets.
     columns: Option<Vec<String>>,
 }
 

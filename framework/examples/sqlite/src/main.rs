@@ -1,5 +1,5 @@
-//! A provider over an SQLite database file, with a component of every kind: what a provider for a real service looks
-//! like. Read `provider` first, then any component; `database` and `cells` are all that is about SQLite itself.
+//! An example provider for a SQLite database, with one component of every kind. Start with `provider`, then read any
+//! component. `database` and `cells` contain the shared SQLite code.
 
 mod backup;
 mod cells;

@@ -1,4 +1,4 @@
-//! What the provider consists of, and its configuration.
+//! Provider configuration and component registration.
 
 use std::time::Duration;
 
@@ -10,24 +10,24 @@ use crate::database::{Database, Module};
 use crate::functions::{parse_literal, quote_identifier, select};
 use crate::{backup, list, query, row, states, table, token};
 
-/// Where the database is, and how it is opened.
+/// Database connection settings.
 #[derive(Model)]
 struct Settings {
-    /// The database file; made when it is first used.
+    /// Path of the database file. The file is created on first use.
     #[tf(required)]
     file: String,
-    /// How long an operation waits for others that write to the file, in milliseconds. Default: 5000.
+    /// Time to wait for other writers, in milliseconds. Defaults to 5000.
     busy_timeout: Option<u32>,
 }
 
-/// The settings of the capability `tokens`, which become part of the provider's configuration.
+/// Settings that the `tokens` capability adds to the provider configuration.
 #[derive(Model)]
 struct TokenSettings {
-    /// For how long a token is valid unless it is renewed, in seconds. Without it there are no tokens.
+    /// Token lifetime in seconds, unless the token is renewed. Required to use `sqlite_token`.
     token_lifetime: Option<u32>,
 }
 
-/// Tokens are there only for who says how long they live.
+/// Enables tokens when `token_lifetime` is set.
 struct Tokens;
 
 #[capability]
@@ -35,10 +35,10 @@ impl Capability for Tokens {
     type Settings = TokenSettings;
 }
 
-/// The provider.
+/// Builds the provider.
 ///
 /// # Errors
-/// Its components do not fit together, which no input can cause.
+/// Fails if the component definitions are invalid. User input cannot cause this.
 pub(crate) fn provider() -> Result<impl Provider, BuildError> {
     ProviderBuilder::new("sqlite")
         .configured_by(configured)
@@ -63,7 +63,7 @@ async fn configured(configuration: Configuration<Settings>) -> Result<Database, 
     Ok(Database {
         file: file.into(),
         busy_timeout: Duration::from_millis(busy_timeout.unwrap_or(5000).into()),
-        // Without the setting no token is asked for.
+        // Tokens cannot be opened without this setting.
         token_lifetime: tokens.token_lifetime.unwrap_or(0),
     })
 }

@@ -1,4 +1,4 @@
-//! A query as a data source.
+//! A data source that runs an SQL query.
 
 use denobridge_framework::prelude::*;
 use rusqlite::{Connection, params_from_iter};
@@ -6,15 +6,15 @@ use rusqlite::{Connection, params_from_iter};
 use crate::cells;
 use crate::database::{DatabaseError, connected};
 
-/// What a query that only reads finds.
+/// Runs a read-only SQL query.
 #[derive(Model)]
 pub(crate) struct Query {
-    /// A statement that changes nothing.
+    /// A read-only SQL statement.
     #[tf(required)]
     sql: String,
-    /// What stands for each `?` in it.
+    /// Values for the `?` placeholders in the statement.
     parameters: Option<Vec<String>>,
-    /// The rows: objects with the values by column.
+    /// The result rows, as objects keyed by column name.
     #[tf(computed)]
     rows: Value,
 }
@@ -38,7 +38,7 @@ fn rows(database: &Connection, sql: &str, parameters: Vec<String>) -> Result<Val
     let mut query = database.prepare(sql)?;
     if !query.readonly() {
         return Err(DatabaseError::Refused(
-            "the statement would change the database, and queries only read".to_owned(),
+            "the statement modifies the database; queries must be read-only".to_owned(),
         ));
     }
     let columns: Vec<String> = query.column_names().map(str::to_owned).collect();

@@ -1,5 +1,5 @@
-//! Rows. A row shows three degrees of care: `values` are seen by everybody, `sensitive_values` are stored and not shown,
-//! `secrets` are written to the database and stored nowhere else.
+//! The row resource. It demonstrates three levels of protection: `values` are public, `sensitive_values` are stored in
+//! state but hidden, and `secrets` are written only to the database.
 
 use std::collections::BTreeMap;
 
@@ -10,35 +10,35 @@ use rusqlite::{Connection, OptionalExtension as _, params_from_iter};
 use crate::cells;
 use crate::database::{DatabaseError, connected, has_table, quoted, transaction};
 
-/// A row of a table. It is imported as `TABLE/NUMBER`, or as `TABLE/NUMBER:COLUMN,COLUMN` with the values of these columns:
-/// no other is read, since nobody says yet which of them hold secrets.
+/// Manages a table row. Import it as `TABLE/NUMBER`, or as `TABLE/NUMBER:COLUMN,COLUMN` to include column values. Other
+/// columns are not imported because they may contain secrets.
 #[derive(Model)]
 pub(crate) struct Row {
-    /// The table and the row's number in it, such as `books/1`.
+    /// The table name and row number, such as `books/1`.
     #[tf(computed, keep)]
     id: Tf<String>,
-    /// The table.
+    /// Name of the table.
     #[tf(required, replace)]
     table: Tf<String>,
     /// The value of the table's `id` column.
     #[tf(computed, keep)]
     number: Tf<i64>,
-    /// Values by column: text, numbers, bools (stored as 1 and 0) and null. Other columns are left alone.
+    /// Values by column name: strings, numbers, booleans (stored as 1 or 0) or null. Other columns are unmanaged.
     #[tf(required)]
     values: Value,
-    /// More values by column, which are not shown.
+    /// Sensitive values by column name.
     sensitive_values: Tf<Secret<BTreeMap<String, String>>>,
-    /// More values by column, which are written to the database and not stored in the state.
+    /// Write-only values by column name. They are written to the database but not stored in state.
     #[tf(write_only)]
     secrets: Tf<Secret<BTreeMap<String, String>>>,
-    /// Change it to write `secrets` again.
+    /// Change this value to write `secrets` again.
     secrets_version: Tf<i64>,
 }
 
-/// What tells rows apart.
+/// The identity of a row.
 #[derive(Model)]
 pub(crate) struct RowIdentity {
-    /// The table.
+    /// Name of the table.
     #[tf(required)]
     pub table: String,
     /// The value of the table's `id` column.
@@ -96,7 +96,7 @@ impl Resource for Rows {
     async fn update(&self, context: &Context, change: Change<'_, Self>) -> Outcome<Row> {
         let (table, number) = change.prior.place()?;
         let mut cells = change.config.cells()?;
-        // A column that the configuration no longer names becomes what it was before anybody set it.
+        // Reset columns that were removed from the configuration.
         for column in change.prior.cells()?.into_keys() {
             cells.entry(column).or_insert(Cell::Null);
         }
@@ -107,7 +107,7 @@ impl Resource for Rows {
             let changed =
                 transaction(context, move |database| match database.execute(&statement, params_from_iter(cells))? {
                     0 => Err(DatabaseError::Refused(format!(
-                        "there is no row {number} in {table} any more; refresh and plan again"
+                        "row {number} no longer exists in {table}; refresh and plan again"
                     ))),
                     _ => Ok(()),
                 });
@@ -129,8 +129,8 @@ impl Resource for Rows {
 
     async fn import(&self, context: &Context, sought: Sought<'_, Self, &str>) -> Result<Row, Failure> {
         let (table, number, columns) = parsed(sought.by).ok_or_else(|| {
-            let wanted = "write it as TABLE/NUMBER, or as TABLE/NUMBER:COLUMN,COLUMN with columns to read";
-            DatabaseError::Refused(format!("\"{}\" is no id of a row: {wanted}", sought.by))
+            let wanted = "expected TABLE/NUMBER or TABLE/NUMBER:COLUMN,COLUMN";
+            DatabaseError::Refused(format!("invalid row ID \"{}\": {wanted}", sought.by))
         })?;
         existing(context, table, number, columns).await
     }
@@ -145,7 +145,7 @@ impl Resource for Rows {
 }
 
 impl Row {
-    /// A row that nobody has described, with the values of `columns`; `None` when there is none of that number.
+    /// Reads an unmanaged row with the given `columns`. Returns `None` if the row does not exist.
     pub(crate) fn existing(
         database: &Connection,
         table: &str,
@@ -173,7 +173,7 @@ impl Row {
         Ok((self.table.need("table")?.clone(), *self.number.need("number")?))
     }
 
-    /// What to write, by column.
+    /// The cells to write, by column.
     fn cells(&self) -> Result<BTreeMap<String, Cell>, DatabaseError> {
         let mut cells = BTreeMap::new();
         for (column, value) in self.values.as_entries().into_iter().flatten() {
@@ -186,7 +186,7 @@ impl Row {
     }
 }
 
-/// What an import is told: the table, the row's number, and the columns to read.
+/// Parses an import ID into the table, the row number and the columns to read.
 fn parsed(id: &str) -> Option<(String, i64, Vec<String>)> {
     let (table, row) = id.split_once('/')?;
     let (number, columns) = row.split_once(':').unwrap_or((row, ""));
@@ -196,13 +196,13 @@ fn parsed(id: &str) -> Option<(String, i64, Vec<String>)> {
 
 async fn existing(context: &Context, table: String, number: i64, columns: Vec<String>) -> Result<Row, Failure> {
     let found = connected(context, move |database| {
-        let gone = || DatabaseError::Refused(format!("there is no row {number} in the table {table}"));
+        let gone = || DatabaseError::Refused(format!("row {number} not found in table {table}"));
         Row::existing(database, &table, number, &columns)?.ok_or_else(gone)
     });
     found.await
 }
 
-/// Everything that a row holds, by column; `None` when it is not there.
+/// Reads all cells of a row. Returns `None` if the row does not exist.
 fn stored(database: &Connection, table: &str, number: i64) -> Result<Option<BTreeMap<String, Cell>>, DatabaseError> {
     if !has_table(database, table)? {
         return Ok(None);

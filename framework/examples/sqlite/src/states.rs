@@ -1,4 +1,4 @@
-//! A state store: Terraform's states in a table of the database, locked by rows of another.
+//! A state store that keeps Terraform states in one table and locks in another.
 
 use bytes::Bytes;
 use denobridge_framework::prelude::*;
@@ -6,7 +6,7 @@ use rusqlite::OptionalExtension as _;
 
 use crate::database::{DatabaseError, transaction};
 
-/// The states need no settings of their own: they are in the provider's database.
+/// Stores state in the provider's database. This state store has no settings.
 #[derive(Model)]
 pub(crate) struct NoSettings {}
 
@@ -60,7 +60,7 @@ impl StateStore for States {
         let (id, lock) = (state_id.to_owned(), lock_id.to_owned());
         let unlocked = transaction(context, move |database| {
             match database.execute("DELETE FROM _locks WHERE id = ?1 AND lock = ?2", (id, &lock))? {
-                0 => Err(DatabaseError::Refused(format!("there is no lock {lock} on it"))),
+                0 => Err(DatabaseError::Refused(format!("lock {lock} not found"))),
                 _ => Ok(()),
             }
         });

@@ -1,4 +1,4 @@
-//! Tables. A table is renamed and gets and loses columns in place; a column that becomes another one is a new table.
+//! The table resource. Renames and added or removed columns update in place. Changing a column forces replacement.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +8,13 @@ use rusqlite::Connection;
 
 use crate::database::{DatabaseError, connected, has_table, quoted, transaction};
 
-/// A table. It has an integer primary key `id` beside its columns.
+/// Manages a table. Every table also has an integer primary key named `id`.
 #[derive(Model)]
 pub(crate) struct Table {
     /// The table's name.
     #[tf(computed, keep)]
     id: Tf<String>,
-    /// The table's name; another one renames it.
+    /// Name of the table. Changing this renames the table.
     #[tf(required, check = "allowed")]
     name: Tf<String>,
     /// The columns by name.
@@ -25,16 +25,16 @@ pub(crate) struct Table {
 /// A column.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct Column {
-    /// What it holds.
+    /// Data type of the column.
     #[tf(required, name = "type", one_of = ["text", "integer", "real", "blob"])]
     kind: Tf<String>,
-    /// Whether a row must have a value here.
+    /// Whether the column is `NOT NULL`.
     required: Tf<bool>,
-    /// What a row has that says nothing.
+    /// Default value of the column.
     default: Tf<String>,
 }
 
-/// A table as version 0 of the schema had it: its columns were texts such as `pages integer`.
+/// Schema version 0, which stored columns as strings such as `pages integer`.
 #[derive(Model)]
 struct FirstTable {
     #[tf(required)]
@@ -43,7 +43,7 @@ struct FirstTable {
     columns: Vec<String>,
 }
 
-/// A `terraform_data` that stands for a table which a command of its own made.
+/// A `terraform_data` resource that represents a table created by a provisioner.
 #[derive(Model)]
 struct HandMade {
     /// The table's name.
@@ -90,7 +90,7 @@ impl Resource for Tables {
     }
 
     async fn read(&self, context: &Context, now: Stored<'_, Self>) -> Result<Option<Table>, Failure> {
-        // An import knows the id alone.
+        // After an import, only the ID is set.
         let name = now.state.name.known().or(now.state.id.known()).cloned().unwrap_or_default();
         let written = now.state.columns.into_known().unwrap_or_default();
         let sought = name.clone();
@@ -124,9 +124,9 @@ impl Resource for Tables {
         Moves::default().from_model(MoveSource::of_type("terraform_data"), |old: HandMade| {
             let Some(name) = old.input.as_str() else {
                 let detail = "The input of the terraform_data must be the table's name.";
-                return Err(Failure::new("The table cannot be taken over", detail));
+                return Err(Failure::new("Unable to move the table", detail));
             };
-            // A read follows, which finds the columns.
+            // The next read fills in the columns.
             Ok(Table { id: name.into(), name: name.into(), columns: Tf::Null })
         })
     }
@@ -154,7 +154,7 @@ fn defined(name: &str, column: &Column) -> Result<String, Failure> {
     Ok(text)
 }
 
-/// The columns of a table as they are, except for `id`; nothing when there is no such table.
+/// Reads the columns of a table, except `id`. Returns `None` if the table does not exist.
 fn columns(
     database: &Connection,
     table: &str,
@@ -167,7 +167,7 @@ fn columns(
     let rows = query.query_map([table], |row| {
         let (name, kind, required): (String, String, bool) = (row.get(0)?, row.get(1)?, row.get(2)?);
         let default: Option<String> = row.get(3)?;
-        // "Not required" may be said or not said, and only the configuration knows.
+        // `false` and null are equivalent, so preserve the configured one.
         let said = written.get(&name).map(|column| column.required.clone()).unwrap_or_default();
         let required = if required || said.known() == Some(&true) { Tf::Known(required) } else { said };
         Ok((name, Column { kind: kind.into(), required, default: default.map(unquoted).into() }))

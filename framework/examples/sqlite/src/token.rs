@@ -1,5 +1,5 @@
-//! A token that is valid for the time of a run: in the table `_tokens`, where other programs look it up, as long as the run
-//! lasts, and in no state or plan.
+//! An ephemeral token. Other programs can look it up in the `_tokens` table during a run. It is never stored in state
+//! or in a plan.
 
 use std::time::{Duration, SystemTime};
 
@@ -7,10 +7,10 @@ use denobridge_framework::prelude::*;
 
 use crate::database::{Database, DatabaseError, transaction};
 
-/// A token for the database.
+/// Creates a temporary database token.
 #[derive(Model)]
 pub(crate) struct Token {
-    /// What it is for, as others read it in `_tokens`.
+    /// Purpose of the token, recorded in the `_tokens` table.
     purpose: Option<String>,
     /// The token.
     #[tf(computed)]
@@ -23,7 +23,7 @@ pub(crate) struct Tokens;
 #[ephemeral_resource]
 impl EphemeralResource for Tokens {
     type Model = Token;
-    /// The number of the token's row; not the token.
+    /// The row number of the token.
     type Private = i64;
 
     async fn open(&self, context: &Context, opening: Opening<'_, Self>) -> Result<Token, Failure> {
@@ -47,7 +47,7 @@ impl EphemeralResource for Tokens {
         let (row, lifetime) = (*renewing.private, context.data::<Database>()?.token_lifetime);
         let update = "UPDATE _tokens SET expires = unixepoch() + ?2 WHERE id = ?1";
         let renewed = transaction(context, move |database| match database.execute(update, (row, lifetime))? {
-            0 => Err(DatabaseError::Refused("somebody has deleted the token".to_owned())),
+            0 => Err(DatabaseError::Refused("the token no longer exists".to_owned())),
             _ => Ok(()),
         });
         renewed.await?;
@@ -62,7 +62,7 @@ impl EphemeralResource for Tokens {
     }
 }
 
-/// When to renew: early enough that one failure does not matter.
+/// Renew at half the lifetime, so that the token survives one failed renewal.
 fn half_of(lifetime: u32) -> SystemTime {
     SystemTime::now() + Duration::from_secs(lifetime.into()) / 2
 }

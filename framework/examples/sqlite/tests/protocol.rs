@@ -1,5 +1,5 @@
-//! The provider as a plugin: every procedure of protocol 6.11 over its socket with mutual TLS, as two hosts call them that
-//! share no code with it: a raw gRPC client, and one made of go-plugin and terraform-plugin-go.
+//! Calls every protocol 6.11 RPC over mutual TLS from two independent clients: a raw gRPC client, and a Go host built
+//! on go-plugin and terraform-plugin-go.
 #![allow(clippy::unwrap_used, clippy::panic)]
 #![cfg(unix)]
 
@@ -36,7 +36,7 @@ fn script(folder: &Path) -> Script {
     }
 }
 
-/// Fails unless the answer to each of these procedures has this text in it.
+/// Asserts that each RPC's response contains the given text.
 fn has(answers: &Answers, expected: &[(&str, &str)]) {
     for (name, part) in expected {
         let answer = answers[name].as_ref().unwrap();
@@ -124,7 +124,7 @@ async fn f4_every_procedure_about_tables_does_its_work() {
     has(&answers, &[("ImportResourceState", "books"), ("MoveResourceState", "books")]);
 }
 
-/// What differs from run to run, checked and replaced.
+/// Validates and replaces nondeterministic values.
 fn settled(mut answers: Json) -> Json {
     let mut replace = |pointer: &str, is_right: fn(&str) -> bool| {
         let value = answers.pointer_mut(pointer).unwrap_or_else(|| panic!("no {pointer}"));
@@ -141,8 +141,7 @@ fn settled(mut answers: Json) -> Json {
     answers
 }
 
-/// F4, F60: the same with the libraries that Terraform itself is made of, with AutoMTLS. With `UPDATE_EXPECT` set, what was
-/// answered becomes what is expected.
+/// F4, F60: the same test with Terraform's Go libraries and AutoMTLS. Set `UPDATE_EXPECT` to update the snapshot.
 #[tokio::test]
 async fn f4_every_procedure_of_the_example_answers_a_go_host() {
     let folder = tempfile::tempdir().unwrap();

@@ -1,5 +1,4 @@
-//! Every kind of component through the host: as it should be, and with an answer twisted, which the host must call by the
-//! rule that it breaks.
+//! Tests each component kind with valid responses, and with corrupted ones that the host must reject.
 
 use denobridge_core::DynamicValue;
 
@@ -15,7 +14,7 @@ async fn a_data_source_is_read() {
     assert_eq!(id(&lookup.read(&config).await.expect_some()), Some("1"));
     let failed = lookup.read(&lookup.config(&written("fail")).unwrap()).await;
     assert!(!failed.report.to_string().contains(CANARY), "{}", failed.report);
-    assert!(failed.expect_error("The read of test_lookup failed").is_none());
+    assert!(failed.expect_error("Failed to read test_lookup").is_none());
     let open = config.with_attribute("does", Value::unknown(Type::String));
     lookup.read(&open).await.expect_error("does");
     assert_eq!(host.data_source("test_other", "x").err().unwrap().summary, "Unknown data source");
@@ -48,7 +47,7 @@ async fn r18_a_validation_repeats_itself() {
     let config = lookup.config(&written("x")).unwrap();
     lookup.validate(&config).await.expect_ok();
     let step = lookup.validate(&config).await;
-    assert!(step.report.to_string().contains("then nothing was said, now not today"), "{}", step.report);
+    assert!(step.report.to_string().contains("first no diagnostics, then not today"), "{}", step.report);
     step.expect_violation(Rule::Validation);
     // Another configuration of the provider may well change what it accepts.
     let host = host_of(Twisted { validate: fickle, ..Twisted::default() }).await;
@@ -66,10 +65,10 @@ async fn an_ephemeral_resource_is_opened_renewed_and_closed() {
     let config = token.config(&written("later fail")).unwrap();
     let open = token.open(&config).await.expect_some();
     assert_eq!(id(&open.value), Some("1"));
-    let renewed = token.renew(open).await.expect_error("The renewal of test_token failed");
+    let renewed = token.renew(open).await.expect_error("Failed to renew test_token");
     assert_eq!(renewed.renew_at, None);
     let renewed = token.renew(renewed).await.expect_error("Nothing to renew");
-    token.close(renewed).await.expect_error("test_token failed");
+    token.close(renewed).await.expect_error("Failed to close test_token");
     token.open(&token.config(&written("other")).unwrap()).await.expect_error("does not match config value");
     let open: Change<OpenEphemeralResourceResponse> = |response| OpenEphemeralResourceResponse {
         result: fixtures::object("z", Value::string("1")).into(),
@@ -104,8 +103,8 @@ async fn an_action_is_planned_and_tells_how_far_it_is() {
 #[tokio::test]
 async fn r17_r19_what_an_action_answers() {
     let cases: [(Change<Vec<InvokeActionEvent>>, &str); 2] = [
-        (|events| events[..1].to_vec(), "ended without saying"),
-        (|events| [&events[..], &events[..1]].concat(), "after its end"),
+        (|events| events[..1].to_vec(), "ended without a completion event"),
+        (|events| [&events[..], &events[..1]].concat(), "after its completion event"),
     ];
     for (action, text) in cases {
         let host = host_of(Twisted { action, ..Twisted::default() }).await;
@@ -134,7 +133,7 @@ async fn a_list_resource_finds_objects_to_import() {
     let imported = object.import_by_identity(&found[1].identity).await.expect_some();
     assert_eq!(imported.identity.as_ref(), Some(&found[1].identity));
     let failing = things.config(&Value::object([("does", Value::string("fail"))])).unwrap();
-    assert_eq!(things.list(&failing, false, 9).await.expect_error("listing of test_object failed").len(), 5);
+    assert_eq!(things.list(&failing, false, 9).await.expect_error("Failed to list test_object").len(), 5);
 }
 
 #[tokio::test]
@@ -232,14 +231,14 @@ async fn a_state_store_keeps_states() {
 async fn r19_what_a_state_store_answers() {
     type Chunks = Vec<Result<StateChunk, Diagnostics>>;
     let cases: [(Change<Chunks>, &str); 5] = [
-        (|chunks| chunks[..2].to_vec(), "the state is to have 10 bytes, but there are 8"),
-        (|chunks| chunks[1..].to_vec(), "a chunk says that it is bytes 4 to 7, but it is bytes 0 to 3"),
+        (|chunks| chunks[..2].to_vec(), "expected 10 bytes of state, received 8"),
+        (|chunks| chunks[1..].to_vec(), "invalid chunk range: found bytes 4 to 7, expected bytes 0 to 3"),
         (
             |mut chunks| {
                 chunks[1].as_mut().unwrap().total_length = 11;
                 chunks
             },
-            "the length of the state was 10, and is now 11",
+            "the total state length changed from 10 to 11",
         ),
         (
             |mut chunks| {
@@ -247,7 +246,7 @@ async fn r19_what_a_state_store_answers() {
                 (chunk.bytes, chunk.end) = (Bytes::from_static(b"01"), 1);
                 chunks
             },
-            "a chunk has 2 bytes, but 4 were agreed on",
+            "a chunk of 2 bytes, but the negotiated chunk size is 4",
         ),
         (
             |mut chunks| {
@@ -255,7 +254,7 @@ async fn r19_what_a_state_store_answers() {
                 (chunk.bytes, chunk.end) = (Bytes::from_static(b"0123456789"), 9);
                 chunks[..1].to_vec()
             },
-            "a chunk has 10 bytes, but 4 were agreed on",
+            "a chunk of 10 bytes, but the negotiated chunk size is 4",
         ),
     ];
     for (chunks, text) in cases {

@@ -1,4 +1,4 @@
-//! The host against a provider made for each case: what it asks, what it accepts, what it keeps.
+//! Tests the host's requests, validation and state handling against a fake provider.
 
 use std::sync::{Arc, Mutex};
 
@@ -21,7 +21,7 @@ mod plan;
 mod state;
 mod twisted;
 
-/// Changes the answer that a well-behaved provider would give.
+/// Modifies valid responses.
 type Twist<Request, Response> = Box<dyn Fn(&Request, Response) -> Response + Send + Sync>;
 
 /// A provider of one resource, `fake_thing`, that behaves well unless a case puts something else in place.

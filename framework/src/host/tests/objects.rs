@@ -1,5 +1,4 @@
-//! What happens to managed resources beside plan and apply: import by identity, moves, generated configuration, and all of
-//! it in one go.
+//! Tests import by identity, moves, configuration generation and convergence.
 
 use super::twisted::{Change, Twisted, host_of, id, written};
 use super::*;
@@ -61,7 +60,7 @@ async fn an_object_is_found_by_its_identity() {
         assert!(object.import_by_identity(&wrong).await.expect_error(text).is_none());
     }
     let plain = host.resource("test_plain", "x").unwrap();
-    plain.import_by_identity(&identity("7")).await.expect_error("objects of this type have none");
+    plain.import_by_identity(&identity("7")).await.expect_error("the resource type has no identity schema");
 }
 
 #[tokio::test]
@@ -166,7 +165,7 @@ async fn a_configuration_is_generated_and_must_be_one() {
     );
     let host = host_of(Twisted::default()).await;
     let plain = host.resource("test_plain", "x").unwrap();
-    assert_eq!(plain.generate_config(&state).await.expect_error("leaves it to core"), None);
+    assert_eq!(plain.generate_config(&state).await.expect_error("does not support GenerateResourceConfig"), None);
 }
 
 #[tokio::test]
@@ -178,7 +177,7 @@ async fn one_apply_is_enough() {
     let same = object.converge(&written("x"), Some(&created.state)).await.expect_some();
     assert_eq!(same, Converged { action: Action::NoOp, state: created.state.clone() });
     object.destroy(&created.state).await.expect_none();
-    assert_eq!(object.converge(&written("fail"), None).await.expect_error("planning of test_object failed"), None);
+    assert_eq!(object.converge(&written("fail"), None).await.expect_error("Failed to plan test_object"), None);
     let unfit = Value::object([("id", Value::string("mine"))]);
     assert_eq!(object.converge(&unfit, None).await.expect_error("is required"), None);
 
@@ -197,7 +196,7 @@ async fn one_apply_is_enough() {
         |response| ReadResourceResponse { new_state: Default::default(), ..response };
     let host = host_of(Twisted { read_resource: gone, ..Twisted::default() }).await;
     let step = host.resource("test_object", "x").unwrap().converge(&written("x"), None).await;
-    assert!(step.expect_error("Object is gone after apply").is_some());
+    assert!(step.expect_error("Resource not found after apply").is_some());
 }
 
 #[tokio::test]

@@ -68,12 +68,12 @@ async fn an_invalid_plan_is_refused_by_its_rule() {
         let (step, _) = with(fake, async |resource| resource.plan(&config("b"), Some(&state("a", "1"))).await).await;
         assert!(step.value.is_none(), "{rule:?}");
         assert_eq!(rules_of(&step.report), [rule]);
-        let text = &step.report.diagnostics.errors().next().unwrap().detail;
-        assert!(text.contains("fake_thing.x") && text.contains(rule.code()), "{text}");
+        let error = step.report.diagnostics.errors().next().unwrap();
+        assert!(error.detail.contains("fake_thing.x") && error.summary == rule.summary(), "{error:?}");
     }
 }
 
-/// What a failed expectation shows: who broke which rule where, and what was asked and answered, without secrets.
+/// A report shows the violation, its path and the exchanges, without secrets.
 #[tokio::test]
 async fn a_report_says_what_a_person_needs() {
     let fake = Fake {
@@ -89,15 +89,15 @@ async fn a_report_says_what_a_person_needs() {
         step.report.to_string(),
         r#"error: Provider produced invalid plan (at name)
   fake_thing.x: name: planned value "z" does not match config value "a".
-  This is a mistake in the provider (rule R3), not in the configuration.
+  This is a bug in the provider. Report it to the provider developers.
 ValidateResourceConfig fake_thing
   -> config: {"id": null(string), "key": null(string), "name": "a", "pin": (sensitive)}
 PlanResourceChange fake_thing
-  -> prior state: nothing
+  -> prior state: null
   -> config: {"id": null(string), "key": null(string), "name": "a", "pin": (sensitive)}
   -> proposed new state: {"id": null(string), "key": null(string), "name": "a", "pin": (sensitive)}
   <- planned state: {"id": null(string), "key": null(string), "name": "z", "pin": (sensitive)}
-  breaks R3: name: planned value "z" does not match config value "a"
+  violation (PlanAttribute): name: planned value "z" does not match config value "a"
 "#
     );
 }

@@ -81,8 +81,8 @@ async fn r14_states_of_other_types_and_newer_versions_are_refused() {
         errors
     })
     .await;
-    assert!(errors[0].contains("newer version of the provider"), "{errors:?}");
-    assert!(errors[1].contains("the state of a fake_other, not of a fake_thing"), "{errors:?}");
+    assert!(errors[0].contains("a newer provider wrote the state"), "{errors:?}");
+    assert!(errors[1].contains("found resource type fake_other, expected fake_thing"), "{errors:?}");
     assert!(asked.is_empty());
 }
 

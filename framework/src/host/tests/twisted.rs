@@ -1,4 +1,4 @@
-//! A provider of the framework's own, which behaves well, whose answers can be changed on their way.
+//! A valid provider whose responses a test can modify.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -15,13 +15,13 @@ macro_rules! twisted {
         streams: $($streamed:ident of $event:ty,)*;
         $($method:ident($request:ident) -> $response:ident by $change:ident;)*
     ) => {
-        /// Changes answers of the provider inside.
+        /// Modifies valid responses.
         pub(super) struct Twisted {
             pub(super) inner: Arc<dyn Provider>,
-            /// What is said to the nth validation of a data source's configuration.
+            /// The diagnostics for the nth data source validation.
             pub(super) validate: fn(usize) -> Diagnostics,
             pub(super) validations: AtomicUsize,
-            /// What is answered to the nth call of a function.
+            /// The response to the nth function call.
             pub(super) call: fn(usize, CallFunctionResponse) -> CallFunctionResponse,
             pub(super) calls: AtomicUsize,
             $(pub(super) $change: Change<$response>,)*

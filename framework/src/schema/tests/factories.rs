@@ -1,4 +1,4 @@
-//! F28: what each of the short functions makes, written out.
+//! F28: the output of each shorthand constructor.
 
 use denobridge_core::cty::type_json;
 use denobridge_core::schema::{AttributeType, Block, NestedBlock};

@@ -1,4 +1,4 @@
-//! F65: what a schema without fault could do better.
+//! F65: schema lints.
 
 use denobridge_core::schema::{FunctionParameter, FunctionSignature, ProviderSchema};
 
@@ -65,7 +65,7 @@ fn f65_missing_descriptions_are_told_with_their_paths() {
         functions: [("shout".into(), signature("", "", ""))].into(),
         ..ProviderSchema::default()
     };
-    let none = "it has no description";
+    let none = "missing description";
     let expected = [
         format!("provider configuration: {none}"),
         format!("provider configuration, region: {none}"),
@@ -75,7 +75,7 @@ fn f65_missing_descriptions_are_told_with_their_paths() {
         format!("resource demo_thing, disk: {none}"),
         format!("resource demo_thing, disk.path: {none}"),
         format!("identity of resource demo_thing, name: {none}"),
-        "function shout: it has no summary".to_owned(),
+        "function shout: missing summary".to_owned(),
         format!("function shout: {none}"),
         format!("function shout, text: {none}"),
         format!("function shout, rest: {none}"),
@@ -96,7 +96,7 @@ fn f65_every_kind_of_component_is_looked_at() {
         ..ProviderSchema::default()
     };
     let kinds = ["resource", "data source", "ephemeral resource", "list resource", "state store", "action"];
-    assert_eq!(told(&schema), kinds.map(|kind| format!("{kind} demo_thing: it has no description")));
+    assert_eq!(told(&schema), kinds.map(|kind| format!("{kind} demo_thing: missing description")));
 }
 
 #[test]
@@ -119,6 +119,6 @@ fn f65_names_and_versions_are_looked_at() {
         functions: [("shout_".into(), signature("Upper case", "The text in upper case.", "A text."))].into(),
         ..ProviderSchema::default()
     };
-    let text = "its name begins or ends with an underscore, or has two in a row";
+    let text = "the name has leading, trailing or consecutive underscores";
     assert_eq!(told(&untidy), [format!("data source demo__thing: {text}"), format!("function shout_: {text}")]);
 }

@@ -7,7 +7,7 @@ use denobridge_core::{Call, Diagnostics, DynamicValue};
 use super::{Registered, Server, decode, decode_private, identity, settled};
 use crate::context::Context;
 use crate::erased::{Create, Delete, Outcome, Update};
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
 use crate::private::PrivateData;
@@ -17,9 +17,9 @@ pub(in crate::server) async fn apply(
     call: &Call,
     request: ApplyResourceChangeRequest,
 ) -> ApplyResourceChangeResponse {
-    // Should anything go wrong before the resource is asked, the object is as it was.
+    // A failure before the handler runs leaves the object unchanged.
     let (prior, private) = (request.prior_state.clone(), request.planned_private.clone());
-    // A planned identity may have unknown parts, which nothing that exists has.
+    // The planned identity of a new object may be unknown, so it cannot be returned.
     let exists = !prior.is_null();
     let identity = request.planned_identity.clone().filter(|_| exists);
     match applied(server, call, request).await {
@@ -34,15 +34,15 @@ pub(in crate::server) async fn apply(
     }
 }
 
-/// What an apply is about.
+/// The inputs of an apply.
 struct Change<'r> {
     server: &'r Server,
     call: &'r Call,
     entry: &'r Registered,
-    operation: Operation<'r>,
+    operation: HandlerLabel<'r>,
     prior: Value,
     private: PrivateData,
-    /// The identity that was planned; of an object that exists already, the one that it has.
+    /// The planned identity, or the current identity of an existing object.
     identity: Option<Value>,
     secrets: Secrets,
 }
@@ -68,13 +68,13 @@ async fn applied(
     let mut secrets = Secrets::of(&entry.schema.block, &config);
     secrets.add(&entry.schema.block, &prior);
     secrets.add(&entry.schema.block, &planned);
-    // What is to be done is told by what was sent, never by what could be made of it.
-    let (name, phase) = match (request.prior_state.is_null(), request.planned_state.is_null()) {
-        (_, true) => ("deletion", Phase::Deleting),
-        (true, false) => ("creation", Phase::Creating),
-        (false, false) => ("update", Phase::Updating),
+    // Select the operation from the raw request, never from decoded values.
+    let (name, verb, phase) = match (request.prior_state.is_null(), request.planned_state.is_null()) {
+        (_, true) => ("deletion", "delete", Phase::Deleting),
+        (true, false) => ("creation", "create", Phase::Creating),
+        (false, false) => ("update", "update", Phase::Updating),
     };
-    let operation = Operation { name, component: type_name };
+    let operation = HandlerLabel { verb, component: type_name };
     let instance = Instance::of(type_name, identity.as_ref(), &prior);
     let _turn = server.0.turns.take(instance.as_ref()).await;
     server.0.lifecycle.change(call, type_name, instance.as_ref(), name, phase, None);
@@ -84,7 +84,7 @@ async fn applied(
         _ => change.make(phase, config, planned, &context).await,
     };
     let done = if phase == Phase::Deleting { Phase::Deleted } else { Phase::Created };
-    // An object that was made has a name only now.
+    // A new object has no key until now.
     let instance = instance.or_else(|| {
         let state = response.new_state.decode(&entry.ty).ok()?;
         let identity =
@@ -102,7 +102,7 @@ impl Change<'_> {
         let handler = |call| async { self.entry.resource.delete(&context(call), request).await };
         let diagnostics =
             self.server.run(self.call, self.operation, &self.secrets, handler).await.unwrap_or_else(Into::into);
-        let diagnostics = self.server.said(self.operation, &self.secrets, diagnostics);
+        let diagnostics = self.server.finalize(self.operation, &self.secrets, diagnostics);
         if diagnostics.has_errors() {
             return ApplyResourceChangeResponse {
                 new_state: self.prior.clone().into(),
@@ -151,7 +151,7 @@ impl Change<'_> {
             }
             None => {
                 if !diagnostics.has_errors() {
-                    diagnostics.push(self.operation.error("It returned neither an object nor an error."));
+                    diagnostics.push(self.operation.error("The provider returned neither an object nor an error."));
                 }
                 DynamicValue::from(self.prior.clone())
             }
@@ -159,7 +159,7 @@ impl Change<'_> {
         ApplyResourceChangeResponse {
             new_state,
             private: self.private.encode(),
-            diagnostics: self.server.said(self.operation, &self.secrets, diagnostics),
+            diagnostics: self.server.finalize(self.operation, &self.secrets, diagnostics),
             new_identity,
             ..Default::default()
         }

@@ -4,7 +4,7 @@ use denobridge_core::provider::{GenerateResourceConfigRequest, GenerateResourceC
 use denobridge_core::{Call, Diagnostics};
 
 use super::{Server, decode, settled};
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 
 pub(in crate::server) async fn generate(
@@ -26,17 +26,17 @@ async fn generated(
     let type_name = &request.type_name;
     let entry = server.resource(type_name)?;
     let state = decode(entry, &request.state, "state", type_name)?;
-    let operation = Operation { name: "writing of a configuration", component: type_name };
+    let operation = HandlerLabel { verb: "generate configuration for", component: type_name };
     let secrets = Secrets::of(&entry.schema.block, &state);
     let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
     let handler = |call| async { entry.resource.generate_config(&context(call), state).await };
     let outcome = server.run(call, operation, &secrets, handler).await;
-    let outcome = outcome.map_err(|panic| server.said(operation, &secrets, panic.into()))?;
+    let outcome = outcome.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
     let mut diagnostics = outcome.diagnostics;
     let config = outcome.state.map(|config| settled(entry, operation, &config, &mut diagnostics));
     if config.is_none() && !diagnostics.has_errors() {
-        diagnostics.push(operation.error("It returned neither a configuration nor an error."));
+        diagnostics.push(operation.error("The provider returned neither a configuration nor an error."));
     }
-    let diagnostics = server.said(operation, &secrets, diagnostics);
+    let diagnostics = server.finalize(operation, &secrets, diagnostics);
     Ok(GenerateResourceConfigResponse { config: config.unwrap_or_default(), diagnostics })
 }

@@ -1,4 +1,4 @@
-//! What tells objects apart: rule R16, and UpgradeResourceIdentity.
+//! Identity validation and UpgradeResourceIdentity.
 
 use denobridge_core::cty::{Value, json};
 use denobridge_core::planning::rules;
@@ -8,11 +8,11 @@ use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 use super::{Registered, Server};
 use crate::context::Context;
 use crate::erased::UpgradeIdentity;
-use crate::guard::{Operation, guarded};
+use crate::guard::{HandlerLabel, guarded};
 use crate::mask::Secrets;
 use crate::server::catalog::Identity;
 
-/// The identity of a request; `None` when there is none, on either side.
+/// Decodes the request's identity, if it is declared and set.
 pub(super) fn given(
     entry: &Registered,
     identity: Option<&DynamicValue>,
@@ -23,19 +23,19 @@ pub(super) fn given(
     Ok(Some(identity).filter(|identity| !identity.is_null()))
 }
 
-/// What an object's identity must be like.
+/// Constraints on an identity.
 #[derive(Clone, Copy)]
 pub(super) struct Rules<'r> {
-    /// The identity that the object has already, which it keeps.
+    /// The existing identity, which must not change.
     pub before: Option<&'r Value>,
     /// The object is only planned, and may be a new one.
     pub planned: bool,
 }
 
-/// The identity of an object in this state, held to the rules. One that breaks them is told of and not sent.
+/// Derives and validates the identity of a state. An invalid identity is reported and omitted.
 pub(super) async fn of_state(
     entry: &Registered,
-    operation: Operation<'_>,
+    operation: HandlerLabel<'_>,
     context: &Context,
     state: &Value,
     rules: Rules<'_>,
@@ -56,20 +56,22 @@ pub(super) async fn of_state(
     };
     let mut broken: Diagnostics = rules::identity_result(&schema.schema, &identity, rules.planned)
         .into_iter()
-        .map(|violation| operation.broken(violation))
+        .map(|violation| operation.violation(violation))
         .collect();
-    // A planned replacement is another object; whether it is one is decided by the host.
+    // The identity may change in a plan, because the host may decide to replace the object.
     let changed = rules.before.is_some_and(|before| !rules.planned && *before != identity);
     if changed && broken.is_empty() {
-        broken
-            .push(operation.error("It changed the identity of an existing object, which stays the same for its life."));
+        broken.push(
+            operation
+                .error("The provider changed the identity of an existing object. Resource identities are immutable."),
+        );
     }
     let fine = broken.is_empty();
     diagnostics.extend(broken);
     fine.then_some(identity)
 }
 
-/// The attributes of the state that are called as the identity's are.
+/// Copies the state attributes that have the same names as the identity attributes.
 fn from_state(identity: &Identity, state: &Value) -> Value {
     let attributes = identity.schema.attributes.iter().map(|attribute| {
         let value = state.attribute(&attribute.name).cloned().unwrap_or_else(|| Value::null(attribute.ty.clone()));
@@ -84,11 +86,11 @@ pub(in crate::server) async fn upgrade(
     request: UpgradeResourceIdentityRequest,
 ) -> UpgradeResourceIdentityResponse {
     let type_name = &request.type_name;
-    let operation = Operation { name: "upgrade of the stored identity", component: type_name };
+    let operation = HandlerLabel { verb: "upgrade the identity of", component: type_name };
     match upgraded(server, call, operation, &request).await {
         Ok(identity) => UpgradeResourceIdentityResponse { upgraded_identity: identity.into(), ..Default::default() },
         Err(diagnostics) => UpgradeResourceIdentityResponse {
-            diagnostics: server.said(operation, &Secrets::default(), diagnostics),
+            diagnostics: server.finalize(operation, &Secrets::default(), diagnostics),
             ..Default::default()
         },
     }
@@ -97,33 +99,33 @@ pub(in crate::server) async fn upgrade(
 async fn upgraded(
     server: &Server,
     call: &Call,
-    operation: Operation<'_>,
+    operation: HandlerLabel<'_>,
     request: &UpgradeResourceIdentityRequest,
 ) -> Result<Value, Diagnostics> {
     let type_name = &request.type_name;
     let entry = server.resource(type_name)?;
     let Some(schema) = &entry.identity else {
-        let detail = format!("Objects of type {type_name} have no identity.");
-        return Err(Diagnostic::error("No identity", detail).into());
+        let detail = format!("Resource type {type_name} has no identity schema.");
+        return Err(Diagnostic::error("Resource identity is not supported", detail).into());
     };
-    let stored = super::upgrade::parse_json(&request.raw_identity, &format!("The stored identity of a {type_name}"))?;
+    let stored = super::upgrade::parse_json(&request.raw_identity, &format!("the stored identity of {type_name}"))?;
     let current = schema.schema.version;
     let identity = match request.version.cmp(&current) {
         std::cmp::Ordering::Equal => {
             json::from_json(&super::fitted(stored, &schema.ty), &schema.ty).map_err(|error| {
                 Diagnostic::error(
-                    format!("The stored identity of a {type_name} cannot be read"),
-                    format!("It does not fit the schema: {error}."),
+                    format!("Failed to read the stored identity of {type_name}"),
+                    format!("The value does not match the schema: {error}."),
                 )
             })?
         }
         std::cmp::Ordering::Greater => {
             let detail = format!(
-                "The identity of a {type_name} was written by version {} of its schema, and this provider knows no \
-                 later one than {current}. Use the newer provider that wrote it.",
+                "The identity of {type_name} has schema version {}, but this provider only supports versions up to \
+                 {current}. Upgrade the provider.",
                 request.version
             );
-            return Err(Diagnostic::error("The stored identity is too new", detail).into());
+            return Err(Diagnostic::error("Identity was written by a newer provider version", detail).into());
         }
         std::cmp::Ordering::Less => {
             let upgrade = UpgradeIdentity { version: request.version, identity: stored };
@@ -134,7 +136,7 @@ async fn upgraded(
     };
     let broken = rules::identity_result(&schema.schema, &identity, false);
     if !broken.is_empty() {
-        return Err(broken.into_iter().map(|violation| operation.broken(violation)).collect());
+        return Err(broken.into_iter().map(|violation| operation.violation(violation)).collect());
     }
     Ok(identity)
 }

@@ -6,7 +6,7 @@ use denobridge_core::{Call, Diagnostic, Diagnostics};
 
 use super::{Server, identity, settled};
 use crate::erased::{Import, ImportIdentity, ImportTarget};
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 use crate::private::PrivateData;
 
@@ -30,20 +30,20 @@ async fn imported(
     let entry = server.resource(type_name)?;
     let by_identity = request.identity.is_some() && request.id.is_empty();
     if by_identity && entry.identity.is_none() {
-        let detail = format!("Objects of type {type_name} have no identity. Import by id instead.");
+        let detail = format!("Resource type {type_name} has no identity schema. Import by ID instead.");
         return Err(Diagnostic::error("Import by identity is not supported", detail).into());
     }
     let given = identity::given(entry, request.identity.as_ref(), type_name)?;
-    let operation = Operation { name: "import", component: type_name };
+    let operation = HandlerLabel { verb: "import", component: type_name };
     let context = |call| {
         let context = server.context(call, type_name).with_capabilities(client).with_identity(given.clone());
         context.with_capability(entry.capability.clone())
     };
-    let said = |panic: Diagnostic| server.said(operation, &Secrets::default(), panic.into());
+    let finalize = |panic: Diagnostic| server.finalize(operation, &Secrets::default(), panic.into());
     let mut deferred = server.deferred(client);
     if deferred.is_none() && client.deferral_allowed {
         let defer = |call| async { entry.resource.defer(&context(call), None).await };
-        deferred = server.run(call, operation, &Secrets::default(), defer).await.map_err(said)?;
+        deferred = server.run(call, operation, &Secrets::default(), defer).await.map_err(finalize)?;
     }
     if deferred.is_some() {
         let unknown = ImportedResource {
@@ -71,7 +71,7 @@ async fn imported(
                 .await
         }
     };
-    let outcome = outcome.map_err(said)?;
+    let outcome = outcome.map_err(finalize)?;
     let mut diagnostics = outcome.diagnostics;
     let mut secrets = Secrets::default();
     let imported_resources = match outcome.state.filter(|state| !state.is_null()) {
@@ -79,7 +79,7 @@ async fn imported(
         Some(state) => {
             secrets.add(&entry.schema.block, &state);
             let asked = context(call.clone());
-            // By id, the state may not yet hold what the identity is made of: the read that follows tells.
+            // After an import by ID, the identity may be incomplete until the following read.
             let mut found = Diagnostics::new();
             let rules = identity::Rules { before: None, planned: false };
             let identity = identity::of_state(entry, operation, &asked, &state, rules, &mut found).await;
@@ -92,23 +92,23 @@ async fn imported(
             }]
         }
         None => {
-            diagnostics.push(operation.error("It returned neither an object nor an error."));
+            diagnostics.push(operation.error("The provider returned neither an object nor an error."));
             Vec::new()
         }
     };
-    let diagnostics = server.said(operation, &secrets, diagnostics);
+    let diagnostics = server.finalize(operation, &secrets, diagnostics);
     Ok(ImportResourceStateResponse { imported_resources, diagnostics, deferred: None })
 }
 
-/// The identity that the user gave, with everything that an import needs.
+/// Checks that the identity has all attributes that are required for import.
 fn required(entry: &super::Registered, identity: &Value, type_name: &str) -> Result<Value, Diagnostics> {
     let attributes = entry.identity.iter().flat_map(|identity| &identity.schema.attributes);
     let missing: Diagnostics = attributes
         .filter(|attribute| attribute.required_for_import)
         .filter(|attribute| identity.attribute(&attribute.name).is_none_or(Value::is_null))
         .map(|attribute| {
-            let detail = format!("An import of a {type_name} by identity needs \"{}\".", attribute.name);
-            Diagnostic::error("Missing part of the identity", detail)
+            let detail = format!("Importing {type_name} by identity requires the attribute \"{}\".", attribute.name);
+            Diagnostic::error("Missing identity attribute", detail)
         })
         .collect();
     if missing.is_empty() { Ok(identity.clone()) } else { Err(missing) }

@@ -1,4 +1,4 @@
-//! The procedures of managed resources.
+//! Managed resource RPCs.
 
 mod apply;
 mod generate;
@@ -17,7 +17,7 @@ use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
 use super::{Registered, Server};
 use crate::context::Context;
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::private::PrivateData;
 
 pub(super) use apply::apply;
@@ -65,21 +65,28 @@ fn decode(entry: &Registered, value: &DynamicValue, what: &str, type_name: &str)
 
 pub(super) fn decode_private(bytes: &Bytes, type_name: &str) -> Result<PrivateData, Diagnostic> {
     PrivateData::decode(bytes).map_err(|error| {
-        Diagnostic::error(format!("The private data of a {type_name} cannot be read"), format!("{error}."))
+        Diagnostic::error(format!("Failed to read the private state of {type_name}"), format!("{error}."))
     })
 }
 
-/// A state as it may leave: wholly known, nothing write-only in it, secrets marked. What is unknown becomes null and an
-/// error that names it, so that the rest of the object is kept.
-fn settled(entry: &Registered, operation: Operation<'_>, state: &Value, diagnostics: &mut Diagnostics) -> DynamicValue {
+/// Prepares a state for a response. Each unknown value becomes null and an error, so that the rest of the object is
+/// still stored. Also applies [`protected`].
+fn settled(
+    entry: &Registered,
+    operation: HandlerLabel<'_>,
+    state: &Value,
+    diagnostics: &mut Diagnostics,
+) -> DynamicValue {
     for path in unknown_paths(state) {
-        let text = format!("It returned an unknown value for {path}; after it, everything must be known.");
+        let text = format!(
+            "The provider returned an unknown value for {path}. All values must be known after this operation."
+        );
         diagnostics.push(operation.error(text).at(path));
     }
     protected(entry, &unknowns_as_null(state))
 }
 
-/// A state with nothing write-only in it and secrets marked.
+/// Clears write-only attributes and marks sensitive ones.
 fn protected(entry: &Registered, state: &Value) -> DynamicValue {
     let block = &entry.schema.block;
     mark_sensitive(block, &write_only_nulled(block, state)).into()

@@ -1,4 +1,4 @@
-//! MoveResourceState: objects of another type become objects of this one.
+//! MoveResourceState: converts state from another resource type.
 
 use denobridge_core::provider::{MoveResourceStateRequest, MoveResourceStateResponse};
 use denobridge_core::{Call, Diagnostic, Diagnostics};
@@ -6,7 +6,7 @@ use denobridge_core::{Call, Diagnostic, Diagnostics};
 use super::upgrade::parse_json;
 use super::{Server, identity, settled};
 use crate::erased::Move;
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 use crate::private::PrivateData;
 
@@ -32,19 +32,20 @@ async fn moved(
     let version = request.source_schema_version;
     if !entry.move_sources.iter().any(|wanted| wanted.fits(source, address, version)) {
         let detail = format!(
-            "The provider cannot make a {type_name} of a {source} (schema version {version}) of the provider {address}."
+            "Resource type {type_name} does not support moves from {source} (schema version {version}, provider \
+             {address})."
         );
-        return Err(Diagnostic::error("The resource cannot be moved", detail).into());
+        return Err(Diagnostic::error("Unable to move resource state", detail).into());
     }
-    let state = parse_json(&request.source_state, &format!("The stored state of a {source}"))?;
+    let state = parse_json(&request.source_state, &format!("the stored state of {source}"))?;
     let identity = match &request.source_identity.json {
         json if json.is_empty() => None,
-        _ => Some(parse_json(&request.source_identity, &format!("The stored identity of a {source}"))?),
+        _ => Some(parse_json(&request.source_identity, &format!("the stored identity of {source}"))?),
     };
     let mut secrets = Secrets::default();
     secrets.add_stored(&entry.schema.block, &state);
     let mut private = PrivateData::default();
-    let operation = Operation { name: "move", component: type_name };
+    let operation = HandlerLabel { verb: "move", component: type_name };
     let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
     let outcome = {
         let request = Move {
@@ -59,7 +60,7 @@ async fn moved(
         let handler = |call| async { entry.resource.take_over(&context(call), request).await };
         server.run(call, operation, &secrets, handler).await
     };
-    let outcome = outcome.map_err(|panic| server.said(operation, &secrets, panic.into()))?;
+    let outcome = outcome.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
     let mut diagnostics = outcome.diagnostics;
     let (mut target_state, mut target_identity) = Default::default();
     match outcome.state.filter(|state| !state.is_null()) {
@@ -71,11 +72,11 @@ async fn moved(
             target_identity =
                 identity::of_state(entry, operation, &context(call.clone()), &state, rules, &mut diagnostics).await;
         }
-        None => diagnostics.push(operation.error("It returned neither an object nor an error.")),
+        None => diagnostics.push(operation.error("The provider returned neither an object nor an error.")),
     }
     Ok(MoveResourceStateResponse {
         target_state,
-        diagnostics: server.said(operation, &secrets, diagnostics),
+        diagnostics: server.finalize(operation, &secrets, diagnostics),
         target_private: private.encode(),
         target_identity: target_identity.map(Into::into),
     })

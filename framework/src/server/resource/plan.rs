@@ -5,7 +5,7 @@ use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeRes
 use denobridge_core::{Call, Diagnostics, DynamicValue};
 
 use super::{Server, decode, decode_private, identity, protected, validate_config};
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
 use crate::plan::{PlanEdit, PlanInput, PlanKind};
@@ -48,16 +48,16 @@ async fn planned(
             return Err(diagnostics);
         }
     }
-    let operation = Operation { name: "planning", component: type_name };
+    let operation = HandlerLabel { verb: "plan", component: type_name };
     let block = &entry.schema.block;
     let mut secrets = Secrets::of(block, &input.config);
     secrets.add(block, &input.prior);
-    let said = |panic: denobridge_core::Diagnostic| server.said(operation, &secrets, panic.into());
+    let finalize = |panic: denobridge_core::Diagnostic| server.finalize(operation, &secrets, panic.into());
     let mut deferred = server.deferred(client);
     if deferred.is_none() && client.deferral_allowed {
         let config = &input.config;
         let defer = |call| async { entry.resource.defer(&context(call), Some(config)).await };
-        deferred = server.run(call, operation, &secrets, defer).await.map_err(said)?;
+        deferred = server.run(call, operation, &secrets, defer).await.map_err(finalize)?;
     }
     if deferred.is_none() {
         server.ready(type_name, entry.capability.as_ref())?;
@@ -66,7 +66,7 @@ async fn planned(
     let (edit, more) = server
         .run(call, operation, &secrets, |call| async {
             let mut edit = PlanEdit::start(&entry.rules, input);
-            // Of what is put off the host wants to know no more than the framework can tell.
+            // A deferred change only needs the framework's plan.
             let more = match deferred {
                 Some(_) => Diagnostics::new(),
                 None => entry.resource.modify_plan(&context(call), &mut edit).await,
@@ -74,19 +74,19 @@ async fn planned(
             (edit, more)
         })
         .await
-        .map_err(said)?;
-    diagnostics.extend(server.said(operation, &secrets, more));
+        .map_err(finalize)?;
+    diagnostics.extend(server.finalize(operation, &secrets, more));
     if diagnostics.has_errors() {
         return Err(diagnostics);
     }
     let (kind, changes) = (edit.kind(), edit.has_changes());
     let (planned, requires_replace, private) = edit.finish();
-    // With a replacement the host asks again for the new object; here it is still the old one.
+    // For a replacement, this is still the old object. The host plans the new one separately.
     let rules = identity::Rules { before: known.as_ref(), planned: true };
     let asked = context(call.clone());
     let planned_identity = match (kind, &known) {
         (PlanKind::Create, _) => {
-            // One that is not wholly known yet is left out, as the Go framework does: OpenTofu cannot record it.
+            // Omit a partially unknown identity, as the Go framework does, because OpenTofu cannot store it.
             let told = identity::of_state(entry, operation, &asked, &planned, rules, &mut diagnostics).await;
             told.filter(Value::is_wholly_known).map(Into::into)
         }
@@ -98,7 +98,7 @@ async fn planned(
     };
     if changes && deferred.is_none() {
         let instance = Instance::of(type_name, known.as_ref(), &prior);
-        server.0.lifecycle.change(call, type_name, instance.as_ref(), operation.name, Phase::Planned, None);
+        server.0.lifecycle.change(call, type_name, instance.as_ref(), "planning", Phase::Planned, None);
     }
     Ok(PlanResourceChangeResponse {
         planned_state: if planned.is_null() { DynamicValue::from(planned) } else { protected(entry, &planned) },

@@ -6,7 +6,7 @@ use denobridge_core::{Call, Diagnostics, DynamicValue};
 
 use super::{Server, decode, decode_private, identity, settled};
 use crate::erased::Read;
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
 
@@ -15,7 +15,7 @@ pub(in crate::server) async fn read(
     call: &Call,
     request: ReadResourceRequest,
 ) -> ReadResourceResponse {
-    // Private data and identity that do not come back are erased, so they come back whatever happens.
+    // Always return the private state and identity, because the host erases them otherwise.
     let (current, private, identity) =
         (request.current_state.clone(), request.private.clone(), request.current_identity.clone());
     match found(server, call, request).await {
@@ -55,7 +55,7 @@ async fn found(
     }
     server.ready(type_name, entry.capability.as_ref())?;
     let meta = server.meta(&request.provider_meta)?;
-    let operation = Operation { name: "read", component: type_name };
+    let operation = HandlerLabel { verb: "read", component: type_name };
     let mut secrets = Secrets::of(&entry.schema.block, &current);
     let context = |call| {
         let context = server.context(call, type_name).with_capabilities(client).with_meta(meta.clone());
@@ -66,7 +66,7 @@ async fn found(
     if client.deferral_allowed {
         let defer = |call| async { entry.resource.defer(&context(call), Some(&current)).await };
         let deferred = server.run(call, operation, &secrets, defer).await;
-        let deferred = deferred.map_err(|panic| server.said(operation, &secrets, panic.into()))?;
+        let deferred = deferred.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
         if deferred.is_some() {
             return Ok(unchanged(deferred));
         }
@@ -75,9 +75,9 @@ async fn found(
         let read = Read { state: current.clone(), private: &mut private };
         server.run(call, operation, &secrets, |call| async { entry.resource.read(&context(call), read).await }).await
     };
-    let outcome = outcome.map_err(|panic| server.said(operation, &secrets, panic.into()));
+    let outcome = outcome.map_err(|panic| server.finalize(operation, &secrets, panic.into()));
     if let Err(diagnostics) = &outcome {
-        server.0.lifecycle.end(call, type_name, instance.as_ref(), operation.name, Phase::Created, diagnostics);
+        server.0.lifecycle.end(call, type_name, instance.as_ref(), "read", Phase::Created, diagnostics);
     }
     let outcome = outcome?;
     let mut diagnostics = outcome.diagnostics;
@@ -91,14 +91,14 @@ async fn found(
             new_identity = found.map(DynamicValue::from).or(new_identity);
             settled(entry, operation, &state, &mut diagnostics)
         }
-        // That nothing is said of the object because of an error does not mean that it is gone.
+        // A failed read does not mean that the object was deleted.
         None if diagnostics.has_errors() => DynamicValue::from(current),
         None => {
             phase = Phase::Deleted;
             DynamicValue::from(Value::null(entry.ty.clone()))
         }
     };
-    let diagnostics = server.said(operation, &secrets, diagnostics);
-    server.0.lifecycle.end(call, type_name, instance.as_ref(), operation.name, phase, &diagnostics);
+    let diagnostics = server.finalize(operation, &secrets, diagnostics);
+    server.0.lifecycle.end(call, type_name, instance.as_ref(), "read", phase, &diagnostics);
     Ok(ReadResourceResponse { new_state, private: private.encode(), diagnostics, deferred: None, new_identity })
 }

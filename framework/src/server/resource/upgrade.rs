@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 use super::{Registered, Server, settled};
 use crate::erased::{Outcome, Upgrade, UpgradeStep};
-use crate::guard::Operation;
+use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
 
 pub(in crate::server) async fn upgrade(
@@ -28,8 +28,8 @@ async fn upgraded(
 ) -> Result<UpgradeResourceStateResponse, Diagnostics> {
     let type_name = &request.type_name;
     let entry = server.resource(type_name)?;
-    let stored = parse_json(&request.raw_state, &format!("The stored state of a {type_name}"))?;
-    let operation = Operation { name: "upgrade of the stored state", component: type_name };
+    let stored = parse_json(&request.raw_state, &format!("the stored state of {type_name}"))?;
+    let operation = HandlerLabel { verb: "upgrade the state of", component: type_name };
     let current = entry.schema.version;
     let mut secrets = Secrets::default();
     secrets.add_stored(&entry.schema.block, &stored);
@@ -38,10 +38,10 @@ async fn upgraded(
     let outcome = match request.version.cmp(&current) {
         std::cmp::Ordering::Equal if !needs_repair() => same_version(entry, stored, type_name),
         std::cmp::Ordering::Greater => Outcome::failed(Diagnostic::error(
-            "The stored state is too new",
+            "State was written by a newer provider version",
             format!(
-                "The state of a {type_name} was written by version {} of its schema, and this provider knows no later \
-                 one than {current}. Use the newer provider that wrote it.",
+                "The state of {type_name} has schema version {}, but this provider only supports versions up to \
+                 {current}. Upgrade the provider.",
                 request.version
             ),
         )),
@@ -57,7 +57,7 @@ async fn upgraded(
                 }
             };
             let outcome = server.run(call, operation, &secrets, handler).await;
-            outcome.map_err(|panic| server.said(operation, &secrets, panic.into()))?
+            outcome.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?
         }
     };
     let mut diagnostics = outcome.diagnostics;
@@ -67,12 +67,12 @@ async fn upgraded(
             settled(entry, operation, &state, &mut diagnostics)
         }
         None if diagnostics.has_errors() => DynamicValue::Absent,
-        None => return Err(operation.error("It returned neither a state nor an error.").into()),
+        None => return Err(operation.error("The provider returned neither a state nor an error.").into()),
     };
-    Ok(UpgradeResourceStateResponse { upgraded_state, diagnostics: server.said(operation, &secrets, diagnostics) })
+    Ok(UpgradeResourceStateResponse { upgraded_state, diagnostics: server.finalize(operation, &secrets, diagnostics) })
 }
 
-/// The state after every step.
+/// Applies all upgrade steps.
 fn through(entry: &Registered, steps: Vec<UpgradeStep>, stored: Json, type_name: &str) -> Outcome {
     match steps.into_iter().try_fold(stored, |state, step| step(state)) {
         Ok(state) => same_version(entry, state, type_name),
@@ -80,33 +80,34 @@ fn through(entry: &Registered, steps: Vec<UpgradeStep>, stored: Json, type_name:
     }
 }
 
-/// What is stored, as JSON. `what` begins a sentence: "The stored state of a …".
+/// Parses stored JSON. `what` names the data in errors, as in "the stored state of example_thing".
 pub(super) fn parse_json(raw: &RawState, what: &str) -> Result<Json, Diagnostic> {
-    let unreadable = |reason: String| Diagnostic::error(format!("{what} cannot be read"), reason);
+    let unreadable = |reason: String| Diagnostic::error(format!("Failed to read {what}"), reason);
     if raw.json.is_empty() {
         let reason = if raw.flatmap.is_empty() {
-            "It is empty."
+            "The stored data is empty."
         } else {
-            "It is in the form of Terraform before 0.12. Apply once with the provider version that wrote it and a later \
-             Terraform."
+            "The data uses the flatmap format from before Terraform 0.12. Apply once with Terraform 0.12 or later \
+             and the provider version that wrote it."
         };
         return Err(unreadable(reason.to_owned()));
     }
-    serde_json::from_slice(&raw.json)
-        .map_err(|error| unreadable(format!("It is not JSON: line {}, column {}.", error.line(), error.column())))
+    serde_json::from_slice(&raw.json).map_err(|error| {
+        unreadable(format!("The stored data is not valid JSON: line {}, column {}.", error.line(), error.column()))
+    })
 }
 
-/// A state of the current version, whose attributes may nevertheless be more or fewer: another release, or another
-/// provider under the same name, wrote it. Missing attributes are null, unknown ones are dropped.
+/// Reads state at the current version. Another release or provider may have written different attributes, so missing
+/// attributes become null and undeclared ones are dropped.
 fn same_version(entry: &Registered, stored: Json, type_name: &str) -> Outcome {
     match json::from_json(&fitted(stored, &entry.ty), &entry.ty) {
         Ok(state) => Outcome::of(state),
         Err(error) => Outcome::failed(Diagnostics::from(
             Diagnostic::error(
-                format!("The stored state of a {type_name} cannot be read"),
+                format!("Failed to read the stored state of {type_name}"),
                 format!(
-                    "{} does not fit the schema: {}. It was stored by a release whose schema had the same version and another \
-                     type there. Use that release, or a later one whose schema has a higher version.",
+                    "{} does not match the schema: {}. The provider changed this type without increasing the schema \
+                     version. Use the release that wrote the state, or a later release with a higher schema version.",
                     place(&error.path),
                     error.message
                 ),
@@ -117,10 +118,10 @@ fn same_version(entry: &Registered, stored: Json, type_name: &str) -> Outcome {
 }
 
 fn place(path: &denobridge_core::cty::Path) -> String {
-    if path.is_root() { "It".to_owned() } else { format!("\"{path}\"") }
+    if path.is_root() { "The state".to_owned() } else { format!("\"{path}\"") }
 }
 
-/// JSON with exactly the attributes that a type has, wherever the type is an object.
+/// Adds and removes object attributes recursively so that the JSON matches `ty`.
 pub(crate) fn fitted(json: Json, ty: &Type) -> Json {
     match (json, ty) {
         (Json::Object(mut stored), Type::Object(object)) => Json::Object(

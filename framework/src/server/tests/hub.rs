@@ -1,4 +1,4 @@
-//! Registration, and what becomes of components that do not fit.
+//! Tests registration and invalid components.
 
 use std::sync::Arc;
 
@@ -37,7 +37,7 @@ async fn f8_a_replaced_component_comes_with_a_warning() {
     hub.register("test_a", lookup()).unwrap();
     let provider = ProviderBuilder::new("test").hub(hub).build().unwrap();
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
-    assert_eq!(summaries(&schema.diagnostics), ["A component was replaced"]);
+    assert_eq!(summaries(&schema.diagnostics), ["Duplicate component registration"]);
     assert!(!schema.diagnostics.has_errors());
 }
 
@@ -227,9 +227,9 @@ async fn f54_names_and_capabilities_agree_for_every_kind() {
 #[test]
 fn f52_what_the_builder_was_given_must_be_without_fault() {
     let error = error_of(ProviderBuilder::new("test").data_source("test_x", Box::new(Broken(0))));
-    assert!(error.to_string().contains("panicked while describing itself"), "{error}");
+    assert!(error.to_string().contains("panicked while declaring its schema"), "{error}");
     let error = error_of(ProviderBuilder::new("test").data_source("test_x", Box::new(Broken(1))));
     assert!(matches!(error, BuildError::Schema { .. }), "{error}");
     let error = error_of(ProviderBuilder::new("test").list_resource("test_x", Box::new(Things)));
-    assert!(error.to_string().contains("no managed resource of that name with an identity"), "{error}");
+    assert!(error.to_string().contains("a managed resource with the same name and an identity schema"), "{error}");
 }

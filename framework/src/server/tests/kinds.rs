@@ -1,4 +1,4 @@
-//! Every kind of component, asked as a host asks it.
+//! Tests the RPCs of each component kind.
 
 use bytes::Bytes;
 use denobridge_core::cty::{Type, Value};
@@ -38,7 +38,7 @@ async fn f15_a_data_source_reads_and_breaks_no_rule() {
     for faulty in ["unknown", "null"] {
         let response = read_data(faulty, none, DynamicValue::Absent).await;
         assert!(response.state.is_null(), "{faulty}");
-        assert_eq!(summaries(&response.diagnostics), ["The read of test_lookup failed"], "{faulty}");
+        assert_eq!(summaries(&response.diagnostics), ["Failed to read test_lookup"], "{faulty}");
     }
 }
 
@@ -57,7 +57,7 @@ async fn f49_an_answer_is_put_off_only_where_the_host_can_wait() {
     assert_eq!(response.deferred, Some(Deferred::AbsentPrerequisite));
     assert!(!response.diagnostics.has_errors());
     let response = read_data("defer", ClientCapabilities::default(), DynamicValue::Absent).await;
-    assert!(details(&response.diagnostics).contains("not allowed to do"), "{:?}", response.diagnostics);
+    assert!(details(&response.diagnostics).contains("does not allow deferrals"), "{:?}", response.diagnostics);
 }
 
 async fn call(name: &str, arguments: Vec<DynamicValue>) -> Result<Value, FunctionError> {
@@ -134,7 +134,7 @@ async fn f18_an_ephemeral_resource_is_opened_renewed_and_closed() {
 async fn f18_the_result_is_held_to_the_configuration() {
     let opened = open("other").await;
     assert!(opened.result.is_null());
-    assert_eq!(summaries(&opened.diagnostics), ["The opening of test_token failed"]);
+    assert_eq!(summaries(&opened.diagnostics), ["Failed to open test_token"]);
 }
 
 async fn list(does: &str, limit: i64, include_resource_object: bool) -> Vec<ListResourceEvent> {
@@ -158,7 +158,7 @@ async fn f19_a_list_resource_streams_no_more_than_asked_for() {
 async fn f19_messages_about_the_search_come_last_and_identities_are_checked() {
     let events = list("fail", 10, false).await;
     assert_eq!(events.len(), 6);
-    assert_eq!(summaries(&events[5].diagnostics), ["The listing of test_object failed"]);
+    assert_eq!(summaries(&events[5].diagnostics), ["Failed to list test_object"]);
     assert!(list("no identity", 1, false).await[0].diagnostics.has_errors());
 }
 

@@ -30,7 +30,7 @@ async fn f49_a_new_object_gets_its_identity_when_it_is_made() {
         ..Default::default()
     };
     let plan = provider().plan_resource_change(&Call::new(), request).await.unwrap();
-    assert_eq!(plan.planned_identity, None, "it is not known yet, and OpenTofu cannot record what is unknown in it");
+    assert_eq!(plan.planned_identity, None, "the value is unknown, and OpenTofu cannot record what is unknown in it");
     let request = ApplyResourceChangeRequest {
         type_name: "test_object".into(),
         prior_state: null(),
@@ -74,7 +74,7 @@ async fn f49_objects_are_imported_by_id_and_by_identity() {
         assert_eq!(response.imported_resources[0].identity, known("7"));
     }
     let without = import("test_object", "", Some(identity(Value::null(Type::String)))).await;
-    assert_eq!(summaries(&without.diagnostics), ["Missing part of the identity"]);
+    assert_eq!(summaries(&without.diagnostics), ["Missing identity attribute"]);
     let plain = import("test_plain", "", known("7")).await;
     assert_eq!(summaries(&plain.diagnostics), ["Import by identity is not supported"]);
 }
@@ -119,8 +119,8 @@ async fn f49_objects_of_another_type_are_taken_over() {
     assert!(schema.server_capabilities.move_resource_state);
     for (source_type_name, address, summary) in [
         ("old_thing", "registry.terraform.io/other/old", None),
-        ("old_thing", "registry.terraform.io/another/old", Some("The resource cannot be moved")),
-        ("new_thing", "registry.terraform.io/other/old", Some("The resource cannot be moved")),
+        ("old_thing", "registry.terraform.io/another/old", Some("Unable to move resource state")),
+        ("new_thing", "registry.terraform.io/other/old", Some("Unable to move resource state")),
     ] {
         let request = MoveResourceStateRequest {
             source_provider_address: address.to_owned(),

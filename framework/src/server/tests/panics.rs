@@ -1,4 +1,4 @@
-//! F51, F53, F58: whatever a component does, in whichever procedure, there is an answer, and no secret in it.
+//! F51, F53, F58: every RPC returns a response without secrets, even if its handler fails or panics.
 
 use bytes::Bytes;
 use denobridge_core::cty::Value;
@@ -135,7 +135,7 @@ async fn f43_f58_a_failure_says_which_operation_it_was_and_shows_no_secret() {
     for (procedure, said) in everywhere(&provider(), "fail", true).await {
         let text = details(&said);
         assert!(said.has_errors(), "{procedure}");
-        assert!(said.iter().all(|diagnostic| diagnostic.summary.starts_with("The ")), "{procedure}: {text}");
+        assert!(said.iter().all(|diagnostic| diagnostic.summary.starts_with("Failed to ")), "{procedure}: {text}");
         // Whoever has the secret in hand must not show it; renewing, closing and the store's work have no configuration.
         let has_config = ![
             "renew",

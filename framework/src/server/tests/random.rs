@@ -1,8 +1,7 @@
-//! F47: whatever a schema and its configurations are, what the framework plans and returns keeps all of core's rules.
+//! F47: the framework's plans and results satisfy Terraform's rules for any schema and configuration.
 //!
-//! Schemas with attributes, nested attributes and nested blocks of every mode come out of a number; so do configurations,
-//! with unknown parts that become known between plan and apply. A resource that only fills in what is unknown goes through
-//! its life in the embedded host, which holds every answer to the rules.
+//! A seed generates schemas with every nesting mode, and configurations whose unknown values resolve before apply. The
+//! in-process host runs the lifecycle of a resource that only fills in unknown values.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

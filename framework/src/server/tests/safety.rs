@@ -1,7 +1,7 @@
-//! Turns, records, stopping, blocking code and putting everything off.
+//! Tests locking, lifecycle records, stopping, blocking code and deferral.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -11,17 +11,19 @@ use denobridge_core::provider::*;
 use denobridge_core::schema::{Block, Schema};
 use denobridge_core::{Call, Diagnostic, Diagnostics, Provider};
 use futures::StreamExt;
+use tokio_util::sync::CancellationToken;
 
 use super::fixtures::*;
 use crate::erased::{Create, DataRead, Delete, ErasedDataSource, ErasedResource, Outcome, Read, Update};
 use crate::instances::{Instance, Phase};
 use crate::{Context, Lifecycle, ProviderBuilder, blocking};
 
-/// Counts how many work at once, in all and most.
+/// Tracks the current and peak concurrency.
 #[derive(Default)]
 struct Busy {
     now: AtomicUsize,
     most: AtomicUsize,
+    release: CancellationToken,
 }
 
 struct Counting(Arc<Busy>);
@@ -44,7 +46,7 @@ impl ErasedResource for Counting {
     async fn read(&self, _: &Context, request: Read<'_>) -> Outcome {
         let now = self.0.now.fetch_add(1, Ordering::SeqCst) + 1;
         self.0.most.fetch_max(now, Ordering::SeqCst);
-        tokio::time::sleep(Duration::from_millis(500)).await;
+        self.0.release.cancelled().await;
         self.0.now.fetch_sub(1, Ordering::SeqCst);
         Outcome::of(request.state)
     }
@@ -67,6 +69,12 @@ async fn most_at_once(ids: impl Iterator<Item = usize>) -> usize {
         let request = ReadResourceRequest { type_name: "test_object".into(), current_state, ..Default::default() };
         async { provider.read_resource(&Call::new(), request).await.unwrap() }
     });
+    // Run every read until it waits, either in the handler or for its object's lock.
+    let mut reads: Vec<_> = reads.map(|read| Box::pin(tokio::task::unconstrained(read))).collect();
+    for read in &mut reads {
+        assert!(futures::poll!(read).is_pending());
+    }
+    busy.release.cancel();
     let responses = futures::future::join_all(reads).await;
     assert!(responses.iter().all(|response| !response.diagnostics.has_errors()));
     busy.most.load(Ordering::SeqCst)
@@ -140,7 +148,7 @@ async fn f42_what_becomes_of_an_object_is_recorded() {
     );
 }
 
-/// What the record of lives logs.
+/// Collects lifecycle log lines.
 #[derive(Default)]
 struct Transitions(Mutex<Vec<String>>);
 
@@ -166,13 +174,14 @@ async fn f57_stopping_ends_a_running_action_which_still_completes() {
     assert!(matches!(events.next().await, Some(InvokeActionEvent::Progress(_))));
     let stopped = provider.stop_provider(&Call::new(), StopProviderRequest {}).await.unwrap();
     assert!(stopped.error.is_empty());
-    let last = tokio::time::timeout(Duration::from_secs(1), events.next()).await.unwrap();
+    let last = tokio::time::timeout(Duration::from_secs(30), events.next()).await.unwrap();
     let Some(InvokeActionEvent::Completed(said)) = last else { panic!("it completes") };
     assert_eq!(super::summaries(&said), ["stopped"]);
     assert!(events.next().await.is_none());
 }
 
-struct Blocking;
+/// Blocks its thread until the test releases it.
+struct Blocking(Arc<Mutex<mpsc::Receiver<()>>>);
 
 #[async_trait]
 impl ErasedDataSource for Blocking {
@@ -182,9 +191,10 @@ impl ErasedDataSource for Blocking {
 
     async fn read(&self, _: &Context, config: Value) -> DataRead {
         let word = does(&config);
+        let released = Arc::clone(&self.0);
         let work = move || match word.as_str() {
             "panic" => panic!("deliberate"),
-            "block" => std::thread::sleep(Duration::from_millis(300)),
+            "block" => released.lock().unwrap().recv_timeout(Duration::from_secs(30)).unwrap(),
             _ => {}
         };
         match blocking(work).await {
@@ -196,7 +206,9 @@ impl ErasedDataSource for Blocking {
 
 #[tokio::test(flavor = "current_thread")]
 async fn f7_code_that_blocks_does_not_hold_up_other_requests() {
-    let provider = ProviderBuilder::new("test").data_source("test_lookup", Box::new(Blocking)).build().unwrap();
+    let (release, released) = mpsc::channel();
+    let lookup = Blocking(Arc::new(Mutex::new(released)));
+    let provider = ProviderBuilder::new("test").data_source("test_lookup", Box::new(lookup)).build().unwrap();
     let read = |word: &str| {
         let (type_name, config) = ("test_lookup".into(), config(word).into());
         let request = ReadDataSourceRequest { type_name, config, ..Default::default() };
@@ -209,6 +221,7 @@ async fn f7_code_that_blocks_does_not_hold_up_other_requests() {
     });
     let first = futures::future::select(slow, quick).await;
     assert!(matches!(first, futures::future::Either::Right(_)), "the quick one is answered first");
+    release.send(()).unwrap();
     let panicked = read("panic").await.diagnostics;
     assert!(details(&panicked).contains("The provider panicked: deliberate"), "{panicked:?}");
 }
@@ -256,5 +269,5 @@ async fn f58_secrets_of_the_provider_stay_secret_in_every_answer() {
     let request =
         ImportResourceStateRequest { type_name: "test_object".into(), id: "fail".to_owned(), ..Default::default() };
     let said = provider.import_resource_state(&Call::new(), request).await.unwrap().diagnostics;
-    assert_eq!(details(&said), "The import of test_object failed: cannot use (sensitive)\n");
+    assert_eq!(details(&said), "Failed to import test_object: cannot use (sensitive)\n");
 }

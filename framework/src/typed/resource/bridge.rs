@@ -1,4 +1,4 @@
-//! From typed resources to the server's: values become models on the way in and values again on the way out.
+//! Adapts typed resources to `ErasedResource` by converting between values and models.
 
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
@@ -26,7 +26,7 @@ use crate::typed::private::{load, store};
 use crate::typed::values::{read, read_given, said, unless_failed, validated};
 use crate::typed::{changes, parity};
 
-/// A typed resource as the server sees it.
+/// Adapts the typed component to its erased trait.
 pub(in crate::typed) struct Bridge<R>(pub R);
 
 type Erased = Result<Outcome, Diagnostics>;
@@ -50,7 +50,7 @@ impl<R: Resource> ErasedResource for Bridge<R> {
     }
 
     async fn defer(&self, context: &Context, value: Option<&Value>) -> Option<Deferred> {
-        // What the model has no room for is told of where it is needed.
+        // The operation that follows reports any conversion error.
         let known = value.map(R::Model::from_value).transpose().ok()?;
         self.0.defer(context, known.as_ref()).await
     }
@@ -93,7 +93,7 @@ impl<R: Resource> ErasedResource for Bridge<R> {
     }
 
     fn identity(&self, context: &Context, state: &Value) -> Option<Value> {
-        // A planned state may have unknown parts for which the model has no room; the server finds the identity by name.
+        // If the model cannot represent a planned unknown value, the server derives the identity by attribute name.
         let state = R::Model::from_value(state).ok()?;
         self.0.identity(context, &state).map(|identity| identity.to_identity())
     }
@@ -127,8 +127,9 @@ impl<R: Resource> ErasedResource for Bridge<R> {
             identity: request.identity,
         };
         let unknown = || {
-            let detail = format!("Objects of type {} cannot become {}.", request.type_name, context.type_name());
-            Err(Failure::new("The resource cannot be moved", detail))
+            let detail =
+                format!("Moving from resource type {} to {} is not supported.", request.type_name, context.type_name());
+            Err(Failure::new("Unable to move resource state", detail))
         };
         let taken = self.0.moves().take_over(moved).unwrap_or_else(unknown);
         outcome(taken)
@@ -153,7 +154,7 @@ impl<R: Resource> ErasedResource for Bridge<R> {
     }
 
     async fn upgrade(&self, context: &Context, request: Upgrade) -> Outcome {
-        // What both versions have keeps its digits.
+        // Preserve the precision of numbers that both versions have.
         let stored = value_of(request.state.clone(), &R::Model::ty()).ok();
         let given = stored.and_then(|stored| Some(Given::to(&stored, &R::Model::from_value(&stored).ok()?)));
         let upgraded = outcome(self.0.upgrade(context, request.version, request.state).await);
@@ -219,7 +220,7 @@ impl<R: Resource> Bridge<R> {
     }
 }
 
-/// What came of an operation, with private data stored whatever it was.
+/// Converts a result and stores the private state, even after a failure.
 fn settle<R: Resource>(
     context: &Context,
     outcome: Result<R::Model, Incomplete<R::Model>>,
@@ -238,12 +239,12 @@ fn settle<R: Resource>(
     Outcome { state: state.map(|state| state.to_value()), diagnostics }
 }
 
-/// The outcome, with the digits that numbers had before a model held them.
+/// Restores the precision of numbers in an outcome.
 fn completed(given: &Given, outcome: Outcome) -> Outcome {
     Outcome { state: outcome.state.map(|state| given.complete(state)), ..outcome }
 }
 
-/// What came of an operation without private data.
+/// Converts a result that has no private state.
 fn outcome<M: Model>(result: Result<M, Failure>) -> Outcome {
     match result {
         Ok(state) => Outcome::of(state.to_value()),

@@ -1,4 +1,4 @@
-//! What a resource does by itself when its code does not say it: values go where the same name is.
+//! Default import and upgrade implementations, which match attributes by name.
 
 use std::sync::Arc;
 
@@ -12,16 +12,18 @@ use crate::server::resource::fitted;
 use crate::typed::failure::Failure;
 use crate::typed::identity::Identity;
 
-/// The object that an import by id begins with: the id, and nothing else.
+/// Builds a state in which only `id` is set.
 pub(super) fn imported_by_id<M: Model>(schema: &Schema, type_name: &str, id: &str) -> Result<M, Failure> {
     if schema.block.attribute("id").is_none_or(|attribute| attribute.implied_type() != Type::String) {
-        let detail = format!("Objects of type {type_name} have no id that is text, so they cannot be imported by one.");
+        let detail = format!(
+            "Resource type {type_name} cannot be imported by ID because it has no string attribute named \"id\"."
+        );
         return Err(Failure::new("Import is not supported", detail));
     }
     imported(schema, type_name, "id", [("id".into(), Value::string(id))])
 }
 
-/// The object that an import by identity begins with: the attributes that are called as the identity's are.
+/// Builds a state from the identity attributes with matching names.
 pub(super) fn imported_by_identity<M: Model>(schema: &Schema, type_name: &str, identity: &Value) -> Result<M, Failure> {
     let parts = || identity.as_entries().into_iter().flatten();
     let fits = |name: &str, value: &Value| {
@@ -29,8 +31,8 @@ pub(super) fn imported_by_identity<M: Model>(schema: &Schema, type_name: &str, i
     };
     if let Some((name, _)) = parts().find(|(name, value)| !fits(name, value)) {
         let detail = format!(
-            "\"{name}\" is part of the identity of a {type_name} and no attribute of it, so the provider would have to \
-             look the object up when importing."
+            "Identity attribute \"{name}\" has no matching attribute in {type_name}. The provider must implement \
+             `import_by_identity` for this resource."
         );
         return Err(Failure::new("Import by identity is not supported", detail));
     }
@@ -47,14 +49,14 @@ fn imported<M: Model>(
     let state = known.into_iter().fold(empty, |state, (name, value)| state.with_attribute(name, value));
     M::from_value(&state).map_err(|error: ModelError| {
         let detail = format!(
-            "From its {by} alone not enough is known of a {type_name}: {error}. The provider would have to look it up \
-             when importing."
+            "The {by} alone is not enough to import {type_name}: {error}. The provider must implement import for \
+             this resource."
         );
         Failure::new("Import is not supported", detail).at(error.path())
     })
 }
 
-/// The state with the attributes that the current schema has.
+/// Converts a stored state to the current schema.
 pub(super) fn upgraded<M: Model>(
     schema: &Schema,
     type_name: &str,
@@ -65,15 +67,15 @@ pub(super) fn upgraded<M: Model>(
     stored.and_then(|state| M::from_value(&state).map_err(|error| (error.to_string(), error.path()))).map_err(
         |(reason, path)| {
             let detail = format!(
-                "It was written by version {version} of the schema of {type_name}, and does not fit version {}: {reason}.",
+                "The state of {type_name} has schema version {version} and is incompatible with version {}: {reason}.",
                 schema.version
             );
-            Failure::new("The stored state is too old", detail).at(path)
+            Failure::new("Unable to upgrade resource state", detail).at(path)
         },
     )
 }
 
-/// The identity with the parts that the current schema has.
+/// Converts a stored identity to the current schema.
 pub(super) fn upgraded_identity<R: Resource>(
     type_name: &str,
     version: i64,
@@ -85,15 +87,15 @@ pub(super) fn upgraded_identity<R: Resource>(
         .and_then(|value| R::Identity::from_identity(&value).map_err(|error| (error.to_string(), error.path())))
         .map_err(|(reason, _)| {
             let detail = format!(
-                "It was written by version {version} of the identity of {type_name}, and does not fit version {}: \
+                "The identity of {type_name} has schema version {version} and is incompatible with version {}: \
                  {reason}.",
                 R::IDENTITY_VERSION
             );
-            Failure::new("The stored identity is too old", detail)
+            Failure::new("Unable to upgrade resource identity", detail)
         })
 }
 
-/// Stored JSON as a value, with exactly the attributes that the type has; or why not, and where.
+/// Decodes stored JSON with exactly the attributes of `ty`. An error has a reason and a path.
 pub(super) fn value_of(stored: serde_json::Value, ty: &Type) -> Result<Value, (String, Path)> {
     json::from_json(&fitted(stored, ty), ty).map_err(|error| {
         let reason =

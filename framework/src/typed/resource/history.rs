@@ -1,4 +1,4 @@
-//! Where a resource's objects come from: older versions of it, and other resources.
+//! Typed state upgrades and moves.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::model::Model;
 use crate::typed::digits::Given;
 use crate::typed::failure::Failure;
 
-/// The steps from older versions of a stored form, one per version, each from a model to the next one's.
+/// A chain of state upgrades. Each step converts the model of one schema version to the model of the next.
 ///
 /// ```
 /// use denobridge_framework::prelude::*;
@@ -36,7 +36,7 @@ use crate::typed::failure::Failure;
 pub struct Upgrades(pub(super) StateUpgrades);
 
 impl Upgrades {
-    /// Adds the step from version `from` to the one after it. Attributes that the older model does not have are dropped.
+    /// Adds the step from version `from` to `from + 1`. Stored attributes that `Old` lacks are dropped.
     #[must_use]
     pub fn step<Old: Model, New: Model>(
         self,
@@ -45,25 +45,25 @@ impl Upgrades {
     ) -> Self {
         Self(self.0.from_version(from, move |stored| {
             let (old, given) = old_model::<Old>(stored).map_err(|reason| {
-                let summary = format!("A state of schema version {from} cannot be read");
+                let summary = format!("Failed to read state with schema version {from}");
                 Failure::new(summary, reason)
             })?;
             let new = given.complete(step(old)?.to_value());
             json::to_json(&new, &New::ty()).map_err(|error| {
-                let summary = format!("The upgrade from schema version {from} left a state that cannot be stored");
+                let summary = format!("The upgrade from schema version {from} produced invalid state");
                 Failure::new(summary, format!("{error}.")).into_diagnostics()
             })
         }))
     }
 
-    /// Adds a step that works on the stored JSON, for forms that no model describes.
+    /// Adds a step that transforms the stored JSON, for formats that have no model.
     #[must_use]
     pub fn json_step(self, from: i64, step: impl Fn(Json) -> Result<Json, Failure> + Send + Sync + 'static) -> Self {
         Self(self.0.from_version(from, move |stored| Ok(step(stored)?)))
     }
 }
 
-/// Stored JSON as a model that may have fewer attributes, and what that was made of.
+/// Converts stored JSON to a model, dropping extra attributes and recording the exact value.
 fn old_model<M: Model>(stored: Json) -> Result<(M, Given), String> {
     let value = value_of(stored, &M::ty()).map_err(|(reason, _)| format!("{reason}."))?;
     let model = M::from_value(&value).map_err(|error| format!("{error}."))?;
@@ -71,24 +71,24 @@ fn old_model<M: Model>(stored: Json) -> Result<(M, Given), String> {
     Ok((model, given))
 }
 
-/// An object of another resource, as it comes over in a move.
+/// The stored source object of a move.
 #[derive(Clone, Debug)]
 pub struct Moved {
-    /// The address of the provider that has it, such as `registry.terraform.io/hashicorp/aws`.
+    /// The source provider address, such as `registry.terraform.io/hashicorp/aws`.
     pub provider_address: String,
-    /// Its type there.
+    /// The source resource type.
     pub type_name: String,
-    /// The version of its schema there.
+    /// The source schema version.
     pub schema_version: i64,
-    /// Its state as stored.
+    /// The stored state.
     pub state: Json,
-    /// Its identity as stored, if it has one.
+    /// The stored identity, if any.
     pub identity: Option<Json>,
 }
 
 type TakeOver<M> = Arc<dyn Fn(Moved) -> Result<M, Failure> + Send + Sync>;
 
-/// The resources whose objects another one can take over.
+/// The resource types that a resource accepts in `moved` blocks, with their conversions.
 ///
 /// ```
 /// use denobridge_framework::erased::MoveSource;
@@ -119,7 +119,7 @@ impl<M> Default for Moves<M> {
 }
 
 impl<M> Moves<M> {
-    /// Adds a resource, by the model of what it stores. Attributes that the model does not have are dropped.
+    /// Adds a source whose state is read as model `Old`. Stored attributes that `Old` lacks are dropped.
     #[must_use]
     pub fn from_model<Old: Model>(
         self,
@@ -128,14 +128,14 @@ impl<M> Moves<M> {
     ) -> Self {
         self.from_stored(source, move |moved| {
             let (old, _) = old_model(moved.state).map_err(|reason| {
-                let summary = format!("The state of a {} cannot be read", moved.type_name);
+                let summary = format!("Failed to read the state of {}", moved.type_name);
                 Failure::new(summary, reason)
             })?;
             take_over(old)
         })
     }
 
-    /// Adds a resource, with everything that is known of the object.
+    /// Adds a source whose conversion receives the raw state and metadata.
     #[must_use]
     pub fn from_stored(
         mut self,
@@ -150,7 +150,7 @@ impl<M> Moves<M> {
         self.0.iter().map(|(source, _)| source.clone()).collect()
     }
 
-    /// The object as one of this resource; `None` when it is not among the sources.
+    /// Converts the object, or returns `None` if no source matches.
     pub(super) fn take_over(&self, moved: Moved) -> Option<Result<M, Failure>> {
         let fits = |source: &MoveSource| source.fits(&moved.type_name, &moved.provider_address, moved.schema_version);
         let (_, take_over) = self.0.iter().find(|(source, _)| fits(source))?;

@@ -1,4 +1,4 @@
-//! A managed resource, with types.
+//! Typed managed resources.
 
 mod bridge;
 mod by_name;
@@ -22,65 +22,85 @@ pub(super) use bridge::Bridge;
 pub use history::{Moved, Moves, Upgrades};
 pub use planning::Planning;
 
-/// A managed resource. Only `create`, `read` and `delete` must be written; the rest does what is most often wanted.
+/// A managed resource. Only `create`, `read` and `delete` are required.
 ///
-/// Put `#[resource]` on the `impl`: it fills in [`Resource::UPDATES`] and [`Resource::GENERATES_CONFIG`], and where they are
-/// left out [`Resource::Private`] and [`Resource::Identity`].
+/// Add `#[resource]` to the `impl`. It sets [`Resource::UPDATES`] and [`Resource::GENERATES_CONFIG`], and defaults
+/// [`Resource::Private`] and [`Resource::Identity`] to `()`. Register the resource with
+/// [`crate::ProviderBuilder::add_resource`].
+///
+/// # Lifecycle
+///
+/// | Phase | Methods, in order |
+/// |---|---|
+/// | Load older state | `upgrades` or `upgrade`, `upgrade_identity` |
+/// | Refresh | `read` |
+/// | Plan | `validate`, `modify_plan` |
+/// | Apply | The plan methods again, then `create` or `update`; or `delete` |
+/// | Import | `import` or `import_by_identity`, then `read` |
+///
+/// One value of this type serves all instances concurrently. Reads and applies of the same object, identified by its
+/// identity or `id`, run one at a time. Get the provider's API client from [`Context::data`].
 pub trait Resource: Sized + Send + Sync + 'static {
-    /// The values of an object: configuration and state.
+    /// The model for configuration, plan and state.
     type Model: Model;
 
-    /// What is remembered of an object without being shown; `()` for nothing.
+    /// Private state, which is stored with the object but hidden from users. Use `()` for none.
     type Private: Private;
 
-    /// What tells objects apart; `()` for nothing.
+    /// The model that uniquely identifies a remote object. Use `()` for none.
     type Identity: Identity;
 
-    /// Whether objects can be changed in place. Where they cannot, any change replaces them. `#[resource]` sets this.
+    /// Whether the resource supports in-place updates. If not, any change forces replacement. `#[resource]` sets this.
     const UPDATES: bool;
 
-    /// Version of the stored form. Raise it when a state written before no longer fits the model, and write
+    /// The schema version. When existing state no longer matches the model, increase it and implement
     /// [`Resource::upgrades`] or [`Resource::upgrade`].
     const VERSION: i64 = 0;
 
-    /// Version of the stored form of the identity; see [`Resource::upgrade_identity`].
+    /// The identity schema version. See [`Resource::upgrade_identity`].
     const IDENTITY_VERSION: i64 = 0;
 
-    /// Whether [`Resource::generate_config`] is written. `#[resource]` sets this.
+    /// Whether [`Resource::generate_config`] is implemented. `#[resource]` sets this.
     const GENERATES_CONFIG: bool = false;
 
-    /// The schema. The model's own, unless it is written by hand; it must then agree with the model in names and types, or
-    /// the provider does not build.
+    /// Returns the schema, which is derived from the model by default. A custom schema must have the model's names and
+    /// types, or building the provider fails.
     fn schema(&self) -> Schema {
         Self::Model::schema(Self::VERSION)
     }
 
-    /// How single attributes are planned, beyond what `keep` and `replace` on the model's fields say.
+    /// Returns plan modifiers in addition to the `keep` and `replace` field options. Called when the provider is built.
     fn plan_modifiers(&self) -> Vec<PlanModifier> {
         Vec::new()
     }
 
-    /// Checks a configuration beyond the schema and the check functions of its fields. Called often, so it must be quick and
-    /// not look at the outside world; not called while a part is unknown that the model has no room for.
+    /// Validates the configuration as a whole, after the schema and the field validators accept it.
+    ///
+    /// Runs during validation and before each create or update plan, possibly with an unconfigured provider. It must be
+    /// fast and must not do IO. Skipped while the configuration has unknown values that the model cannot represent.
     ///
     /// # Errors
-    /// The configuration is not accepted. A [`Failure::of`] warnings alone refuses nothing, and they are shown.
+    /// Return an error to reject the configuration. To warn instead, pass only warnings to [`Failure::of`].
     fn validate(&self, context: &Context, config: &Self::Model) -> Result<(), Failure> {
         let _ = (context, config);
         Ok(())
     }
 
-    /// Why nothing can be said about an object yet, if so. Asked before reads with the state, before plans with the
-    /// configuration, before imports with nothing; and only of those who can wait for an answer.
+    /// Returns a reason to defer the operation, if any. Called only if the client allows deferral: before a read with
+    /// the state, before a plan with the configuration, and before an import with `None`.
     fn defer(&self, context: &Context, known: Option<&Self::Model>) -> impl Future<Output = Option<Deferred>> + Send {
         let _ = (context, known);
         async { None }
     }
 
-    /// Has the last word on a plan.
+    /// Edits the plan after the framework has applied defaults, unknown values and plan modifiers.
+    ///
+    /// Runs for every plan that is not deferred, including deletes and plans without changes. Use [`Planning`] to read
+    /// the configuration and prior state, set computed attributes or force replacement. Terraform plans again during
+    /// apply, and values that were known in the first plan must not change.
     ///
     /// # Errors
-    /// What is planned cannot be done.
+    /// Return an error to fail the plan.
     fn modify_plan(
         &self,
         context: &Context,
@@ -90,31 +110,56 @@ pub trait Resource: Sized + Send + Sync + 'static {
         async { Ok(()) }
     }
 
-    /// Makes a new object. In what it returns, everything is known, and what the configuration sets is as it was planned.
+    /// Creates the remote object during apply and returns its state.
+    ///
+    /// Read the planned values from [`Planned::state`] and write-only values from [`Planned::config`]. The result must
+    /// preserve every known planned value and resolve every unknown one.
+    ///
+    /// # Errors
+    /// An error alone stores nothing. If the object already exists, attach its state with [`Failure::leaving`] so that
+    /// Terraform tracks it as tainted.
     fn create(&self, context: &Context, plan: Planned<'_, Self>) -> impl Future<Output = Outcome<Self::Model>> + Send;
 
-    /// Looks at the real object; `None` when it is gone.
+    /// Refreshes the state before planning and after import.
+    ///
+    /// Look up the object from [`Stored::state`] and return its current, fully known state. The configuration is not
+    /// available. Return `None` if the object no longer exists, which removes it from state.
+    ///
+    /// # Errors
+    /// An error preserves the prior state.
     fn read(
         &self,
         context: &Context,
         now: Stored<'_, Self>,
     ) -> impl Future<Output = Result<Option<Self::Model>, Failure>> + Send;
 
-    /// Changes an object in place.
+    /// Updates the remote object during apply and returns its new state.
+    ///
+    /// Compare [`Change::prior`] with the plan in [`Change::state`]. The result has the same requirements as for
+    /// [`Resource::create`]. If a `#[resource]` omits this method, every change forces replacement.
+    ///
+    /// # Errors
+    /// An error preserves the prior state. Use [`Failure::leaving`] to record a partial update.
     fn update(&self, context: &Context, change: Change<'_, Self>) -> impl Future<Output = Outcome<Self::Model>> + Send {
         let _ = change;
-        let reason = format!("The provider says that a {} can be changed in place, but not how.", context.type_name());
+        let reason =
+            format!("Resource type {} declares in-place updates but does not implement `update`.", context.type_name());
         async { Err(Failure::new("Update is not implemented", reason).into()) }
     }
 
-    /// Removes an object. One that is already gone is no failure.
-    fn delete(&self, context: &Context, gone: Removed<'_, Self>) -> impl Future<Output = Result<(), Failure>> + Send;
-
-    /// Finds an existing object by what the user calls it; a read follows, so no more is needed than that needs. By itself,
-    /// the text becomes the attribute `id` and everything else is null, for which the model's fields must have room.
+    /// Deletes the object described by [`Removed::prior`] during a destroy or replacement. On success, the framework
+    /// removes it from state. Deleting an object that no longer exists must succeed.
     ///
     /// # Errors
-    /// There is no such object.
+    /// An error leaves the object in state.
+    fn delete(&self, context: &Context, gone: Removed<'_, Self>) -> impl Future<Output = Result<(), Failure>> + Send;
+
+    /// Converts the import ID in [`Sought::by`] to enough state for the [`Resource::read`] that follows.
+    ///
+    /// The default sets the `id` attribute and leaves the others null, so their fields must accept null.
+    ///
+    /// # Errors
+    /// Return an error if the ID is invalid or the object does not exist.
     fn import(
         &self,
         context: &Context,
@@ -124,11 +169,12 @@ pub trait Resource: Sized + Send + Sync + 'static {
         async { imported }
     }
 
-    /// Finds an existing object by its identity; a read follows. By itself, the parts of the identity become the attributes
-    /// of the same names and everything else is null.
+    /// Converts the identity from an `import` block to enough state for the [`Resource::read`] that follows.
+    ///
+    /// The default copies the identity attributes to state attributes with the same names and leaves the others null.
     ///
     /// # Errors
-    /// There is no such object.
+    /// Return an error if the object does not exist.
     fn import_by_identity(
         &self,
         context: &Context,
@@ -138,18 +184,18 @@ pub trait Resource: Sized + Send + Sync + 'static {
         async { imported }
     }
 
-    /// The identity of an object in this state. `None`, which it is by itself, stands for the attributes of the state that
-    /// are called as the identity's.
+    /// Derives the identity from a planned, applied, refreshed, imported or moved state. An existing object's identity
+    /// must never change. The default, `None`, copies the state attributes with matching names.
     fn identity(&self, context: &Context, state: &Self::Model) -> Option<Self::Identity> {
         let _ = (context, state);
         None
     }
 
-    /// Brings an identity that an older version wrote to the current one. By itself, parts that are gone are dropped and
-    /// new ones are null.
+    /// Upgrades a stored identity that is older than [`Resource::IDENTITY_VERSION`]. The default drops removed
+    /// attributes and sets new ones to null.
     ///
     /// # Errors
-    /// The identity cannot be used.
+    /// Return an error if the identity cannot be upgraded.
     fn upgrade_identity(
         &self,
         context: &Context,
@@ -160,17 +206,17 @@ pub trait Resource: Sized + Send + Sync + 'static {
         async { upgraded }
     }
 
-    /// The steps from older versions of the stored form, each with the models on both sides of it. Where they do not reach
-    /// back to a stored version, [`Resource::upgrade`] is asked.
+    /// Returns the steps that upgrade state one schema version at a time. Called when the provider is built. Stored
+    /// versions that the steps do not cover go to [`Resource::upgrade`].
     fn upgrades(&self) -> Upgrades {
         Upgrades::default()
     }
 
-    /// Brings a state that an older schema version wrote to the current one. By itself, attributes that are gone are
-    /// dropped and new ones are null, which is enough where types have stayed what they were.
+    /// Upgrades stored JSON directly to [`Resource::VERSION`]. Called for older state that [`Resource::upgrades`] does
+    /// not cover. The default drops removed attributes and sets new ones to null, which suffices if no type changed.
     ///
     /// # Errors
-    /// The state cannot be used.
+    /// Return an error if the state cannot be upgraded.
     fn upgrade(
         &self,
         context: &Context,
@@ -181,16 +227,16 @@ pub trait Resource: Sized + Send + Sync + 'static {
         async { upgraded }
     }
 
-    /// The resources whose objects this one can take over with their state, for `moved` blocks.
+    /// Returns the resource types that `moved` blocks can move state from. The default accepts none.
     fn moves(&self) -> Moves<Self::Model> {
         Moves::default()
     }
 
-    /// The configuration with which an existing object would be as it is, where that is not just its state without what the
-    /// provider computes.
+    /// Generates a configuration from state for `terraform plan -generate-config-out`. Implement this if removing the
+    /// read-only attributes from the state is not enough.
     ///
     /// # Errors
-    /// It cannot be told.
+    /// Return an error if no configuration can be generated.
     fn generate_config(
         &self,
         context: &Context,
@@ -201,43 +247,43 @@ pub trait Resource: Sized + Send + Sync + 'static {
     }
 }
 
-/// What a creation is given.
+/// The request for [`Resource::create`].
 pub struct Planned<'r, R: Resource> {
-    /// What was planned; write-only attributes are null.
+    /// The planned state. Computed attributes may be unknown, and write-only attributes are null.
     pub state: R::Model,
-    /// The configuration, write-only attributes included.
+    /// The configuration, including write-only attributes.
     pub config: R::Model,
-    /// Private data; what they are afterwards is stored.
+    /// The private state. Changes are saved.
     pub private: &'r mut R::Private,
-    /// What the user should know although all went well.
+    /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }
 
-/// What a read is given.
+/// The request for [`Resource::read`].
 pub struct Stored<'r, R: Resource> {
-    /// The state as last known.
+    /// The prior state.
     pub state: R::Model,
-    /// Private data; what they are afterwards is stored.
+    /// The private state. Changes are saved.
     pub private: &'r mut R::Private,
-    /// What the user should know although all went well.
+    /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }
 
-/// What an update is given.
+/// The request for [`Resource::update`].
 pub struct Change<'r, R: Resource> {
-    /// The state before.
+    /// The prior state.
     pub prior: R::Model,
-    /// What was planned; write-only attributes are null.
+    /// The planned state. Computed attributes may be unknown, and write-only attributes are null.
     pub state: R::Model,
-    /// The configuration, write-only attributes included.
+    /// The configuration, including write-only attributes.
     pub config: R::Model,
-    /// Private data; what they are afterwards is stored.
+    /// The private state. Changes are saved.
     pub private: &'r mut R::Private,
-    /// What the user should know although all went well.
+    /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }
 
-/// For resources that are changed the way they are made.
+/// Lets `update` delegate to `create`.
 impl<'r, R: Resource> From<Change<'r, R>> for Planned<'r, R> {
     fn from(change: Change<'r, R>) -> Self {
         let Change { state, config, private, warnings, .. } = change;
@@ -245,22 +291,22 @@ impl<'r, R: Resource> From<Change<'r, R>> for Planned<'r, R> {
     }
 }
 
-/// What a deletion is given.
+/// The request for [`Resource::delete`].
 pub struct Removed<'r, R: Resource> {
-    /// The state before.
+    /// The prior state.
     pub prior: R::Model,
-    /// Private data.
+    /// The private state.
     pub private: &'r R::Private,
-    /// What the user should know although all went well.
+    /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }
 
-/// What an import is given: by what the object is sought, and where to put what is not in its state.
+/// The request for [`Resource::import`] and [`Resource::import_by_identity`].
 pub struct Sought<'r, R: Resource, By> {
-    /// An id (text of the resource's own making), or an identity, of which what is optional may be null.
+    /// The import ID, or an identity whose optional attributes may be null.
     pub by: By,
-    /// Private data to store with the object.
+    /// The private state to store with the object.
     pub private: &'r mut R::Private,
-    /// What the user should know although all went well.
+    /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }

@@ -1,4 +1,4 @@
-//! A plan in the making, with types.
+//! Typed plan modification.
 
 use std::marker::PhantomData;
 
@@ -10,8 +10,8 @@ use crate::typed::diff::{FieldChange, changes};
 use crate::typed::digits::Given;
 use crate::typed::failure::Failure;
 
-/// A plan for a resource to change, after everything that the framework does: defaults, what is not known yet, what requires
-/// replacement.
+/// The plan passed to [`super::Resource::modify_plan`]. Defaults, unknown values and plan modifiers are already
+/// applied.
 pub struct Planning<'p, M> {
     edit: &'p mut PlanEdit,
     model: PhantomData<fn() -> M>,
@@ -22,32 +22,32 @@ impl<'p, M: Model> Planning<'p, M> {
         Self { edit, model: PhantomData }
     }
 
-    /// What the plan is for; deletions too.
+    /// Returns whether this plan is a create, update or delete.
     #[must_use]
     pub fn kind(&self) -> PlanKind {
         self.edit.kind()
     }
 
-    /// The configuration, write-only attributes included; `None` for a deletion.
+    /// Returns the configuration, including write-only attributes, or `None` for a delete.
     ///
     /// # Errors
-    /// Parts of it are not known yet and the model has no room for that.
+    /// Fails if the model cannot represent an unknown value.
     pub fn config(&self) -> Result<Option<M>, ModelError> {
         read(self.edit.config())
     }
 
-    /// The state before; `None` for a creation.
+    /// Returns the prior state, or `None` for a create.
     ///
     /// # Errors
-    /// The model has no room for it, such as a null that an import left.
+    /// Fails if the model cannot represent a value, such as a null left by an import.
     pub fn prior(&self) -> Result<Option<M>, ModelError> {
         read(self.edit.prior())
     }
 
-    /// The state after, as far as known; `None` for a deletion.
+    /// Returns the planned state, or `None` for a delete.
     ///
     /// # Errors
-    /// As [`Planning::config`].
+    /// See [`Planning::config`].
     pub fn state(&self) -> Result<Option<M>, ModelError> {
         read(self.edit.planned())
     }
@@ -58,23 +58,23 @@ impl<'p, M: Model> Planning<'p, M> {
         changes(self.edit.prior(), self.edit.planned())
     }
 
-    /// Whether anything would change.
+    /// Returns whether the planned state differs from the prior state.
     #[must_use]
     pub fn has_changes(&self) -> bool {
         self.edit.has_changes()
     }
 
-    /// Plans a value for an attribute that the provider computes.
+    /// Sets the planned value of a computed attribute.
     ///
     /// # Errors
-    /// The model has no such attribute, or it is of another type.
+    /// Fails if the attribute does not exist or has a different type.
     #[allow(clippy::needless_pass_by_value)] // reads as an assignment
     pub fn set(&mut self, attribute: &str, value: impl ToValue) -> Result<(), Failure> {
         let (value, ty) = (value.to_value(), M::ty());
         let wanted = ty.as_object().and_then(|object| object.attributes.get(attribute));
         match wanted {
             Some(wanted) if value.ty().conforms_to(wanted) => {
-                // Parts of it may be what the model has held of the plan.
+                // Restore numbers that were rounded by the model.
                 let value = match self.state() {
                     Ok(Some(state)) => Given::to(self.edit.planned(), &state).complete_attribute(attribute, value),
                     _ => value,
@@ -89,29 +89,30 @@ impl<'p, M: Model> Planning<'p, M> {
             None => Err(Failure::new(
                 "The provider planned an attribute that does not exist",
                 format!(
-                    "The model {} has no attribute \"{attribute}\". Please report this to its developers.",
+                    "The model {} has no attribute \"{attribute}\". Report this to the provider developers.",
                     M::NAME
                 ),
             )),
         }
     }
 
-    /// Plans that an attribute which the provider computes is not known until apply.
+    /// Marks a computed attribute as unknown until apply.
     ///
     /// # Errors
-    /// The model has no such attribute.
+    /// Fails if the attribute does not exist.
     pub fn unknown(&mut self, attribute: &str) -> Result<(), Failure> {
         let ty = M::ty();
         let wanted = ty.as_object().and_then(|object| object.attributes.get(attribute)).cloned();
         self.set(attribute, Value::unknown(wanted.unwrap_or(denobridge_core::cty::Type::Dynamic)))
     }
 
-    /// A change of this part cannot be made in place.
+    /// Forces replacement for `path`. This only affects updates in which the value changes, is unknown or is
+    /// write-only.
     pub fn replace(&mut self, path: Path) {
         self.edit.require_replace(path);
     }
 
-    /// The plan without its types.
+    /// Returns the underlying untyped plan.
     pub fn untyped(&mut self) -> &mut PlanEdit {
         self.edit
     }

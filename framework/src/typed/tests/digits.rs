@@ -92,8 +92,8 @@ async fn host() -> Host {
     Host::start(Arc::new(provider), HostOptions::default()).await.unwrap()
 }
 
-/// What Terraform makes of `1 - 0.99`, shortened; a third; more than doubles have room for; and a whole number that is a double
-/// and is printed as another one.
+/// Numbers that `f64` changes: `1 - 0.99` (shortened), a third, a number with too many digits, and an exact integer
+/// whose double prints differently.
 fn numbers() -> Vec<Value> {
     let third = format!("0.{}", "3".repeat(154));
     let whole = "340282346638528859811704183484516925440";

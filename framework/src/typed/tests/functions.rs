@@ -77,7 +77,7 @@ async fn f55_rust_functions_are_called_with_their_types() {
     let (argument, reason) = called("is_known", &[text("1.5").clone()]).await.unwrap_err();
     assert_eq!(argument, Some(0), "{reason}");
     let (argument, reason) = called("is_known", &[Value::number(half())]).await.unwrap_err();
-    assert_eq!((argument, &*reason), (Some(0), "It cannot be used: a whole number is required."));
+    assert_eq!((argument, &*reason), (Some(0), "Invalid argument: an integer is required."));
     assert_eq!(called("parsed", &[text("12")]).await, Ok(Value::number(12)));
     assert_eq!(called("parsed", &[text("x")]).await, Err((None, "invalid digit found in string".to_owned())));
 }

@@ -145,7 +145,7 @@ async fn f49_typed_states_come_through_a_chain_of_versions() {
     stored.attributes = json!({ "id": "d-1", "region": "eu", "size": "big" });
     disks.load(&stored).await.expect_error("invalid digit");
     stored.attributes = json!({ "id": "d-1", "region": "eu", "size": ["big"] });
-    disks.load(&stored).await.expect_error("A state of schema version 0 cannot be read");
+    disks.load(&stored).await.expect_error("Failed to read state with schema version 0");
 }
 
 #[tokio::test]
@@ -161,7 +161,7 @@ async fn f49_objects_of_another_resource_become_typed_ones() {
     let moved = disks.move_from(&source).await.expect_some();
     assert_eq!(moved.value, disk("d-3", &[5]));
     let other = MovedFrom { type_name: "other".to_owned(), ..source };
-    disks.move_from(&other).await.expect_error("cannot make a test_disk of a other");
+    disks.move_from(&other).await.expect_error("test_disk does not support moves from other");
 }
 
 #[tokio::test]
@@ -181,7 +181,7 @@ async fn f49_a_typed_identity_of_an_older_version_keeps_what_has_the_same_name()
     assert_eq!(disks.load(&stored).await.expect_some().identity, Some(identity));
     stored.identity = Some(json!({ "id": ["d-1"] }));
     let refused = disks.load(&stored).await;
-    assert_eq!(refused.report.diagnostics.errors().next().unwrap().summary, "The stored identity is too old");
+    assert_eq!(refused.report.diagnostics.errors().next().unwrap().summary, "Unable to upgrade resource identity");
 }
 
 /// Writes configurations and upgrades identities by code of its own.
@@ -266,11 +266,11 @@ async fn f49_a_typed_resource_writes_configurations_by_its_own_rules() {
     assert_eq!(written(&red), (Some(Value::string("red")), null()));
     assert_eq!(labels.generate_config(&label("secret", None)).await.expect_error("It is a secret."), None);
 
-    // Who writes none by its own rules leaves it to core.
+    // Without `generate_config`, Terraform generates the configuration.
     let host = self::host().await;
     let disks = host.resource("test_disk", "one").unwrap();
     let state = ResourceState { value: disk("d-1", &[1]), ..label("", None) };
-    disks.generate_config(&state).await.expect_error("leaves it to core");
+    disks.generate_config(&state).await.expect_error("does not support GenerateResourceConfig");
 }
 
 #[tokio::test]
@@ -295,5 +295,5 @@ async fn f3_a_state_of_an_older_version_keeps_what_has_the_same_name() {
     stored.attributes = json!({ "text": "a", "id": "l-1", "gone": [1] });
     assert_eq!(labels.load(&stored).await.expect_some().value, label("a", None).value);
     stored.attributes = json!({ "text": ["a"] });
-    labels.load(&stored).await.expect_error("does not fit version 1");
+    labels.load(&stored).await.expect_error("is incompatible with version 1");
 }

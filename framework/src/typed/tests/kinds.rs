@@ -1,5 +1,4 @@
-//! The typed form of every kind but managed resources and functions: what reaches the component's own code, and what becomes
-//! of its answers.
+//! Tests the requests and results of typed components other than resources and functions.
 
 mod life;
 mod parity;

@@ -1,5 +1,5 @@
-//! The provider in the embedded host, which does what Terraform core does and holds every answer to core's rules: a step
-//! that breaks one fails its test. What a person sees of the real tools is in `tests/cases/framework/sqlite`.
+//! Tests the provider in the in-process host, which validates every response. The end-to-end tests are in
+//! `tests/cases/framework/sqlite`.
 #![allow(clippy::unwrap_used)]
 
 mod others;
@@ -55,7 +55,7 @@ fn text(text: &str) -> Value {
     Value::string(text)
 }
 
-/// What became of an object, once no further change is needed.
+/// Applies a configuration and checks that the next plan is empty.
 async fn converged(host: &ResourceHost<'_>, written: &Value, prior: Option<&ResourceState>) -> Converged {
     host.converge(written, prior).await.expect_some()
 }

@@ -39,7 +39,7 @@ async fn states_are_kept_and_locked() {
     store.write("default", "first".into()).await.expect_ok();
     store.write("default", "second".into()).await.expect_ok();
     assert_eq!(store.read("default").await.expect_some(), "second");
-    store.unlock("default", "another").await.expect_error("there is no lock another");
+    store.unlock("default", "another").await.expect_error("lock another not found");
     store.unlock("default", &lock).await.expect_ok();
     store.lock("default", "plan").await.expect_some();
     assert_eq!(store.states().await.expect_ok(), ["default"]);
@@ -61,7 +61,7 @@ async fn tokens_are_renewed_and_go() {
     assert_eq!(count(), 1);
     token.close(open.clone()).await.expect_ok();
     assert_eq!(count(), 0);
-    token.renew(open).await.expect_error("somebody has deleted the token");
+    token.renew(open).await.expect_error("the token no longer exists");
 }
 
 #[tokio::test]
@@ -69,7 +69,7 @@ async fn queries_only_read() {
     let library = Library::new().await;
     let query = library.host.data_source("sqlite_query", "one").unwrap();
     let config = query.config(&Value::object([("sql", text("CREATE TABLE made (a)"))])).unwrap();
-    query.read(&config).await.expect_error("the statement would change the database");
+    query.read(&config).await.expect_error("the statement modifies the database");
 
     let sql = "SELECT 1 AS whole, 0.5 AS half, NULL AS nil, ? AS given, x'0aff' AS bytes";
     let asked = Value::object([("sql", text(sql)), ("parameters", Value::tuple([text("hé")]))]);
@@ -97,8 +97,8 @@ async fn functions_need_no_database() {
     let literal = host.function("parse_literal").unwrap();
     assert_eq!(literal.call(&[text("'it''s'")]).await.expect_some(), text("it's"));
     assert_eq!(literal.call(&[text("true")]).await.expect_some(), Value::bool(true));
-    literal.call(&[text("'it's'")]).await.expect_error("the text ends before the literal does");
-    literal.call(&[text("books")]).await.expect_error("this is no number, text, bool or NULL");
+    literal.call(&[text("'it's'")]).await.expect_error("unescaped quote in string literal");
+    literal.call(&[text("books")]).await.expect_error("invalid SQL literal: expected a number");
     let quote = host.function("quote_identifier").unwrap();
     assert_eq!(quote.call(&[text("a\"b")]).await.expect_some(), text("\"a\"\"b\""));
 }

@@ -3,7 +3,7 @@ use denobridge_core::planning::Action;
 
 use super::{Library, converged, text};
 
-/// Two rows, of which nobody has said that `pin` is a secret.
+/// Two rows with an unmarked secret in `pin`.
 const BOOKS: &str = "CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pages INTEGER, reader TEXT, pin TEXT);
                      INSERT INTO books VALUES (1, 'One', 320, 'canary-reader', 'canary-pin'), (2, 'Two', 7, NULL, NULL)";
 
@@ -40,7 +40,7 @@ async fn a_row_is_written_in_place_and_its_secrets_are_in_no_state() {
     let identity = Value::object([("table", text("books")), ("number", Value::number(3))]);
     assert_eq!(made.state.identity.as_ref(), Some(&identity));
 
-    // A secret that nobody stored cannot differ; another version says that it does.
+    // Write-only values produce no diff, so bump the version.
     let made = converged(&book, &row("Three", more("canary-2", 1)), Some(&made.state)).await;
     assert_eq!(
         (made.action, library.ask::<String>("SELECT pin FROM books WHERE id = 3")),
@@ -88,8 +88,8 @@ async fn an_import_reads_no_column_that_it_is_not_told_to() {
     let written = [("table", text("books")), ("values", values), ("secrets", hidden("pin", "canary-pin"))];
     assert_eq!(converged(&book, &Value::object(written), Some(&named)).await.action, Action::NoOp);
 
-    book.import("books").await.expect_error("write it as TABLE/NUMBER");
-    book.import("books/9").await.expect_error("there is no row 9 in the table books");
+    book.import("books").await.expect_error("expected TABLE/NUMBER");
+    book.import("books/9").await.expect_error("row 9 not found in table books");
     book.import("books/1:titel").await.expect_error("the table books has no column titel");
 }
 
@@ -129,7 +129,7 @@ async fn changes_are_recorded_for_who_answers_for_the_module() {
         library.ask::<String>("SELECT group_concat(author || ' ' || component) FROM _changes"),
         "librarian sqlite_row"
     );
-    // What another module does, which says nothing, is not recorded.
+    // Changes from a module without `provider_meta` are not recorded.
     library.host.resource("sqlite_row", "book").unwrap().destroy(&made.state).await.expect_none();
     assert_eq!(library.ask::<i64>("SELECT count(*) FROM _changes"), 1);
 }

@@ -42,8 +42,8 @@ async fn f15_a_typed_data_source_is_validated_and_read() {
     assert_eq!(step.expect_some().attribute("home"), Some(&Value::string("https://x/warn")));
     let failed = users.read(&users.config(&named("fail")).unwrap()).await;
     let error = failed.report.diagnostics.errors().next().unwrap();
-    assert_eq!((&*error.summary, &*error.detail), ("The read of test_user failed", "the disk is on fire"));
-    // What cannot wait is not asked whether it should: the word means nothing to a host without deferral.
+    assert_eq!((&*error.summary, &*error.detail), ("Failed to read test_user", "the disk is on fire"));
+    // `defer` is not called if the client does not allow deferral.
     users.read(&users.config(&named("later")).unwrap()).await.expect_some();
 }
 
@@ -104,7 +104,7 @@ async fn f18_a_typed_ephemeral_resource_remembers_from_open_to_close() {
     open.renew_at = Some(SystemTime::UNIX_EPOCH);
     let mut open = logins.renew(open).await.expect_error("Expired");
     assert_eq!(warnings(&logins.close(open.clone()).await.report), ["Renewed 3 times"]);
-    // Private data of another form are a fault that is told, not a panic.
+    // Malformed private state is an error, not a panic.
     open.private = Bytes::from_static(b"{\".bridge\":1}");
     open.renew_at = Some(SystemTime::UNIX_EPOCH);
     assert!(logins.renew(open.clone()).await.report.failed());
@@ -119,7 +119,7 @@ async fn f20_a_typed_action_is_planned_and_done() {
     greeting.plan(&config("bad")).await.expect_error("No such name");
     assert_eq!(greeting.invoke(&config("nobody")).await.expect_error("Nobody is there"), Vec::<String>::new());
     let step = greeting.plan(&Value::object([("name", Value::unknown(Type::String))])).await;
-    assert_eq!(warnings(&step.report), Vec::<&str>::new(), "the model has no room for what is unknown");
+    assert_eq!(warnings(&step.report), Vec::<&str>::new(), "the model cannot represent unknown values");
     step.expect_ok();
     let step = greeting.invoke(&config("warn")).await;
     assert_eq!(warnings(&step.report), ["Planned", "Slow"]);

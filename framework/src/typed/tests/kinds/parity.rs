@@ -1,4 +1,4 @@
-//! F65: a schema that is written by hand is held to the model, whatever the component.
+//! F65: a custom schema must match the model for every component kind.
 
 use denobridge_core::schema::Schema;
 

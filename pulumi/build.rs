@@ -8,13 +8,13 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=../proto");
     let files = ["pulumi/provider.proto", "pulumi/engine.proto", "pulumi/errors.proto", "google/rpc/status.proto"];
     let descriptors = protox::compile(files, ["../proto"])?;
-    // What recordings are read by.
-    let folder = std::env::var_os("OUT_DIR").ok_or("there is no OUT_DIR")?;
+    // Recordings are decoded with these descriptors.
+    let folder = std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?;
     std::fs::write(std::path::Path::new(&folder).join("descriptors.bin"), descriptors.encode_to_vec())?;
     tonic_prost_build::configure()
         // Ordered maps make the encoding of a message deterministic.
         .btree_map(".")
-        // prost's own takes too little nesting.
+        // prost's recursion limit is too low for nested properties.
         .extern_path(".google.protobuf.Struct", "crate::proto::Struct")
         .build_transport(true)
         .compile_fds(descriptors)?;

@@ -24,14 +24,14 @@ fn main() -> Result<(), Box<dyn Error>> {
     for (of_5, of_6) in shared::SHARED_MESSAGES {
         config = config.extern_path(format!(".tfplugin5.{of_5}"), rust_path(of_6));
     }
-    // What recordings and logs are read by.
-    let folder = std::env::var_os("OUT_DIR").ok_or("there is no OUT_DIR")?;
+    // Recordings and logs are decoded with these descriptors.
+    let folder = std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?;
     std::fs::write(std::path::Path::new(&folder).join("descriptors.bin"), descriptors.encode_to_vec())?;
     config.compile_fds(descriptors)?;
     Ok(())
 }
 
-/// Where the code generator puts a message of protocol 6: nested messages live in a module of their parent's name.
+/// The Rust path of a protocol 6 message. Nested messages are in a module named after their parent.
 fn rust_path(message: &str) -> String {
     let module = |parent: &str| {
         let mut name = String::new();

@@ -1,8 +1,7 @@
-//! Assets: the provider wants text where Pulumi programs may pass a file.
+//! Loads file assets, which Pulumi programs can pass where a provider expects a string.
 //!
-//! A text asset is its text, and a file asset the content of the file, which must be UTF-8. The engine hands over paths
-//! relative to the project directory, which is our working directory. Archives and downloads have no such form: the
-//! translation refuses them by name.
+//! A file must contain UTF-8. The engine sends paths relative to the project directory, which is the plugin's working
+//! directory. Archives and remote assets have no string equivalent, so translation rejects them.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -12,10 +11,10 @@ use denobridge_core::limits::MAX_MESSAGE_BYTES;
 use crate::errors::Failure;
 use crate::property_value::{Asset, AssetContent, Output, PropertyMap, PropertyValue};
 
-/// Puts the content of files in the place of file assets.
+/// Replaces file assets with their contents.
 ///
 /// # Errors
-/// A file cannot be read, is too large or is not text.
+/// A file is unreadable, too large or not valid UTF-8.
 pub(crate) async fn load(properties: &mut PropertyMap) -> Result<(), Failure> {
     for value in properties.values_mut() {
         load_value(value).await?;
@@ -47,11 +46,11 @@ fn load_value(value: &mut PropertyValue) -> Pin<Box<dyn Future<Output = Result<(
 }
 
 async fn read(path: &str) -> Result<String, Failure> {
-    let failed = |why: String| Failure::InvalidRequest(format!("the file asset {path:?} cannot be used: {why}"));
+    let failed = |why: String| Failure::InvalidRequest(format!("failed to read file asset {path:?}: {why}"));
     let length = tokio::fs::metadata(path).await.map_err(|error| failed(error.to_string()))?.len();
     if length > MAX_MESSAGE_BYTES as u64 {
-        return Err(failed(format!("it has {length} bytes, and the limit is {MAX_MESSAGE_BYTES}")));
+        return Err(failed(format!("file size ({length} bytes) exceeds the limit of {MAX_MESSAGE_BYTES} bytes")));
     }
     let bytes = tokio::fs::read(path).await.map_err(|error| failed(error.to_string()))?;
-    String::from_utf8(bytes).map_err(|_| failed("the provider takes text, and this is not UTF-8".to_owned()))
+    String::from_utf8(bytes).map_err(|_| failed("the file is not valid UTF-8; providers only accept text".to_owned()))
 }

@@ -1,4 +1,4 @@
-//! What a provider was configured with, for programs that ask for it.
+//! Stores a provider's configuration for the `terraformConfig` method.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -6,17 +6,17 @@ use async_trait::async_trait;
 use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderResponse, Layer, Layered};
 use denobridge_core::{Call, CallError, DynamicValue, Provider};
 
-/// The configuration that a provider was given last.
+/// The most recent configuration of a provider.
 #[derive(Clone, Default)]
 pub(crate) struct LastConfiguration(Arc<Mutex<Option<DynamicValue>>>);
 
 impl LastConfiguration {
-    /// The configuration; none was given yet.
+    /// Returns the configuration, or `None` if the provider is not configured.
     pub(crate) fn get(&self) -> Option<DynamicValue> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The same provider, whose configurations are kept here from now on.
+    /// Wraps a provider to capture each configuration that it receives.
     pub(crate) fn of(&self, inner: Arc<dyn Provider>) -> Arc<dyn Provider> {
         Arc::new(Layered(Kept { inner, last: self.clone() }))
     }

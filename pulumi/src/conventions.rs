@@ -1,12 +1,11 @@
-//! In what packages differ under Pulumi, beyond their names.
+//! Differences between native and bridged packages, other than naming.
 
-/// Whose habits a package follows. Names are a matter of its tables; this is about what is stored and checked.
+/// Selects how a package stores state and validates inputs. Naming is defined by the name tables.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Conventions {
-    /// Ours: for scripts and for providers written with the framework.
+    /// Native conventions, for scripts and framework providers.
     #[default]
     Own,
-    /// Those of Pulumi's Go dynamic bridge, for foreign providers: stacks that it has made go on under us, and ours
-    /// under it.
+    /// The conventions of Pulumi's Go dynamic bridge. Stacks with bridged providers can switch between the two plugins.
     GoBridge,
 }

@@ -1,10 +1,9 @@
-//! What we tell the engine while we work: its log service, reached lazily and never waited for.
+//! A non-blocking client for the engine's log service, which connects on first use.
 //!
 //! Every line is redacted before it is truncated and queued.
 //!
-//! Lines go into a bounded queue that one task empties. A handler that finds the queue full drops the line and counts it;
-//! the number of dropped lines is told once there is room. Waiting here could deadlock: the engine may be waiting for
-//! the very call that logs.
+//! One task drains a bounded queue. When the queue is full, lines are dropped and their count is reported later.
+//! Blocking could deadlock, because the engine may be waiting for the call that is logging.
 
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -23,13 +22,13 @@ use crate::proto::pulumirpc::engine_client::EngineClient;
 use crate::proto::pulumirpc::{LogRequest, LogSeverity};
 use crate::redactor::Redactor;
 
-/// Lines that may wait to be sent.
+/// The maximum number of queued lines.
 const QUEUE_LENGTH: usize = 1024;
 
-/// How long one line may take to be sent, and a connection to be made. A line that takes longer is lost.
+/// The timeout for connecting and for sending one line. A line that times out is dropped.
 const SEND_LIMIT: Duration = Duration::from_secs(5);
 
-/// Longest message that is sent whole, in bytes. The engine takes 400 MiB, terminals do not.
+/// Longer messages are truncated to this many bytes. The engine accepts 400 MiB, but terminals cannot display that.
 const MESSAGE_LIMIT: usize = 64 << 10;
 
 /// The engine's log. Cloning gives another handle to the same queue.
@@ -43,7 +42,7 @@ struct Inner {
     address: Mutex<Option<String>>,
     queue: mpsc::Sender<Item>,
     dropped: AtomicU64,
-    /// Warnings that were told, by URN and text.
+    /// Warnings already reported, by URN and message.
     told: Mutex<HashSet<(String, String)>>,
 }
 
@@ -53,7 +52,7 @@ enum Item {
 }
 
 impl EngineLog {
-    /// A log that connects once it has an address and something to say. Must be called inside a tokio runtime.
+    /// Creates a log that connects once it has an address and a message. Requires a Tokio runtime.
     #[must_use]
     pub fn new(address: Option<String>) -> Self {
         let (queue, items) = mpsc::channel(QUEUE_LENGTH);
@@ -68,7 +67,7 @@ impl EngineLog {
         Self { inner: Arc::clone(&self.inner), redactor: self.redactor.for_operation() }
     }
 
-    /// The engine listens here from now on.
+    /// Sets the engine's address.
     pub fn set_address(&self, address: &str) {
         if !address.is_empty() {
             *self.inner.address.lock().unwrap_or_else(PoisonError::into_inner) = Some(address.to_owned());
@@ -80,29 +79,29 @@ impl EngineLog {
         self.inner.address.lock().unwrap_or_else(PoisonError::into_inner).clone().filter(|address| !address.is_empty())
     }
 
-    /// Remembers what is secret in properties, so that it is never shown.
+    /// Registers the secrets in these properties for redaction.
     pub fn learn(&self, properties: &PropertyMap) {
         self.redactor.add_properties(properties);
     }
 
-    /// Remembers what is secret in a value of a schema, so that it is never shown.
+    /// Registers the sensitive parts of a value for redaction.
     pub fn learn_value(&self, block: &Block, value: &Value) {
         self.redactor.add(&Secrets::of(block, value));
     }
 
-    /// The text without any secret that is known.
+    /// Redacts all known secrets from the text.
     #[must_use]
     pub fn masked(&self, text: &str) -> String {
         self.redactor.redact(text)
     }
 
-    /// Sends a line about a resource; the empty URN stands for the whole stack.
+    /// Logs a line for a resource, or for the whole stack if the URN is empty.
     pub fn line(&self, severity: LogSeverity, urn: &str, message: impl Into<String>) {
         self.send(severity, urn, message.into(), false);
     }
 
-    /// Warns about a resource, unless that was said already: a provider repeats its warnings each time it validates and
-    /// plans, which one deployment makes it do several times.
+    /// Logs a warning once per resource. Providers repeat their warnings on each of a deployment's validations and
+    /// plans.
     pub fn warn_once(&self, urn: &str, message: impl Into<String>) {
         let message = message.into();
         let new = self.told().insert((urn.to_owned(), message.clone()));
@@ -111,7 +110,7 @@ impl EngineLog {
         }
     }
 
-    /// A deployment has ended: what was said in it may be said again.
+    /// Resets warning deduplication at the end of a deployment.
     pub fn forget_warnings(&self) {
         self.told().clear();
     }
@@ -120,7 +119,7 @@ impl EngineLog {
         self.inner.told.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Shows a text in the resource's status column until the next one.
+    /// Replaces the message in the resource's status column.
     pub fn status(&self, urn: &str, message: impl Into<String>) {
         self.send(LogSeverity::Info, urn, message.into(), true);
     }
@@ -139,7 +138,7 @@ impl EngineLog {
         }
     }
 
-    /// Waits until what was said so far is sent, but no longer than `limit`.
+    /// Waits up to `limit` for queued lines to be sent.
     pub async fn flush(&self, limit: Duration) {
         let (sent, done) = oneshot::channel();
         let flushed = async {
@@ -147,7 +146,7 @@ impl EngineLog {
                 let _ = done.await;
             }
         };
-        // Nothing is lost by giving up: the task goes on sending.
+        // The task continues sending after a timeout.
         let _ = tokio::time::timeout(limit, flushed).await;
     }
 
@@ -172,7 +171,7 @@ impl Sender {
                     self.tell_dropped().await;
                 }
                 Item::Flush(done) => {
-                    // Who waited may have given up.
+                    // The caller may have timed out.
                     let _ = done.send(());
                 }
             }
@@ -184,14 +183,14 @@ impl Sender {
         if dropped > 0 {
             self.deliver(LogRequest {
                 severity: LogSeverity::Warning.into(),
-                message: format!("{dropped} log lines were lost because the engine did not take them fast enough"),
+                message: format!("dropped {dropped} log lines because the Pulumi engine's log queue was full"),
                 ..LogRequest::default()
             })
             .await;
         }
     }
 
-    /// Sends one line. A log that cannot be written is no reason to fail anything, so errors end here.
+    /// Sends one line. Errors are ignored, because logging must never fail an operation.
     async fn deliver(&mut self, request: LogRequest) {
         let sent = tokio::time::timeout(SEND_LIMIT, async {
             let client = self.client().await?;
@@ -220,7 +219,7 @@ pub struct ResourceLog {
 }
 
 impl LogSink for ResourceLog {
-    /// The engine shows debug lines on request and does not tell us whether it was requested.
+    /// The engine filters debug lines itself and does not report its log level.
     fn enabled(&self, level: LogLevel) -> bool {
         level >= LogLevel::Debug
     }
@@ -229,8 +228,7 @@ impl LogSink for ResourceLog {
         let severity = match level {
             LogLevel::Trace | LogLevel::Debug => LogSeverity::Debug,
             LogLevel::Info => LogSeverity::Info,
-            // An error line would mark the resource as failed although the call may succeed. When the call fails, its
-            // status says so.
+            // An error line would mark the resource as failed even if the call succeeds. Failures use the gRPC status.
             LogLevel::Warn | LogLevel::Error => LogSeverity::Warning,
         };
         let mut line = format!("[{module}] {message}");

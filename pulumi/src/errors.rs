@@ -1,5 +1,4 @@
-//! What goes wrong in a call, and how the engine is told: a status whose message is shown to the user as it is, with
-//! structured details where the engine acts on them.
+//! Request errors and their gRPC statuses. The engine displays the message verbatim and acts on the structured details.
 
 use std::time::Duration;
 
@@ -19,7 +18,7 @@ use crate::proto::pulumirpc::{
 };
 use crate::state::StateError;
 
-/// A time limit in words: `1 second`, `0.5 seconds`.
+/// Formats a timeout: `1 second`, `0.5 seconds`.
 pub(crate) fn in_seconds(limit: Duration) -> String {
     let unit = if limit == Duration::from_secs(1) { "second" } else { "seconds" };
     format!("{} {unit}", limit.as_secs_f64())
@@ -28,7 +27,7 @@ pub(crate) fn in_seconds(limit: Duration) -> String {
 /// A failed call.
 #[derive(Debug, Error)]
 pub(crate) enum Failure {
-    /// The engine or the program asked for something that there is not.
+    /// The engine or the program sent an invalid request.
     #[error("{0}")]
     InvalidRequest(String),
     /// A value from the engine cannot be read.
@@ -40,26 +39,26 @@ pub(crate) enum Failure {
     /// There is no such package.
     #[error(transparent)]
     Package(#[from] PackageError),
-    /// The provider said no, broke the rules, or gave no answer.
+    /// The provider returned an error, violated the protocol or did not respond.
     #[error("{0}")]
     Provider(String),
-    /// The user cancelled, or the engine gave up.
+    /// The user or the engine cancelled the request.
     #[error("{0}")]
     Cancelled(String),
-    /// A time limit was reached.
+    /// A timeout expired.
     #[error("{0}")]
     TimedOut(String),
-    /// The resource exists, but something is wrong with it. The engine keeps what is in here.
+    /// The operation failed but the resource exists. The engine stores this partial state.
     #[error("{}", .0.reasons.join("\n"))]
     Incomplete(Box<Incomplete>),
-    /// Settings of the provider are missing.
-    #[error("settings of the provider are missing")]
+    /// Required provider configuration is missing.
+    #[error("missing required provider configuration")]
     MissingKeys(Vec<MissingSetting>),
-    /// The protocol's name of something that we do not have.
+    /// The named RPC is not implemented.
     #[error("{0} is not implemented by this provider")]
     Unimplemented(&'static str),
-    /// A mistake of ours.
-    #[error("denobridge (the bridge) failed: {0}. This is a bug in denobridge, please report it")]
+    /// A bug in denobridge.
+    #[error("internal error: {0}. This is a bug in denobridge; please report it")]
     Bridge(String),
 }
 
@@ -75,7 +74,7 @@ pub(crate) struct Incomplete {
 /// A required setting without a value.
 #[derive(Clone, Debug)]
 pub(crate) struct MissingSetting {
-    /// With the package before it: `package:key`.
+    /// The qualified key: `package:key`.
     pub(crate) name: String,
     pub(crate) description: String,
 }
@@ -83,8 +82,7 @@ pub(crate) struct MissingSetting {
 impl From<Failure> for Status {
     fn from(failure: Failure) -> Self {
         let message = failure.to_string();
-        // Unknown, Internal and DataLoss make the engine say that the state may be corrupt: only a bug of ours deserves
-        // that.
+        // Unknown, Internal and DataLoss make the engine warn of state corruption, so they are reserved for bugs.
         let code = match failure {
             Failure::InvalidRequest(_) | Failure::Wire(_) => Code::InvalidArgument,
             Failure::Package(PackageError::InvalidParameter(_)) => Code::InvalidArgument,
@@ -120,19 +118,19 @@ fn missing_keys_status(settings: Vec<MissingSetting>, message: String) -> Status
     with_detail(Code::InvalidArgument, message, "ConfigureErrorMissingKeys", detail.encode_to_vec())
 }
 
-/// A status with one structured detail. The code inside must be the one outside, or Go drops all of it.
+/// Builds a status with one structured detail. Go discards the detail unless the inner and outer codes match.
 fn with_detail(code: Code, message: String, name: &str, value: Vec<u8>) -> Status {
     let detail = prost_types::Any { type_url: format!("type.googleapis.com/pulumirpc.{name}"), value };
     let status = rpc::Status { code: code.into(), message: message.clone(), details: vec![detail] };
     Status::with_details(code, message, status.encode_to_vec().into())
 }
 
-/// The errors among diagnostics, one text each, with paths in Pulumi's names.
+/// Formats each error diagnostic, using Pulumi property paths.
 pub(crate) fn error_texts(diagnostics: &Diagnostics, names: &ObjectNames) -> Vec<String> {
     diagnostics.errors().map(|diagnostic| diagnostic_text(diagnostic, names)).collect()
 }
 
-/// One diagnostic as text.
+/// Formats a diagnostic.
 pub(crate) fn diagnostic_text(diagnostic: &Diagnostic, names: &ObjectNames) -> String {
     let mut text = diagnostic.summary.clone();
     if !diagnostic.detail.is_empty() && diagnostic.detail != diagnostic.summary {
@@ -144,27 +142,26 @@ pub(crate) fn diagnostic_text(diagnostic: &Diagnostic, names: &ObjectNames) -> S
     text + &at_property(&diagnostic.attribute, names)
 }
 
-/// A broken rule as text.
+/// Formats a protocol violation.
 pub(crate) fn violation_text(violation: &Violation, names: &ObjectNames) -> String {
     format!(
-        "{}: {}{}. This is a mistake in the provider (rule {}), not in the program",
+        "{}: {}{}. This is a bug in the provider; please report it to its developers",
         violation.rule.summary(),
         violation.message,
         at_property(&violation.path, names),
-        violation.rule.code()
     )
 }
 
 /// Precedes the property path that is appended to a diagnostic.
 pub(crate) const PROPERTY_LABEL: &str = " (property `";
 
-/// Where, in the words of the program; nothing for the whole resource.
+/// Formats the Pulumi property path as a suffix, which is empty for the root.
 fn at_property(path: &Path, names: &ObjectNames) -> String {
     let path = names.to_pulumi(path);
     if path.is_root() { String::new() } else { format!("{PROPERTY_LABEL}{path}`)") }
 }
 
-/// Several texts as one message.
+/// Joins several messages into one.
 pub(crate) fn joined(texts: &[String]) -> String {
     match texts {
         [only] => only.clone(),

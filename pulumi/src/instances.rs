@@ -1,8 +1,8 @@
-//! Which requests belong together: who shares packages, settings and what is open.
+//! Groups requests into provider instances, which own packages, configuration and open ephemeral resources.
 //!
-//! The engine starts a process for each provider instance. A plugin that was started by hand gets a connection for each
-//! instance of each deployment instead, and nothing in the requests tells them apart (`NewProvider` of the engine's plugin
-//! host, v3.274). So there a connection is an instance: with settings of its own, and closed when the connection ends.
+//! The engine normally starts one process per instance. A manually started plugin instead gets one connection per
+//! instance and deployment, and requests do not identify the instance (`NewProvider` in the engine's plugin host,
+//! v3.274). In that mode, each connection has its own instance, which closes with the connection.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -19,9 +19,9 @@ use crate::service::Shared;
 
 /// The provider instances of a process.
 pub(crate) enum Instances {
-    /// The engine has started us for one, over however many connections.
+    /// The engine started the plugin. All connections share one instance.
     One(Arc<Shared>),
-    /// We were started by hand.
+    /// The plugin was started manually.
     PerConnection { options: Options, source: Arc<dyn PackageSource>, open: Mutex<Vec<Weak<Shared>>> },
 }
 
@@ -33,7 +33,7 @@ impl Instances {
         }
     }
 
-    /// A new connection, with the instance that it is for.
+    /// Associates a new connection with an instance.
     pub(crate) fn connect(&self, stream: TcpStream) -> Connection {
         match self {
             Self::One(shared) => Connection { stream, instance: Instance(Arc::clone(shared)), _end: None },
@@ -53,12 +53,12 @@ impl Instances {
         }
     }
 
-    /// Nobody is left to hear of anything; see [`Shared::abandon`].
+    /// Stops immediately because the engine is gone; see [`Shared::abandon`].
     pub(crate) async fn abandon(&self) {
         futures::future::join_all(self.all().iter().map(|shared| shared.abandon())).await;
     }
 
-    /// Cancels, and waits for what runs to say what became of it.
+    /// Cancels running calls and waits for their results.
     pub(crate) async fn shut_down(&self) {
         futures::future::join_all(self.all().iter().map(|shared| shared.shut_down())).await;
     }
@@ -73,15 +73,15 @@ impl Instances {
     }
 }
 
-/// The instance that a request is for; among the extensions of every request.
+/// A request extension that identifies the provider instance.
 #[derive(Clone)]
 pub(crate) struct Instance(pub(crate) Arc<Shared>);
 
-/// A connection that knows which instance it is for.
+/// A connection and its provider instance.
 pub(crate) struct Connection {
     stream: TcpStream,
     instance: Instance,
-    /// Where the instance ends with the connection, this is what tells it.
+    /// Closes a per-connection instance when dropped.
     _end: Option<DropGuard>,
 }
 

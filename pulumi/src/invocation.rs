@@ -1,27 +1,27 @@
-//! What a plugin process was started for, told by its name and arguments.
+//! Parses a plugin's executable name and arguments.
 
 use std::ffi::OsStr;
 use std::path::Path;
 
-/// What a plugin process is to do.
+/// The action that the command line requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Invocation {
     /// Serve the engine.
     Serve {
-        /// Where the engine listens. None: the process was started by hand, and the engine attaches to it.
+        /// The engine's address, or `None` if the plugin was started manually and the engine attaches later.
         engine_address: Option<String>,
     },
-    /// Print this to standard output and end: a person has asked.
+    /// Print this help or version text to stdout and exit.
     Show(String),
-    /// Print this to standard error and fail: nobody starts a plugin like that.
+    /// Print this usage error to stderr and exit with a failure.
     Refuse(String),
 }
 
 impl Invocation {
-    /// Reads the arguments of the plugin `name`, without the program's own name.
+    /// Parses the arguments of plugin `name`, excluding the executable name.
     ///
-    /// The engine starts a plugin with `[--logtostderr] [-v=N] [--tracing ENDPOINT] HOST:PORT`. Flags that are not known
-    /// are passed over, since later engines may have more of them.
+    /// The engine passes `[--logtostderr] [-v=N] [--tracing ENDPOINT] HOST:PORT`. Unknown flags are ignored, because
+    /// newer engines may add flags.
     #[must_use]
     pub fn of<A: AsRef<str>>(name: &str, version: &str, arguments: &[A]) -> Self {
         let mut engine_address = None;
@@ -34,7 +34,7 @@ impl Invocation {
                 flag if flag.starts_with('-') => {}
                 word if is_address(word) => engine_address = Some(word.to_owned()),
                 word => {
-                    let problem = format!("pulumi-resource-{name} does not understand `{word}`.\n\n");
+                    let problem = format!("pulumi-resource-{name}: unexpected argument `{word}`\n\n");
                     return Self::Refuse(problem + &help(name, version));
                 }
             }
@@ -49,24 +49,24 @@ fn is_address(word: &str) -> bool {
 
 fn help(name: &str, version: &str) -> String {
     format!(
-        "pulumi-resource-{name} {version} is a Pulumi plugin: the Pulumi engine starts it.\n\
+        "pulumi-resource-{name} {version} is a Pulumi plugin. The Pulumi engine runs it automatically.\n\
          \n\
-         Put it into a folder that is on PATH, or run\n\
-         \x20   pulumi plugin install resource {name} {version} --file PATH-TO-THIS-PROGRAM\n\
-         and use the package `{name}` in a program.\n\
+         To install the plugin, add it to your PATH or run:\n\
+         \x20   pulumi plugin install resource {name} {version} --file PATH-TO-EXECUTABLE\n\
+         Then use the `{name}` package in your program.\n\
          \n\
-         Started by hand without arguments, it prints the port that it listens on, and serves engines that are told so by\n\
+         To debug the plugin, run it without arguments. It prints a port; attach Pulumi by setting:\n\
          \x20   PULUMI_DEBUG_PROVIDERS={name}:PORT\n\
-         until it is interrupted.\n\
+         Press Ctrl-C to stop the plugin.\n\
          \n\
-         \x20   --version   print the version\n\
-         \x20   --help      print this text\n"
+         \x20   --version   Print version\n\
+         \x20   --help      Print help\n"
     )
 }
 
-/// The name of the plugin that this process was started as: `sqlite` for `pulumi-resource-sqlite`.
+/// Returns the plugin name from the executable name: `sqlite` for `pulumi-resource-sqlite`.
 ///
-/// One binary can be a plugin for several tools, under several names: symbolic links are not followed.
+/// Symbolic links are not followed, so one binary can serve several tools under different names.
 #[must_use]
 pub fn plugin_name(program: Option<&OsStr>) -> Option<String> {
     let name = program.map(Path::new).and_then(Path::file_name)?.to_string_lossy();
@@ -74,7 +74,7 @@ pub fn plugin_name(program: Option<&OsStr>) -> Option<String> {
     name.strip_prefix("pulumi-resource-").filter(|plugin| !plugin.is_empty()).map(str::to_owned)
 }
 
-/// Whether this process was started as a Pulumi plugin, told by the name it was called under.
+/// Whether the executable name identifies this process as a Pulumi plugin.
 #[must_use]
 pub fn started_as_plugin() -> bool {
     plugin_name(std::env::args_os().next().as_deref()).is_some()
@@ -112,7 +112,7 @@ mod tests {
         assert!(matches!(of(&["-h"]), Invocation::Show(text) if text.contains("PULUMI_DEBUG_PROVIDERS=demo:PORT")));
         let refused = of(&["install"]);
         assert!(
-            matches!(&refused, Invocation::Refuse(text) if text.starts_with("pulumi-resource-demo does not understand `install`"))
+            matches!(&refused, Invocation::Refuse(text) if text.starts_with("pulumi-resource-demo: unexpected argument `install`"))
         );
     }
 

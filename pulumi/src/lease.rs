@@ -1,5 +1,4 @@
-//! Ephemeral resources that programs have opened. Each is held by a task that renews it when its time comes, and closes
-//! it when the engine is done with this process.
+//! Tracks open ephemeral resources. Each has a task that renews it on schedule and closes it at shutdown.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
@@ -19,17 +18,17 @@ use crate::package::LoadedPackage;
 use crate::proto::pulumirpc::LogSeverity;
 use crate::wording::Wording;
 
-/// A provider that wants to be renewed at once, again and again, is asked no more often than this.
+/// The minimum interval between renewals, even if the provider requests an immediate one.
 const SHORTEST_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How often the clock is looked at while waiting: it may be set, and the computer may sleep.
+/// How often to recheck the wall clock, which can jump when it is adjusted or the machine sleeps.
 const LONGEST_SLEEP: Duration = Duration::from_secs(30);
 
 /// An open ephemeral resource.
 pub(crate) struct Lease {
     pub(crate) package: Arc<LoadedPackage>,
     pub(crate) type_name: Arc<str>,
-    /// What the program called to open it.
+    /// The function that opened the resource.
     pub(crate) name: String,
     pub(crate) fields: ObjectNames,
     pub(crate) private: Bytes,
@@ -37,7 +36,7 @@ pub(crate) struct Lease {
     pub(crate) log: EngineLog,
 }
 
-/// All that is open.
+/// All open ephemeral resources.
 #[derive(Default)]
 pub(crate) struct Leases(Mutex<Vec<Held>>);
 
@@ -55,7 +54,7 @@ impl Leases {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push(held);
     }
 
-    /// Closes all that is open, side by side. What is not closed within the limit is returned by name.
+    /// Closes all resources concurrently. Returns the names of those that timed out.
     pub(crate) async fn close(&self, limit: Duration) -> Vec<String> {
         let held = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
         held.iter().for_each(|held| held.end.cancel());
@@ -88,17 +87,17 @@ impl Lease {
         self.close().await;
     }
 
-    /// Renews it. After a failure there is no further attempt, as under Terraform; it is still closed at the end.
+    /// Renews the resource. As in Terraform, a failure stops renewals, but the resource is still closed.
     async fn renew(&mut self, end: &CancellationToken) {
         let request =
             RenewEphemeralResourceRequest { type_name: Arc::clone(&self.type_name), private: self.private.clone() };
         let call = self.call().with_cancellation(end.child_token());
         self.renew_at = None;
         match self.package.served.provider.renew_ephemeral_resource(&call, request).await {
-            Err(error) => self.warn("renewal failed", &error.to_string()),
+            Err(error) => self.warn("failed to renew the ephemeral resource", &error.to_string()),
             Ok(RenewEphemeralResourceResponse { diagnostics, renew_at, private }) => {
-                let failed = self.tell("renewal failed", &diagnostics);
-                // A provider that fails may forget to hand them back, and they are needed to close it.
+                let failed = self.tell("failed to renew the ephemeral resource", &diagnostics);
+                // A failed response may omit the private data, which Close needs.
                 if !failed || !private.is_empty() {
                     self.private = private;
                 }
@@ -112,8 +111,8 @@ impl Lease {
         let request =
             CloseEphemeralResourceRequest { type_name: Arc::clone(&self.type_name), private: self.private.clone() };
         match self.package.served.provider.close_ephemeral_resource(&self.call(), request).await {
-            Err(error) => self.warn("closing failed", &error.to_string()),
-            Ok(answer) => drop(self.tell("closing failed", &answer.diagnostics)),
+            Err(error) => self.warn("failed to close the ephemeral resource", &error.to_string()),
+            Ok(answer) => drop(self.tell("failed to close the ephemeral resource", &answer.diagnostics)),
         }
     }
 
@@ -121,7 +120,7 @@ impl Lease {
         Call::new().with_log(self.log.about(""))
     }
 
-    /// Passes on what the provider says; whether there was an error.
+    /// Logs the diagnostics and returns whether any is an error.
     fn tell(&self, what: &str, diagnostics: &Diagnostics) -> bool {
         error_texts(diagnostics, &self.fields).iter().for_each(|text| self.warn(what, text));
         for warning in diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
@@ -130,7 +129,7 @@ impl Lease {
         diagnostics.has_errors()
     }
 
-    /// A warning, since no operation fails by it: what needs the ephemeral resource will say so itself.
+    /// Only warns, because an operation that depends on the ephemeral resource reports its own failure.
     fn warn(&self, what: &str, reason: &str) {
         self.line(&format!("{what}: {reason}"));
     }
@@ -143,7 +142,7 @@ impl Lease {
     }
 }
 
-/// Waits until the clock shows a time.
+/// Sleeps until a wall-clock time.
 async fn reached(time: SystemTime) {
     while let Ok(left) = time.duration_since(SystemTime::now()) {
         if left.is_zero() {

@@ -1,4 +1,4 @@
-//! Pulumi's door: serves a provider to the Pulumi engine.
+//! The Pulumi protocol server: serves a [`Provider`](denobridge_core::Provider) to the Pulumi engine.
 //!
 //! ```no_run
 //! # async fn example(provider: std::sync::Arc<dyn denobridge_core::Provider>) -> Result<(), denobridge_pulumi::ServeError> {
@@ -6,13 +6,13 @@
 //! # }
 //! ```
 //!
-//! [`Plugin::serve`] is the whole life of a plugin process with one provider. [`serve_packages`] is that of a plugin with
-//! several packages; a [`PackageSource`] says which provider it serves as which package.
-//! Everything behind the seam is asked as Terraform core would ask it, so a provider cannot tell Pulumi from Terraform.
+//! [`Plugin::serve`] runs a plugin with one provider. [`serve_packages`] runs a plugin whose [`PackageSource`] supplies
+//! several. The server calls the `Provider` trait as Terraform core would, so providers behave the same under both
+//! tools.
 //!
-//! - [`property_value`]: Pulumi's values and their wire form; [`translate`]: to and from Terraform's values.
-//! - [`state`]: how a resource is kept in Pulumi's state.
-//! - `lifecycle`: what each procedure means; `service`: the procedures themselves; [`engine`]: the way back to the user.
+//! - `service` handles gRPC, `lifecycle` maps each RPC to provider calls, and `engine` sends logs to the user.
+//! - `property_value` defines Pulumi values and their encoding; `translate` converts them to and from Terraform values.
+//! - `state` defines how resources are stored in Pulumi state.
 
 mod assets;
 mod configured;

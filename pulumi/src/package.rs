@@ -1,4 +1,4 @@
-//! What is served: packages, and where they come from.
+//! Pulumi packages and the sources that supply them.
 
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock, RwLock};
@@ -16,18 +16,18 @@ use crate::conventions::Conventions;
 use crate::lifecycle::SecretInputs;
 use crate::recording::SecretNames;
 
-/// What a plugin is asked to be.
+/// Selects the package that a plugin serves.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Parameter {
-    /// Nothing was said: the plugin's own, generic package.
+    /// No parameter: the plugin's base package.
     None,
-    /// Words of a command line (`pulumi package add PLUGIN -- WORDS`).
+    /// Command-line arguments (`pulumi package add PLUGIN -- ARGS`).
     Arguments(Vec<String>),
-    /// What a schema said earlier, as kept in an SDK.
+    /// The parameter embedded in a generated SDK.
     Value {
-        /// Name of the package that is expected. The engine insists on it.
+        /// The expected package name. The engine requires an exact match.
         name: String,
-        /// Version of the package or of the plugin: the engine does not always tell them apart, so this is only a hint.
+        /// The package or plugin version. Treat it as a hint, because the engine can send either.
         version: String,
         /// The parameter itself.
         value: Bytes,
@@ -37,64 +37,64 @@ pub enum Parameter {
 /// A provider as a Pulumi package.
 #[derive(Clone)]
 pub struct ServedPackage {
-    /// Who does the work.
+    /// The provider implementation.
     pub provider: Arc<dyn Provider>,
     /// Schema and names.
     pub package: Package,
     /// Name of the package, the first part of its tokens.
     pub name: String,
-    /// Version of the package: three numbers, no `v`.
+    /// The package version as MAJOR.MINOR.PATCH, without a leading `v`.
     pub version: String,
-    /// Whose habits it follows.
+    /// The state and validation conventions.
     pub conventions: Conventions,
-    /// Types of other packages whose objects its resources may be able to take over.
+    /// Resource types in other packages that can be moved to this package.
     pub takes_over: Vec<FormerType>,
 }
 
-/// A type of resource in another package, kept in [our form](Conventions::Own). An object of it becomes one of a resource of this
-/// package where a program says so by an alias, and the provider is asked as for Terraform's `moved` block.
+/// A resource type in another package that uses the [native state format](Conventions::Own). A program can move such a
+/// resource to this package with an alias. The provider converts the state as for a Terraform `moved` block.
 #[derive(Clone, Debug)]
 pub struct FormerType {
-    /// Terraform's address of its provider.
+    /// The Terraform source address of the type's provider.
     pub provider_address: String,
-    /// What it and its properties are called.
+    /// The names of the type and its properties.
     pub names: Arc<ComponentNames>,
 }
 
-/// Why there is no package.
+/// An error resolving a package.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum PackageError {
-    /// What was asked for makes no sense; says what would.
+    /// The parameter is invalid. The message describes the expected value.
     #[error("{0}")]
     InvalidParameter(String),
-    /// The package cannot be had: not found, not loadable, not describable.
+    /// The package could not be found or loaded, or its schema could not be generated.
     #[error("{0}")]
     Unavailable(String),
 }
 
-/// Where packages come from.
+/// Resolves parameters to packages.
 #[async_trait]
 pub trait PackageSource: Send + Sync {
-    /// The package that a parameter asks for. Where one process is for several provider instances, each asks by itself: it
-    /// should have a provider of its own, since each has settings of its own.
+    /// Returns the package for a parameter. Each provider instance calls this separately and has its own configuration,
+    /// so return a new provider each time.
     ///
     /// # Errors
-    /// There is none; the message is shown to the user as it is.
+    /// The package cannot be resolved. The message is displayed verbatim.
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError>;
 }
 
-/// A package whose provider has told its schema.
+/// A package with its provider schema loaded.
 pub(crate) struct LoadedPackage {
     pub(crate) served: ServedPackage,
     pub(crate) schema: Arc<ProviderSchema>,
     pub(crate) capabilities: ServerCapabilities,
-    /// Settings are not known yet, so the provider has not been configured: it can only be asked what it can say without.
+    /// The provider is unconfigured because its configuration has unknown values.
     pub(crate) settings_unknown: AtomicBool,
     /// The secrets in the provider's settings, which it may copy to outputs.
     pub(crate) secret_settings: RwLock<SecretInputs>,
-    /// Of a foreign provider; of others nobody asks for it.
+    /// Only used for bridged providers.
     pub(crate) last_configuration: LastConfiguration,
-    /// What recordings leave out; of what is not recorded nobody asks for it.
+    /// The properties to redact from recordings, computed on first use.
     secret_names: OnceLock<SecretNames>,
 }
 
@@ -102,7 +102,7 @@ impl LoadedPackage {
     pub(crate) async fn load(call: &Call, mut served: ServedPackage) -> Result<Self, PackageError> {
         let failed = |reason: String| {
             PackageError::Unavailable(format!(
-                "the provider of the package {} has no usable schema: {reason}",
+                "failed to load the provider schema for package {}: {reason}",
                 served.name
             ))
         };
@@ -129,7 +129,7 @@ impl LoadedPackage {
         })
     }
 
-    /// The properties that are secret, by the package schema.
+    /// The properties that the package schema marks as secret.
     pub(crate) fn secret_names(&self) -> &SecretNames {
         self.secret_names.get_or_init(|| SecretNames::of(&self.served.package.schema.to_value()))
     }

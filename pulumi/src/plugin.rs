@@ -1,4 +1,4 @@
-//! A provider of one's own as a Pulumi plugin.
+//! Serves a single provider as a Pulumi plugin.
 
 use std::convert::Infallible;
 use std::fmt::Display;
@@ -14,7 +14,7 @@ use crate::invocation::Invocation;
 use crate::package::{FormerType, PackageError, PackageSource, Parameter, ServedPackage};
 use crate::server::{Options, ServeError, serve_packages};
 
-/// The plugin `pulumi-resource-NAME` in this version (three numbers, no `v`), whose package has the same name.
+/// Defines the plugin `pulumi-resource-NAME` and a package of the same name. The version is MAJOR.MINOR.PATCH.
 ///
 /// ```no_run
 /// # async fn example(provider: std::sync::Arc<dyn denobridge_core::Provider>) -> Result<(), denobridge_pulumi::ServeError> {
@@ -22,15 +22,14 @@ use crate::server::{Options, ServeError, serve_packages};
 /// # }
 /// ```
 ///
-/// A binary that is a plugin for Terraform as well asks [`started_as_plugin`](crate::started_as_plugin) which of the two
-/// it was started as.
+/// A binary that also serves Terraform can select the protocol with [`started_as_plugin`](crate::started_as_plugin).
 #[must_use]
 pub fn plugin(name: impl Into<String>, version: impl Into<String>) -> Plugin {
     let package = PackageOptions { name: name.into(), version: version.into(), ..PackageOptions::default() };
     Plugin { package, takes_over: Vec::new() }
 }
 
-/// A plugin with one package of its own; see [`plugin`].
+/// A plugin that serves one package; see [`plugin()`].
 #[derive(Clone, Debug)]
 pub struct Plugin {
     package: PackageOptions,
@@ -38,7 +37,7 @@ pub struct Plugin {
 }
 
 impl Plugin {
-    /// Says more about the package: what it is for, who publishes it, what components are called.
+    /// Sets package metadata, such as the description, publisher and component names.
     ///
     /// ```
     /// let plugin = denobridge_pulumi::plugin("tiny", "1.0.0").describe(|package| {
@@ -52,33 +51,31 @@ impl Plugin {
         self
     }
 
-    /// Says whose objects its resources may be able to take over.
+    /// Declares resource types in other packages that can be moved to this package.
     #[must_use]
     pub fn takes_over(self, takes_over: Vec<FormerType>) -> Self {
         Self { takes_over, ..self }
     }
 
-    /// Serves `provider` to the Pulumi engine that started this process, until the engine ends it. This is all that the
-    /// `main` of a plugin has to do.
+    /// Serves `provider` until the Pulumi engine stops the plugin. Call this from `main`.
     ///
-    /// The engine starts a process for each of a program's provider resources. When it attaches to a process that was
-    /// started by hand, they all have this one `provider`, and the settings of the last count;
-    /// [`serve_each`](Self::serve_each) gives each its own.
+    /// The engine starts one process per provider resource. If it attaches to a manually started process, all instances
+    /// share `provider` and the last configuration wins. Use [`serve_each`](Self::serve_each) to isolate them.
     ///
-    /// Reads the arguments of the process: `--version` and `--help` are answered, and without arguments an engine can
-    /// attach. Nothing may be written to standard output before. Must run within a Tokio runtime.
+    /// Handles `--version` and `--help`. Without arguments, waits for an engine to attach. Do not write to stdout
+    /// before this call. Requires a Tokio runtime.
     ///
     /// # Errors
-    /// The arguments are not those of a plugin, or there is nowhere to listen.
+    /// The arguments are invalid, or no port is available.
     pub async fn serve(self, provider: Arc<dyn Provider>) -> Result<(), ServeError> {
         self.serve_each(move || Ok::<_, Infallible>(Arc::clone(&provider))).await
     }
 
-    /// Like [`serve`](Self::serve), with a provider for each of the provider instances that this process is for. Why there
-    /// is none becomes the error of the request that needs it.
+    /// Like [`serve`](Self::serve), but creates a provider for each instance. If that fails, the request that needed
+    /// the provider returns the error.
     ///
     /// # Errors
-    /// As for [`serve`](Self::serve).
+    /// See [`serve`](Self::serve).
     pub async fn serve_each<E: Display>(
         self,
         provider: impl Fn() -> Result<Arc<dyn Provider>, E> + Send + Sync + 'static,
@@ -105,7 +102,7 @@ impl Plugin {
         self.source_of_each(move || Ok::<_, Infallible>(Arc::clone(&provider)))
     }
 
-    /// The package of what `provider` makes, one for each provider instance.
+    /// A package source that calls `provider` once for each provider instance.
     #[must_use]
     pub fn source_of_each<E: Display>(
         self,
@@ -124,14 +121,14 @@ pub struct OwnPackage {
 }
 
 impl OwnPackage {
-    /// Asks a provider for its schema and makes the package of it.
+    /// Generates the package from the provider's schema.
     ///
     /// # Errors
-    /// The provider has no schema, or none that makes a package.
+    /// The schema cannot be loaded or converted.
     pub async fn package(&self, call: &Call) -> Result<ServedPackage, PackageError> {
         let name = &self.options.name;
         let unavailable = |reason: &dyn Display| {
-            PackageError::Unavailable(format!("the package {name} cannot be described: {reason}"))
+            PackageError::Unavailable(format!("failed to generate the schema for package {name}: {reason}"))
         };
         let provider = (self.provider)().map_err(|error| unavailable(&error))?;
         let answer = provider.get_provider_schema(call, GetProviderSchemaRequest {}).await;
@@ -153,12 +150,13 @@ impl PackageSource for OwnPackage {
         match parameter {
             Parameter::None => self.package(call).await,
             Parameter::Arguments(words) => Err(PackageError::InvalidParameter(format!(
-                "the plugin {name} {version} takes no parameters, and was given `{}`; add its package without them",
+                "plugin {name} {version} does not accept parameters, but received `{}`\n\
+                 hint: add the package without parameters",
                 denobridge_core::url::redact_urls(&words.join(" "))
             ))),
             Parameter::Value { name: wanted, .. } => Err(PackageError::InvalidParameter(format!(
-                "the package {wanted} was made by a plugin that takes parameters; {name} {version} does not. Install the \
-                 version of the plugin that the package names."
+                "package {wanted} requires a parameterized plugin, but {name} {version} does not accept parameters\n\
+                 hint: install the plugin version that the package specifies"
             ))),
         }
     }

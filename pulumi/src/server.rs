@@ -1,4 +1,4 @@
-//! The plugin process: port line first, then service, until the engine is done with us.
+//! Runs the plugin process: prints the port, then serves requests until shutdown.
 
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -17,40 +17,40 @@ use crate::package::PackageSource;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProviderServer;
 use crate::service::Service;
 
-/// Largest message either way, in bytes: what the engine itself allows.
+/// The maximum message size in both directions, which matches the engine's.
 pub const MAX_MESSAGE_BYTES: usize = 400 << 20;
 
-/// How much a peer may send before it is told to go on, in bytes. The protocol's 64 KiB makes large values slow.
+/// The HTTP/2 flow control window. The default of 64 KiB makes large values slow.
 const WINDOW_BYTES: u32 = 4 << 20;
 
-/// How long the answers of calls that have ended may take to be sent when the process ends.
+/// The timeout for sending final responses at shutdown.
 const LAST_ANSWERS_LIMIT: Duration = Duration::from_millis(500);
 
-/// Why serving has ended.
+/// The reason for shutdown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
-    /// The engine, or whoever started the plugin by hand, is done with it.
+    /// The engine or the user requested shutdown.
     Asked,
-    /// The engine has died: nobody reads what running calls might still say, so nothing is waited for.
+    /// The engine died. Running calls are not awaited, because their responses cannot be delivered.
     EngineDied,
 }
 
-/// How the plugin presents itself and ends.
+/// The plugin's identity and shutdown settings.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The plugin's name, as in `pulumi-resource-NAME`.
     pub plugin_name: String,
-    /// The plugin's version: three numbers, no `v`. The engine compares it with what generated SDKs ask for.
+    /// The plugin version as MAJOR.MINOR.PATCH. The engine compares it with the version that SDKs require.
     pub plugin_version: String,
-    /// Where the engine listens, from the command line. None: this process was started by hand and the engine attaches
-    /// to it; then it lives until it is interrupted.
+    /// The engine's address from the command line. If `None`, the plugin waits for engines to attach and runs until it
+    /// is interrupted.
     pub engine_address: Option<String>,
     /// How long to wait for a cancelled call before abandoning it, along with any object that it creates. Default: no
     /// limit. Calls to bridged providers are never abandoned.
     pub stop_grace: Duration,
-    /// How long to wait for running calls when the process is asked to end. The engine kills it after five seconds; default: 4.
+    /// How long to wait for running calls at shutdown. Defaults to 4 seconds; the engine kills the plugin after 5.
     pub shutdown_limit: Duration,
-    /// What records the engine's calls, if anything does.
+    /// An optional recorder for engine calls.
     pub recorder: Option<Arc<Recorder>>,
 }
 
@@ -73,56 +73,56 @@ impl Options {
     }
 }
 
-/// Why the plugin cannot serve.
+/// An error starting or running the plugin.
 #[derive(Debug, Error)]
 pub enum ServeError {
-    /// The process was started with arguments that no plugin has.
+    /// The command-line arguments are invalid.
     #[error("{0}")]
     Usage(String),
-    /// There is no port to listen on.
-    #[error("cannot listen on 127.0.0.1: {0}")]
+    /// Binding a port failed.
+    #[error("failed to listen on 127.0.0.1: {0}")]
     Listen(#[source] std::io::Error),
-    /// Nobody reads the port line.
-    #[error("cannot write the port to standard output: {0}")]
+    /// Writing the port to stdout failed.
+    #[error("failed to write the port to stdout: {0}")]
     Announce(#[source] std::io::Error),
-    /// Signals cannot be received.
-    #[error("cannot wait for signals: {0}")]
+    /// Installing signal handlers failed.
+    #[error("failed to install signal handlers: {0}")]
     Signals(#[source] std::io::Error),
-    /// The service broke down.
+    /// The gRPC server failed.
     #[error("the gRPC service failed: {0}")]
     Service(#[from] tonic::transport::Error),
 }
 
-/// A plugin that listens, and answers once it runs.
+/// A bound server. Call [`run`](Self::run) to handle requests.
 pub struct PulumiServer {
     listener: TcpListener,
     instances: Instances,
 }
 
 impl PulumiServer {
-    /// Takes a port. Must be called inside a tokio runtime; does nothing else, so that the port line is out at once.
+    /// Binds a port and defers all other work, so the port can be printed immediately. Requires a Tokio runtime.
     ///
     /// # Errors
-    /// There is no port.
+    /// No port is available.
     pub fn bind(options: Options, source: Arc<dyn PackageSource>) -> Result<Self, ServeError> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).map_err(ServeError::Listen)?;
         listener.set_nonblocking(true).map_err(ServeError::Listen)?;
         Ok(Self { listener, instances: Instances::new(options, source) })
     }
 
-    /// Where it listens.
+    /// Returns the listening address.
     ///
     /// # Errors
-    /// The system does not say.
+    /// The operating system cannot report the address.
     pub fn address(&self) -> Result<SocketAddr, ServeError> {
         self.listener.local_addr().map_err(ServeError::Listen)
     }
 
-    /// Answers requests until `end`. Then running calls are cancelled, and, unless the engine has died, have a while to
-    /// say what became of them.
+    /// Handles requests until `end` completes, then cancels running calls. Unless the engine died, the calls get a
+    /// grace period to return their results.
     ///
     /// # Errors
-    /// The service breaks down.
+    /// The gRPC server fails.
     pub async fn run(self, end: impl Future<Output = Ending>) -> Result<Ending, ServeError> {
         let listener = tokio::net::TcpListener::from_std(self.listener).map_err(ServeError::Listen)?;
         let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
@@ -153,7 +153,7 @@ impl PulumiServer {
             ending = ending => ending,
         };
         if ending == Ending::Asked {
-            // What running calls have said in the end still has to leave this process.
+            // The final responses still have to be sent.
             last_answers.cancel();
             let _ = tokio::time::timeout(LAST_ANSWERS_LIMIT, serving).await;
         }
@@ -161,10 +161,10 @@ impl PulumiServer {
     }
 }
 
-/// Serves packages to the engine: the whole life of a plugin process.
+/// Runs a plugin that serves packages to the engine.
 ///
-/// Ends when the engine is done (it interrupts us after Cancel), when it has died (its end of our standard input closes),
-/// or when a plugin that was started by hand is interrupted.
+/// Returns on an interrupt, which the engine sends after Cancel, or when stdin closes because the engine died. A
+/// manually started plugin only stops on an interrupt.
 ///
 /// # Errors
 /// See [`ServeError`].
@@ -173,14 +173,14 @@ pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) ->
     let name = options.plugin_name.clone();
     let server = PulumiServer::bind(options, source)?;
     let port = server.address()?.port();
-    // Everything else waits for this line: the engine reads it before it does anything with us.
+    // The engine blocks until it reads the port, so print it first.
     let mut output = std::io::stdout().lock();
     writeln!(output, "{port}").and_then(|()| output.flush()).map_err(ServeError::Announce)?;
     drop(output);
     if attached {
-        // For whoever has started it and now wonders.
+        // Explain how to attach to a manually started plugin.
         eprintln!(
-            "{name}: listening. To use it: PULUMI_DEBUG_PROVIDERS={name}:{port} pulumi up. An interrupt ends it."
+            "{name}: listening. Run `PULUMI_DEBUG_PROVIDERS={name}:{port} pulumi up` to attach. Press Ctrl-C to stop."
         );
     }
     let interrupted = interruption().map_err(ServeError::Signals)?;
@@ -198,20 +198,20 @@ pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) ->
         .await
 }
 
-/// Tells when standard input ends. The engine never writes to it, and holds it open as long as it lives.
+/// Signals when stdin closes. The engine never writes to it and holds it open until it exits.
 fn watch_standard_input(ended: Arc<Notify>) {
-    // A thread of its own: reading cannot be called off, and must not keep the runtime from ending.
+    // The read cannot be cancelled, so a separate thread keeps it from blocking runtime shutdown.
     let watch = move || {
         let mut input = std::io::stdin().lock();
         let mut buffer = [0; 256];
         while matches!(input.read(&mut buffer), Ok(1..)) {}
         ended.notify_one();
     };
-    // Without the thread we only lose the way to notice a killed engine.
+    // If spawning fails, the plugin works but cannot detect a killed engine.
     let _ = std::thread::Builder::new().name("engine-watch".to_owned()).spawn(watch);
 }
 
-/// The end of the process as asked for by a signal. Registered at once: a signal that comes before must not kill us.
+/// Waits for a shutdown signal. Handlers are installed immediately, so an early signal cannot kill the process.
 #[cfg(unix)]
 fn interruption() -> std::io::Result<impl Future<Output = ()>> {
     use tokio::signal::unix::{SignalKind, signal};
@@ -228,7 +228,7 @@ fn interruption() -> std::io::Result<impl Future<Output = ()>> {
 #[cfg(not(unix))]
 fn interruption() -> std::io::Result<impl Future<Output = ()>> {
     Ok(async {
-        // Without the signal, the end of standard input or the engine ends us.
+        // Without a handler, the plugin still exits when stdin closes or the engine kills it.
         if tokio::signal::ctrl_c().await.is_err() {
             std::future::pending::<()>().await;
         }

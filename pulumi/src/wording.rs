@@ -1,9 +1,8 @@
-//! Names in what a provider says, in the words of the program.
+//! Translates attribute names in provider messages to Pulumi names.
 //!
-//! A provider quotes its attributes by Terraform's names (`call_timeout`), whoever asked. A program in Pulumi calls them
-//! otherwise (`callTimeout`), and a user who is told the former and writes it gets the next error.
+//! Providers use Terraform names (`call_timeout`), but a Pulumi user must write `callTimeout` to fix the error.
 //!
-//! Nothing but names is touched: whoever looks for an error on the web finds it by the provider's own words.
+//! The rest of the message is unchanged, so users can still search the web for it.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -11,16 +10,16 @@ use std::sync::Arc;
 
 use denobridge_sdk_gen::{ObjectNames, Shape};
 
-/// What names of attributes are called in programs, where that is something else.
+/// Maps Terraform attribute names to Pulumi names.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Wording {
     names: BTreeMap<Arc<str>, Option<Arc<str>>>,
-    /// Between double quotes too, as Go's providers write them.
+    /// Also translate names in double quotes, which Go providers use.
     in_quotes: bool,
 }
 
 impl Wording {
-    /// The wording of these tables and of all objects in them. A name that stands for several is left alone.
+    /// Collects names from these tables and their nested objects. Ambiguous names are not translated.
     pub(crate) fn of(tables: &[&ObjectNames], in_quotes: bool) -> Self {
         let mut wording = Self { in_quotes, ..Self::default() };
         tables.iter().for_each(|names| wording.add(names));
@@ -44,7 +43,7 @@ impl Wording {
         }
     }
 
-    /// `text` with the names and paths between quotes in the program's words. Nothing else is touched.
+    /// Translates the quoted names and paths in `text`.
     pub(crate) fn apply<'t>(&self, text: &'t str) -> Cow<'t, str> {
         let worded = self.between(Cow::Borrowed(text), "`");
         if self.in_quotes { self.between(worded, "\"") } else { worded }

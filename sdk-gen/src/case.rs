@@ -1,7 +1,7 @@
-//! Changing the case of names.
+//! Case conversion for names.
 
-/// `write_only_props` → `writeOnlyProps`. Underscores at the start stay and so does one at the end; digits have no case,
-/// so `sha_256` becomes `sha256`. Other characters are left alone.
+/// `write_only_props` → `writeOnlyProps`, `sha_256` → `sha256`. Preserves leading underscores, one trailing underscore
+/// and all other characters.
 pub(crate) fn camel_case(name: &str) -> String {
     let body = name.trim_start_matches('_');
     let mut out = String::with_capacity(name.len());

@@ -1,122 +1,119 @@
-//! Why a provider's schema cannot become a Pulumi package.
+//! Package generation errors.
 
 use denobridge_core::limits::MAX_DEPTH;
 use thiserror::Error;
 
 use crate::native::ComponentKind;
 
-/// Why a schema and options do not make a package. Every message names what to change.
+/// An error generating a package. Each message identifies the item to change.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum SchemaError {
-    /// Two things at one level would have the same name.
-    #[error(
-        "{place}: {first:?} and {second:?} would both be called {name:?} in {language}; give one of them a name of its own"
-    )]
+    /// Two sibling attributes map to the same name.
+    #[error("{place}: {first:?} and {second:?} both map to the name {name:?} in {language}\nhint: rename one of them")]
     NameCollision {
         /// The component and the path inside it.
         place: String,
-        /// One Terraform name.
+        /// The first Terraform name.
         first: String,
-        /// The other.
+        /// The second Terraform name.
         second: String,
-        /// What both would be called.
+        /// The colliding name.
         name: String,
-        /// Where they would be called so.
+        /// The language in which the names collide.
         language: &'static str,
     },
-    /// A name was asked for that Pulumi keeps for itself.
-    #[error(
-        "{place}: {attribute:?} cannot be called {name:?} in Pulumi programs, the name is reserved; choose another"
-    )]
+    /// The requested name is reserved in Pulumi.
+    #[error("{place}: {attribute:?} maps to {name:?}, which is a reserved name in Pulumi\nhint: choose another name")]
     ReservedName {
         /// The component and the path inside it.
         place: String,
         /// The Terraform name.
         attribute: String,
-        /// The name asked for.
+        /// The requested name.
         name: String,
     },
     /// A property name that Pulumi's schema does not allow.
-    #[error("{place}: {attribute:?} cannot be called {name:?} in Pulumi programs: {problem}; choose another name")]
+    #[error("{place}: invalid Pulumi name {name:?} for {attribute:?}: {problem}\nhint: choose another name")]
     InvalidName {
         /// The component and the path inside it.
         place: String,
         /// The Terraform name.
         attribute: String,
-        /// The name it would have.
+        /// The rejected Pulumi name.
         name: String,
-        /// What is wrong with it.
+        /// Why the name is invalid.
         problem: &'static str,
     },
-    /// A name that no token can hold or that Pulumi keeps for itself.
+    /// A component name is reserved or is invalid in a token.
     #[error(
-        "the {kind} {type_name:?} cannot be called {name:?} in Pulumi: {problem}; give it a name in the package options"
+        "invalid Pulumi name {name:?} for {kind} {type_name:?}: {problem}\n\
+         hint: set another name in the package options"
     )]
     InvalidComponentName {
-        /// What it is.
+        /// The component kind.
         kind: ComponentKind,
         /// Its Terraform name.
         type_name: String,
-        /// The name it would have.
+        /// The rejected Pulumi name.
         name: String,
-        /// What is wrong with it.
+        /// Why the name is invalid.
         problem: &'static str,
     },
-    /// Two things would have the same token; Pulumi does not tell upper from lower case here.
-    #[error("{first} and {second} would both have the Pulumi token {token:?}; give one of them a name of its own")]
+    /// Two items map to the same token. Tokens are compared case-insensitively.
+    #[error("{first} and {second} both map to the Pulumi token {token:?}\nhint: rename one of them")]
     TokenCollision {
-        /// One of them.
+        /// The first item.
         first: String,
-        /// The other.
+        /// The second item.
         second: String,
         /// The token of the second.
         token: String,
     },
-    /// Something would be called like a class that SDKs have for something else.
-    #[error(
-        "{first} and {second} would both have the class {class:?} in generated SDKs; give one of them a name of its own"
-    )]
+    /// Two components generate the same SDK class.
+    #[error("{first} and {second} both map to the class {class:?} in generated SDKs\nhint: rename one of them")]
     ClassCollision {
-        /// One of them.
+        /// The first item.
         first: String,
-        /// The other.
+        /// The second item.
         second: String,
         /// The class of the second.
         class: String,
     },
-    /// The list of allowed values is not usable.
-    #[error("{attribute}: the allowed values are not usable: {problem}")]
+    /// The list of allowed values is invalid.
+    #[error("{attribute}: invalid enum: {problem}")]
     InvalidEnum {
         /// The component and the path of the attribute.
         attribute: String,
-        /// What is wrong.
+        /// Why the list is invalid.
         problem: String,
     },
-    /// A component whose name does not start as the others do.
+    /// A component name lacks the provider's prefix.
     #[error("token '{type_name}' missing package prefix '{prefix}'")]
     MissingPrefix {
         /// Its Terraform name.
         type_name: String,
-        /// What the names of the others start with.
+        /// The expected prefix.
         prefix: String,
     },
-    /// A name that Pulumi keeps for itself, with nothing left to call it instead.
-    #[error("{place}: {attribute:?} is a reserved name in Pulumi, and all that it could be called is taken: {tried}")]
+    /// A name is reserved in Pulumi, and all fallback names are in use.
+    #[error("{place}: {attribute:?} is a reserved name in Pulumi, and all fallback names are already in use: {tried}")]
     NoFreeName {
         /// The component.
         place: String,
         /// The reserved name.
         attribute: String,
-        /// What was tried.
+        /// The fallback names.
         tried: String,
     },
-    /// A tuple, without the repair that makes it an array.
-    #[error("{place}: tuples have no type in Pulumi; switch on the repair \"tuples\" to have arrays instead")]
+    /// The schema has a tuple, and the `tuples` repair is disabled.
+    #[error(
+        "{place}: Pulumi does not support tuple types\nhint: enable the \"tuples\" repair to convert tuples to arrays"
+    )]
     Tuple {
         /// The component and the path inside it.
         place: String,
     },
-    /// Something is to be offered and not to be offered.
+    /// Components are both included and excluded.
     #[error("tokens cannot be both included and excluded: {tokens}")]
     IncludedAndExcluded {
         /// Their Terraform names.
@@ -128,28 +125,28 @@ pub enum SchemaError {
         /// The component and the path inside it.
         place: String,
     },
-    /// The package cannot be called that.
-    #[error("a Pulumi package cannot be called {name:?}: {problem}")]
+    /// The package name is invalid.
+    #[error("invalid Pulumi package name {name:?}: {problem}")]
     InvalidPackageName {
         /// The name.
         name: String,
-        /// What is wrong with it.
+        /// Why the name is invalid.
         problem: &'static str,
     },
-    /// A version that is not three numbers with an optional pre-release and build part.
-    #[error("{version:?} is not a version of the package {package:?}: write MAJOR.MINOR.PATCH without a leading `v`")]
+    /// The version is not a valid semantic version.
+    #[error("invalid version {version:?} for package {package:?}: expected MAJOR.MINOR.PATCH without a leading `v`")]
     InvalidVersion {
         /// The package or plugin.
         package: String,
         /// The version.
         version: String,
     },
-    /// The package schema has no JSON form.
-    #[error("the schema of the package {package:?} cannot be written as JSON: {message}")]
+    /// Serializing the schema as JSON failed.
+    #[error("failed to serialize the schema of package {package:?} as JSON: {message}")]
     Json {
         /// The package.
         package: String,
-        /// What serde_json says.
+        /// The serde_json error.
         message: String,
     },
 }

@@ -1,15 +1,14 @@
-//! From a provider's schema to its Pulumi package: the package schema that SDKs are generated from, and the name tables
-//! that the Pulumi door translates with at run time. Both come from one walk over the same schema, so a program can
-//! never use a name that the door does not know.
+//! Generates a Pulumi package from a provider schema: the package schema for SDK generators, and the name tables that
+//! the Pulumi protocol server uses at run time. Both come from the same traversal, so their names always agree.
 //!
-//! - [`generate`] makes a [`Package`] of a provider schema and [`PackageOptions`].
-//! - [`PackageNames`] maps tokens to Terraform type names; [`ObjectNames`] maps the names at one level of one schema.
-//! - [`PropertyPath`] is a path in Pulumi's notation; [`ObjectNames::to_pulumi`] and [`ObjectNames::to_terraform`]
+//! - [`generate`] builds a [`Package`] from a provider schema and [`PackageOptions`].
+//! - [`PackageNames`] maps tokens to Terraform type names; [`ObjectNames`] maps the field names of one object.
+//! - [`PropertyPath`] is a path in Pulumi notation; [`ObjectNames::to_pulumi`] and [`ObjectNames::to_terraform`]
 //!   translate paths.
 //!
-//! There are two policies for names: [`generate`] keeps names as written (see [`native`]), for scripts and for providers
-//! written with the framework; [`generate_bridged`] gives foreign providers the names that the Go dynamic bridge gives
-//! them. No IO happens here, and the same schema and options always give the same package.
+//! There are two naming policies. [`generate`] applies the [`native`] rules for scripts and framework providers.
+//! [`generate_bridged`] matches the Go dynamic bridge for third-party providers. The crate does no IO and is
+//! deterministic.
 
 mod bridged;
 mod case;

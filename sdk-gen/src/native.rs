@@ -1,37 +1,37 @@
-//! The naming policy for scripts and for providers written with the framework: names as written.
+//! The naming policy for scripts and framework providers.
 //!
-//! | what | rule |
+//! | Item | Rule |
 //! |---|---|
-//! | property | camel case of the attribute name; nothing is made plural, nothing is flattened |
-//! | reserved property | the camel-case name with `Value` appended ([`is_reserved`]): `id` → `idValue`, `urn`, `get`, `getProvider` likewise of resources; `triggers` → `triggersValue` of actions; `limit` → `limitValue` of lists; `opts` → `optsValue` of functions; `items` → `itemsValue` in objects; `constructor` → `constructorValue` everywhere |
+//! | property | the attribute name in camel case, never pluralized or flattened |
+//! | reserved property ([`is_reserved`]) | `Value` suffix, as in `idValue`: `id`, `urn`, `get` and `getProvider` in resources, `triggers` in actions, `limit` in lists, `opts` in functions, `items` in objects, `constructor` everywhere |
 //! | token | `package:index:Name` |
-//! | resource | Pascal case of the type name without the provider's prefix: `acme_web_server` → `WebServer` |
-//! | data source, ephemeral resource, list resource | `get`, `open` or `list` before that |
-//! | action | that with `Action` behind |
-//! | function | camel case of the function name |
-//! | reserved name of a component | that with `Resource` or `Function` behind ([`free_name`]): `provider` → `ProviderResource`, `import` → `importFunction` |
+//! | resource | the type name in Pascal case, without the provider prefix: `acme_web_server` → `WebServer` |
+//! | data source, ephemeral resource, list resource | `get`, `open` or `list` prefix |
+//! | action | `Action` suffix |
+//! | function | the function name in camel case |
+//! | reserved component name ([`free_name`]) | `Resource` or `Function` suffix: `provider` → `ProviderResource`, `import` → `importFunction` |
 //!
-//! Explicit names ([`crate::PackageOptions::component_names`], annotations of attributes) win over all of it.
+//! Explicit names in [`crate::PackageOptions::component_names`] and attribute annotations override these rules.
 
 use crate::case::{camel_case, pascal_case};
 use crate::languages;
 
-/// The input of every action that makes it run again when it changes. The provider does not get it.
+/// The input that reruns an action when it changes. It is not sent to the provider.
 pub const TRIGGERS: &str = "triggers";
 
-/// The input of every list that asks for whole objects rather than their identities.
+/// The list input that requests full objects as well as identities.
 pub const INCLUDE_RESOURCE: &str = "includeResource";
 
-/// The input of every list that says how many objects are wanted at most.
+/// The list input that sets the maximum number of results.
 pub const LIMIT: &str = "limit";
 
-/// The limit of a list that names none; Terraform's is the same.
+/// The default list limit, which matches Terraform's.
 pub const DEFAULT_LIMIT: i64 = 100;
 
-/// The only entry of the result of a function that is not an object. Any name would do: SDKs take the entry there is.
+/// The key that wraps a non-object function result. SDKs unwrap the single entry regardless of its name.
 pub const RESULT: &str = "result";
 
-/// What a component of a provider is.
+/// The kind of a provider component.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ComponentKind {
     /// A managed resource; a resource in Pulumi.
@@ -55,7 +55,7 @@ impl ComponentKind {
         matches!(self, Self::Resource | Self::Action)
     }
 
-    /// Where its root block stands, which decides what names it may not use.
+    /// The level of the root block, which determines its reserved names.
     #[must_use]
     pub fn level(self) -> Level {
         match self {
@@ -80,7 +80,7 @@ impl std::fmt::Display for ComponentKind {
     }
 }
 
-/// What names are reserved depends on where they stand.
+/// The scope of a property, which determines the reserved names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Level {
     /// The provider's configuration.
@@ -103,8 +103,7 @@ pub fn component_name(kind: ComponentKind, type_name: &str, prefix: &str) -> Str
     free_name(kind, plain_component_name(kind, type_name, prefix))
 }
 
-/// The name that a component has in Pulumi if it is to have this one: itself, or with what the component is behind it where
-/// SDKs have something of that name already.
+/// Returns the name, with the component kind appended if SDKs reserve it.
 #[must_use]
 pub fn free_name(kind: ComponentKind, name: String) -> String {
     let taken = languages::is_taken_by_packages(&name);
@@ -135,7 +134,7 @@ pub(crate) fn property_name(level: Level, terraform: &str) -> String {
     free_property_name(level, camel_case(terraform))
 }
 
-/// The name that a property has in Pulumi if it is to have this one: itself, or with `Value` behind it where that is reserved.
+/// Returns the name, with `Value` appended if it is reserved.
 #[must_use]
 pub fn free_property_name(level: Level, name: String) -> String {
     if is_reserved(level, &name) { format!("{name}Value") } else { name }
@@ -147,11 +146,10 @@ pub fn is_property_name(level: Level, name: &str) -> bool {
     !is_reserved(level, name) && property_name_problem(name).is_none()
 }
 
-/// Whether Pulumi or one of its SDKs keeps the name of a property at that level for itself.
+/// Whether Pulumi or an SDK reserves the property name at this level.
 #[must_use]
 pub fn is_reserved(level: Level, name: &str) -> bool {
-    // `pulumi` is refused everywhere by the binder; the other names are fields that every resource or every provider
-    // has already.
+    // The schema binder always rejects `pulumi`. The other names are built-in fields of resources or providers.
     name == "pulumi"
         || languages::is_taken_in_objects(name)
         || languages::python::is_taken(level, name)
@@ -167,8 +165,8 @@ pub fn is_reserved(level: Level, name: &str) -> bool {
         }
 }
 
-/// The name of a nested type: the name of what it is in, then the property that holds it. What a token cannot hold
-/// separates words, as an underscore does.
+/// A nested type's name: the parent's name, then the property name. Underscores and characters that are invalid in
+/// tokens separate words.
 pub(crate) fn type_name(parent: &str, property: &str) -> String {
     let words: String =
         property.chars().map(|character| if character.is_ascii_alphanumeric() { character } else { '_' }).collect();
@@ -180,25 +178,25 @@ pub(crate) fn token(package: &str, name: &str) -> String {
     format!("{package}:index:{name}")
 }
 
-/// Why Pulumi's schema does not allow a property name, if it does not.
+/// Returns the reason if a property name is invalid.
 pub(crate) fn property_name_problem(name: &str) -> Option<&'static str> {
     if !name.contains(|character: char| character.is_ascii_alphabetic()) {
-        Some("it needs at least one ASCII letter")
+        Some("names must contain at least one ASCII letter")
     } else if name.contains(|character: char| character.is_whitespace() || character.is_control()) {
-        Some("it contains a space or a character that cannot be printed")
+        Some("names must not contain whitespace or control characters")
     } else if name.starts_with("__") {
-        Some("names that start with two underscores hold the engine's and the provider's own records")
+        Some("names that start with two underscores are reserved for engine and provider metadata")
     } else {
         None
     }
 }
 
-/// Why a component cannot have a name, if it cannot. Case does not matter to the reserved names.
+/// Returns the reason if a component name is invalid. Reserved names are case-insensitive.
 pub(crate) fn component_name_problem(name: &str) -> Option<&'static str> {
     if languages::is_taken_by_packages(name) {
         Some("the name is reserved")
     } else if !name.starts_with(|character: char| character.is_ascii_alphabetic()) {
-        Some("it has to start with an ASCII letter")
+        Some("names must start with an ASCII letter")
     } else if !name.chars().all(|character| character.is_ascii_alphanumeric() || character == '_') {
         Some("only ASCII letters, digits and underscores are allowed")
     } else {
@@ -206,12 +204,12 @@ pub(crate) fn component_name_problem(name: &str) -> Option<&'static str> {
     }
 }
 
-/// Why a package cannot have a name, if it cannot.
+/// Returns the reason if a package name is invalid.
 pub(crate) fn package_name_problem(name: &str) -> Option<&'static str> {
     if matches!(name, "pulumi" | "input") {
         Some("the name is reserved")
     } else if !name.starts_with(|character: char| character.is_ascii_alphabetic()) {
-        Some("it has to start with an ASCII letter")
+        Some("names must start with an ASCII letter")
     } else if !name.chars().all(|character| character.is_ascii_alphanumeric() || matches!(character, '-' | '_')) {
         Some("only ASCII letters, digits, hyphens and underscores are allowed")
     } else {
@@ -235,7 +233,7 @@ mod tests {
         for (kind, expected) in cases {
             assert_eq!(component_name(kind, "acme_web_server", "acme"), expected);
         }
-        // Functions have no prefix, not even one that looks like it.
+        // A function name keeps any apparent provider prefix.
         assert_eq!(component_name(ComponentKind::Function, "acme_parse_id", "acme"), "acmeParseId");
     }
 

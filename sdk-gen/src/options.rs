@@ -1,46 +1,44 @@
-//! What a package is called and what is said about it.
+//! Package metadata and generation options.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::native::ComponentKind;
 use crate::package::{Collection, ElementStyle};
 
-/// How a package is to be made. Texts that are `None` or empty are left out of the schema.
+/// Options for generating a package. Empty and `None` values are omitted from the schema.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PackageOptions {
     /// The name of the Pulumi package.
     pub name: String,
-    /// Its version: three numbers, as semantic versioning has it, without `v`.
+    /// The semantic version, without a leading `v`.
     pub version: String,
-    /// What type names start with, if not with the package name: `denobridge_resource` has the prefix `denobridge`.
+    /// The type name prefix, such as `denobridge` in `denobridge_resource`. Defaults to the package name.
     pub type_prefix: Option<String>,
-    /// The name for people.
+    /// The human-readable name.
     pub display_name: Option<String>,
-    /// What the package is for.
+    /// The package description.
     pub description: Option<String>,
-    /// Words to find it by.
+    /// Search keywords.
     pub keywords: Vec<String>,
-    /// Its home page.
+    /// The home page URL.
     pub homepage: Option<String>,
     /// The licence, as an SPDX expression.
     pub license: Option<String>,
-    /// Where its source is.
+    /// The source repository URL.
     pub repository: Option<String>,
-    /// Who publishes it.
+    /// The publisher's name.
     pub publisher: Option<String>,
-    /// Where the engine finds the plugin.
+    /// The URL from which the engine downloads the plugin.
     pub plugin_download_url: Option<String>,
-    /// The plugin that serves the package when told so by Parameterize; `None` when the plugin is the package itself.
+    /// The base plugin of a parameterized package, or `None` for a standalone plugin.
     pub parameterization: Option<BasePlugin>,
-    /// Pulumi names of components that are not to be called by the rule, by kind and Terraform name: the last part of
-    /// the token, such as `Script`. Names of components that the provider does not have are no error, so that one set
-    /// of options serves several versions of a provider.
+    /// Overrides the last token segment, such as `Script`, by component kind and Terraform name. Unknown components are
+    /// ignored, so the same options work for several provider versions.
     pub component_names: BTreeMap<(ComponentKind, String), String>,
-    /// Functions that return a text, a number or a truth value return an object in programs, whose only member `result` is that.
-    /// For packages that are had by a parameter: of those, Go's generator writes `return nil` for such functions, which does not
-    /// compile.
+    /// Wraps string, number and boolean function results in an object with a single `result` field. Parameterized
+    /// packages need this, because the Go generator otherwise emits a `return nil` that does not compile.
     pub primitive_results_in_objects: bool,
-    /// Kinds of components that the package does not offer.
+    /// The component kinds to exclude.
     pub without: BTreeSet<ComponentKind>,
 }
 
@@ -59,13 +57,13 @@ pub struct Refinements {
     pub named_object_arguments: bool,
 }
 
-/// The plugin behind a parameterized package.
+/// The base plugin of a parameterized package.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BasePlugin {
     /// Its name, as in `pulumi-resource-NAME`.
     pub name: String,
     /// Its version, as [`PackageOptions::version`].
     pub version: String,
-    /// What the plugin is given to become the package again, on any machine.
+    /// The parameter from which the plugin recreates the package on any machine.
     pub parameter: Vec<u8>,
 }

@@ -8,8 +8,7 @@ use thiserror::Error;
 /// One step from a property value to a part of it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum PropertyStep {
-    /// A property of an object or an entry of a map: Pulumi does not tell them apart. `*` stands for any one step where
-    /// a path is used as a pattern.
+    /// An object property or map key. In a pattern, `*` matches any single step.
     Name(Arc<str>),
     /// An element of an array.
     Index(usize),
@@ -19,13 +18,13 @@ pub enum PropertyStep {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct PropertyPath(Vec<PropertyStep>);
 
-/// Why a text is not a path.
+/// An error parsing a property path.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("the property path {path:?} is not valid: {problem}")]
+#[error("invalid property path {path:?}: {problem}")]
 pub struct PropertyPathError {
-    /// The text.
+    /// The invalid path.
     pub path: String,
-    /// What is wrong with it.
+    /// Why the path is invalid.
     pub problem: &'static str,
 }
 
@@ -47,7 +46,7 @@ impl PropertyPath {
         self.0.push(step);
     }
 
-    /// Takes the last step off.
+    /// Removes the last step.
     pub fn pop(&mut self) -> Option<PropertyStep> {
         self.0.pop()
     }
@@ -67,8 +66,7 @@ impl PropertyPath {
         }
     }
 
-    /// Whether `other` is at or below this path, where a step `*` of this path fits any step: how `ignoreChanges`
-    /// selects properties.
+    /// Whether `other` is at or below this path. As in `ignoreChanges`, `*` matches any step.
     #[must_use]
     pub fn contains(&self, other: &Self) -> bool {
         self.0.len() <= other.0.len()
@@ -86,8 +84,8 @@ impl FromIterator<PropertyStep> for PropertyPath {
 }
 
 impl std::fmt::Display for PropertyPath {
-    /// In the form that the engine parses. The engine's grammar has no form for a key that ends in a backslash and also
-    /// holds a dot or bracket; the path ends before such a key.
+    /// Uses the engine's syntax, which cannot express a key that ends in a backslash and contains a dot or bracket. The
+    /// path is truncated before such a key.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         for (position, step) in self.0.iter().enumerate() {
             match step {
@@ -116,19 +114,19 @@ fn is_plain(name: &str) -> bool {
 impl FromStr for PropertyPath {
     type Err = PropertyPathError;
 
-    /// Reads what the engine's own parser reads, tolerances included: any text up to the next `.` or `[` is a name, and
-    /// a dot may stand before a bracket.
+    /// As lenient as the engine's parser: any text up to the next `.` or `[` is a name, and a dot can precede a
+    /// bracket.
     fn from_str(text: &str) -> Result<Self, PropertyPathError> {
         let error = |problem| PropertyPathError { path: text.to_owned(), problem };
         if text.starts_with('.') {
-            return Err(error("it must start with a name or an index"));
+            return Err(error("paths must start with a name or an index"));
         }
         let mut steps = Vec::new();
         let mut rest = text;
         while !rest.is_empty() {
             if let Some(after) = rest.strip_prefix('.') {
                 if after.is_empty() {
-                    return Err(error("it must end with a name or an index"));
+                    return Err(error("paths must end with a name or an index"));
                 }
                 rest = after;
                 if rest.starts_with(['[', '.']) {
@@ -157,7 +155,7 @@ fn quoted(text: &str) -> Result<(PropertyStep, &str), &'static str> {
     let mut rest = text;
     loop {
         let Some(end) = rest.find(['"', '\\']) else {
-            return Err("a quoted name has no closing quote");
+            return Err("missing closing quote");
         };
         name.push_str(&rest[..end]);
         rest = &rest[end..];
@@ -168,7 +166,7 @@ fn quoted(text: &str) -> Result<(PropertyStep, &str), &'static str> {
             name.push('\\');
             rest = after;
         } else {
-            let after = rest.strip_prefix("\"]").ok_or("a quoted name has no closing bracket")?;
+            let after = rest.strip_prefix("\"]").ok_or("missing closing bracket after a quoted name")?;
             return Ok((PropertyStep::Name(name.into()), after));
         }
     }
@@ -176,10 +174,10 @@ fn quoted(text: &str) -> Result<(PropertyStep, &str), &'static str> {
 
 /// An index or `*`, after its opening `[`.
 fn bracketed(text: &str) -> Result<(PropertyStep, &str), &'static str> {
-    let (inside, after) = text.split_once(']').ok_or("an index has no closing bracket")?;
+    let (inside, after) = text.split_once(']').ok_or("missing closing bracket after an index")?;
     if inside == "*" {
         return Ok((PropertyStep::Name("*".into()), after));
     }
-    let index = inside.parse().map_err(|_| "an index must be a whole number")?;
+    let index = inside.parse().map_err(|_| "an index must be a non-negative integer")?;
     Ok((PropertyStep::Index(index), after))
 }

@@ -1,4 +1,4 @@
-//! Translating paths between Terraform's and Pulumi's names.
+//! Translates paths between Terraform and Pulumi names.
 
 use denobridge_core::cty::{Path, PathStep};
 use thiserror::Error;
@@ -6,29 +6,29 @@ use thiserror::Error;
 use crate::names::{Field, ObjectNames, Shape};
 use crate::path::{PropertyPath, PropertyStep};
 
-/// Why a Pulumi path leads nowhere in a schema.
+/// An error resolving a Pulumi path in a schema.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum TranslateError {
     /// There is no such property.
-    #[error("there is no property {property:?} at {}", place(.at))]
+    #[error("unknown property {property:?} at {}", place(.at))]
     UnknownProperty {
-        /// The name that was looked for.
+        /// The unknown name.
         property: String,
-        /// The part that exists.
+        /// The valid prefix of the path.
         at: PropertyPath,
     },
     /// The step is of the wrong kind: an index into an object, a name in an array, or any step into a plain value.
-    #[error("{} is {is}, which has no part {part}", place(.at))]
+    #[error("cannot access {part}: {} is {is}", place(.at))]
     NoSuchPart {
-        /// The part that exists.
+        /// The valid prefix of the path.
         at: PropertyPath,
-        /// What it is.
+        /// The kind of value at that prefix.
         is: &'static str,
-        /// The step that was asked for.
+        /// The invalid step.
         part: String,
     },
-    /// A pattern stands for several paths, of which Terraform has no notion.
-    #[error("the path goes through a `*` at {}", place(.at))]
+    /// The path contains a wildcard, which Terraform paths do not support.
+    #[error("unexpected wildcard `*` at {}", place(.at))]
     Pattern {
         /// The part before the `*`.
         at: PropertyPath,
@@ -39,12 +39,12 @@ fn place(path: &PropertyPath) -> String {
     if path.is_root() { "the top level".to_owned() } else { format!("`{path}`") }
 }
 
-/// Where a walk has come to.
+/// The current position in the schema.
 #[derive(Clone, Copy)]
 enum Place<'n> {
     Object(&'n ObjectNames),
     Value(&'n Shape),
-    /// A list or set whose only element stands for it under Pulumi.
+    /// A list or set that Pulumi represents as its single element.
     Flattened(&'n Shape),
 }
 
@@ -63,7 +63,7 @@ impl<'n> Place<'n> {
         }
     }
 
-    /// The step in Pulumi's terms (`None`: there is none to make) and where it leads; `None` where it leads nowhere.
+    /// Returns the Pulumi step, if one is needed, and the next position. Returns `None` for an invalid step.
     fn to_pulumi(self, step: &PathStep) -> Option<(Option<PropertyStep>, Self)> {
         let index = |position: &i64| usize::try_from(*position).ok();
         match (self, step) {
@@ -104,7 +104,7 @@ impl<'n> Place<'n> {
                 Shape::String => "a string",
                 Shape::Number => "a number",
                 Shape::Bool => "a boolean",
-                Shape::Dynamic => "any value",
+                Shape::Dynamic => "a dynamic value",
                 Shape::List(_) | Shape::Set(_) | Shape::Tuple(_) => "an array",
                 Shape::Map(_) => "a map",
                 Shape::Object(_) => "an object",
@@ -136,11 +136,11 @@ impl ObjectNames {
         current
     }
 
-    /// A Terraform path in Pulumi's names. It ends before the first step that Pulumi has no form for or the schema does
-    /// not know, so what comes back is at or above the place that was meant; messages can always be given a path.
+    /// Translates a Terraform path to Pulumi names. The path is truncated at the first step that is not in the schema
+    /// or that Pulumi cannot express, so this never fails.
     ///
-    /// An element of a set is such a step: its position is known only to who holds the value. Replace it by an index
-    /// into the set's canonical order beforehand to get past it.
+    /// A set element is such a step, because its index depends on the value. To translate past it, first replace it
+    /// with its index in the set's canonical order.
     #[must_use]
     pub fn to_pulumi(&self, path: &Path) -> PropertyPath {
         let mut translated = PropertyPath::root();
@@ -155,11 +155,11 @@ impl ObjectNames {
         translated
     }
 
-    /// A Pulumi path in Terraform's names. Positions in sets come back as indexes, which find nothing until they are
-    /// replaced by the element at that position of the set's canonical order.
+    /// Translates a Pulumi path to Terraform names. Set positions remain indexes; before using the path, replace each
+    /// with the element at that position in the set's canonical order.
     ///
     /// # Errors
-    /// The schema has no such place, or the path is a pattern.
+    /// The path is not in the schema or contains a wildcard.
     pub fn to_terraform(&self, path: &PropertyPath) -> Result<Path, TranslateError> {
         let mut translated = Path::root();
         let mut place = Place::Object(self);
@@ -253,7 +253,7 @@ mod tests {
         let size = Path::root().attribute("disk").index(0).attribute("size");
         assert_eq!(names.to_pulumi(&size).to_string(), "DISK.SIZE");
         assert_eq!(names.to_terraform(&"DISK.SIZE".parse().unwrap()).unwrap(), size);
-        // The whole list and its only element are one thing under Pulumi.
+        // The list and its single element have the same Pulumi path.
         assert_eq!(names.to_pulumi(&Path::root().attribute("disk").index(0)).to_string(), "DISK");
         assert_eq!(names.to_terraform(&"DISK".parse().unwrap()).unwrap(), Path::root().attribute("disk"));
         assert!(names.to_terraform(&"DISK[0]".parse().unwrap()).is_err());

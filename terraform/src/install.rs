@@ -1,4 +1,4 @@
-//! Puts a provider that was just built in front of Terraform: an entry under `dev_overrides` in the CLI configuration.
+//! Installs a local provider build by adding it to `dev_overrides` in the Terraform CLI configuration.
 //!
 //! ```no_run
 //! # fn main() -> Result<(), denobridge_terraform::install::InstallError> {
@@ -17,11 +17,11 @@ use std::path::{Path, PathBuf};
 
 use thiserror::Error;
 
-/// First line of every file that [`write()`] makes.
+/// The first line of a generated file. It identifies existing files, so it must not change.
 const HEADING: &str =
     "# Written by a provider that was built here. Delete this file to use released providers again.\n";
 
-/// A provider and where its executable is.
+/// A provider address and the directory of its executable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DevOverride {
     /// The source address, such as `registry.terraform.io/example/tiny` or `example/tiny`.
@@ -30,21 +30,22 @@ pub struct DevOverride {
     pub directory: PathBuf,
 }
 
-/// What [`write()`] did.
+/// The outcome of [`write()`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Installed {
-    /// The file is new, or was ours and has changed.
+    /// The file was created or updated.
     Written(PathBuf),
-    /// The file said so already.
+    /// The file was already up to date.
     Unchanged(PathBuf),
 }
 
 /// Why a provider could not be installed.
 #[derive(Debug, Error)]
 pub enum InstallError {
-    /// Terraform would not look at the program.
+    /// Terraform would not discover an executable with this name.
     #[error(
-        "{address:?} is served by an executable named terraform-provider-{expected}, but this one is {found:?}: rename it"
+        "invalid executable name {found:?} for provider {address:?}\n\
+         hint: rename the executable to terraform-provider-{expected}"
     )]
     ProgramName {
         /// The provider's address.
@@ -54,37 +55,38 @@ pub enum InstallError {
         /// The file name of the program.
         found: String,
     },
-    /// There is no home directory to put the file into.
-    #[error("cannot tell where the CLI configuration is: set TF_CLI_CONFIG_FILE to its path")]
+    /// The home directory is unknown.
+    #[error("failed to locate the Terraform CLI configuration\nhint: set TF_CLI_CONFIG_FILE to its path")]
     NoHome,
-    /// The path is no text, which HCL files must be.
-    #[error("{0:?} is not Unicode, so that no CLI configuration can name it")]
+    /// The path is not valid Unicode, which HCL requires.
+    #[error("cannot use path {0:?} in the CLI configuration: the path is not valid Unicode")]
     NotUnicode(PathBuf),
-    /// The file has settings of someone else.
-    #[error("{path} has other settings, which stay as they are; add this to them by hand:\n\n{wanted}", path = path.display())]
+    /// The file contains other settings.
+    #[error("refusing to overwrite {path} because it contains other settings\n\
+         hint: add this block to the file manually:\n\n{wanted}", path = path.display())]
     ForeignSettings {
         /// The CLI configuration.
         path: PathBuf,
-        /// What it should say.
+        /// The block to add manually.
         wanted: String,
     },
     /// Reading or writing failed.
     #[error("{path}: {source}", path = path.display())]
     File {
-        /// Which file.
+        /// The file path.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying IO error.
         source: std::io::Error,
     },
 }
 
 impl DevOverride {
-    /// The program that runs now, as the provider of that source address.
+    /// Creates an override that maps the source address to the current executable.
     ///
     /// # Errors
-    /// The program has no name by which Terraform would find it, or its own path is not known.
+    /// The executable's path is unknown, or its name does not match the address.
     pub fn of_this_program(address: impl Into<String>) -> Result<Self, InstallError> {
-        let failed = |source| InstallError::File { path: PathBuf::from("this program"), source };
+        let failed = |source| InstallError::File { path: PathBuf::from("current executable"), source };
         Self::of_program(address.into(), &std::env::current_exe().map_err(failed)?)
     }
 
@@ -99,11 +101,10 @@ impl DevOverride {
         Ok(Self { address, directory: program.parent().unwrap_or(Path::new(".")).to_owned() })
     }
 
-    /// The CLI configuration that makes Terraform and OpenTofu use the provider. All other providers still come from where
-    /// they came from before.
+    /// Renders a CLI configuration for Terraform and OpenTofu that overrides only this provider.
     ///
     /// # Errors
-    /// The directory cannot be written as text.
+    /// The directory is not valid Unicode.
     pub fn configuration(&self) -> Result<String, InstallError> {
         Ok(render(&[self.entry()?].into()))
     }
@@ -114,11 +115,11 @@ impl DevOverride {
     }
 }
 
-/// The CLI configuration that Terraform reads: `TF_CLI_CONFIG_FILE`, else `~/.terraformrc` (`%APPDATA%\terraform.rc` on
-/// Windows). OpenTofu reads the same unless the user has a `.tofurc`.
+/// The path of Terraform's CLI configuration: `TF_CLI_CONFIG_FILE` or `~/.terraformrc` (`%APPDATA%\terraform.rc` on
+/// Windows). OpenTofu reads the same file unless a `.tofurc` exists.
 ///
 /// # Errors
-/// No environment variable tells where the user's files are.
+/// None of the environment variables that locate the file is set.
 pub fn configuration_file() -> Result<PathBuf, InstallError> {
     let path = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     if let Some(named) = path("TF_CLI_CONFIG_FILE") {
@@ -128,18 +129,18 @@ pub fn configuration_file() -> Result<PathBuf, InstallError> {
     Ok(path(home).ok_or(InstallError::NoHome)?.join(file))
 }
 
-/// Writes the provider into the CLI configuration at `path`. Entries that other calls have written stay.
+/// Adds the provider to the CLI configuration at `path`, preserving entries from earlier calls.
 ///
 /// # Errors
-/// The file has anything that this function did not write: it is then left alone, and the error says what to add. Or it
-/// cannot be read or written.
+/// The file cannot be read or written, or it contains other settings. In the latter case, the file is unchanged and the
+/// error includes the block to add.
 pub fn write(provider: &DevOverride, path: &Path) -> Result<Installed, InstallError> {
     let failed = |source| InstallError::File { path: path.to_owned(), source };
     let existing = match std::fs::read_to_string(path) {
         Ok(text) => text,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             let text = provider.configuration()?;
-            // Fails rather than replaces a file that has come up in between.
+            // Do not overwrite a file that was created concurrently.
             let mut file = std::fs::File::create_new(path).map_err(failed)?;
             file.write_all(text.as_bytes()).map_err(failed)?;
             return Ok(Installed::Written(path.to_owned()));
@@ -159,7 +160,7 @@ pub fn write(provider: &DevOverride, path: &Path) -> Result<Installed, InstallEr
     Ok(Installed::Written(path.to_owned()))
 }
 
-/// The file for these entries, both parts quoted.
+/// Renders the file. Keys and values are already quoted.
 fn render(entries: &BTreeMap<String, String>) -> String {
     let mut text = format!("{HEADING}provider_installation {{\n  dev_overrides {{\n");
     for (address, directory) in entries {
@@ -169,7 +170,7 @@ fn render(entries: &BTreeMap<String, String>) -> String {
     text
 }
 
-/// The entries of a file that is ours to the last byte, or has nothing in it; `None` for any other.
+/// Parses an empty or unmodified generated file. Returns `None` for any other content.
 fn entries(text: &str) -> Option<BTreeMap<String, String>> {
     if text.trim().is_empty() {
         return Some(BTreeMap::new());
@@ -182,7 +183,7 @@ fn entries(text: &str) -> Option<BTreeMap<String, String>> {
     (render(&entries) == text).then_some(entries)
 }
 
-/// A string of HCL.
+/// Quotes an HCL string.
 fn quoted(text: &str) -> String {
     let escaped = text.replace('\\', r"\\").replace('"', "\\\"").replace("${", "$${").replace("%{", "%%{");
     format!("\"{escaped}\"")
@@ -221,7 +222,10 @@ mod tests {
         for foreign in ["plugin_cache_dir = \"/cache\"\n".to_owned(), ours + "# mine\n"] {
             std::fs::write(&path, &foreign).unwrap();
             let error = write(&tiny("/b"), &path).unwrap_err().to_string();
-            assert!(error.contains("stay as they are") && error.contains("\"example/tiny\" = \"/b\""), "{error}");
+            assert!(
+                error.contains("contains other settings") && error.contains("\"example/tiny\" = \"/b\""),
+                "{error}"
+            );
             assert_eq!(std::fs::read_to_string(&path).unwrap(), foreign);
         }
     }
@@ -234,7 +238,7 @@ mod tests {
         assert_eq!(of_program("terraform-provider-tiny_v1.exe").unwrap(), tiny("/bin"));
         for other in ["tiny", "terraform-provider-tinyish"] {
             let error = of_program(other).unwrap_err().to_string();
-            assert!(error.contains("named terraform-provider-tiny, but"), "{error}");
+            assert!(error.contains("rename the executable to terraform-provider-tiny"), "{error}");
         }
     }
 

@@ -1,5 +1,5 @@
-//! Terraform's door and wire, both ways: [`serve`] a provider to Terraform and OpenTofu as a plugin, or [`launch`] one that
-//! somebody else wrote.
+//! Both sides of the Terraform plugin protocol. [`serve()`] exposes a `Provider` to Terraform and OpenTofu, and
+//! [`launch`] runs a third-party plugin as a `Provider`.
 //!
 //! ```no_run
 //! # async fn example(provider: std::sync::Arc<dyn denobridge_core::Provider>) -> Result<(), denobridge_terraform::ServeError> {
@@ -9,11 +9,11 @@
 //! # }
 //! ```
 //!
-//! Between a host and a provider there is room for a [`tap`]: it passes on what both say, byte for byte, and asks the layers of
-//! an observer about a copy.
+//! [`tap`] is a gRPC proxy between a host and a provider. It forwards messages unchanged and passes copies to an
+//! observer. [`recording`] records and replays provider calls.
 //!
-//! Wire types stay in this crate: `wire6` converts them to the seam's requests and back, by hand, and `wire6::host` the other
-//! way round; `wire5` has what differs in the older protocol.
+//! Protobuf types stay in this crate. `wire6` converts them to and from `Provider` types for the server, `wire6::host`
+//! does so for the client, and `wire5` handles the differences in protocol 5.
 
 mod client;
 mod cookie;

@@ -1,6 +1,6 @@
-//! The variable that a level for one provider's log is in.
+//! The environment variable that sets one provider's log level.
 
-/// For what a provider itself writes; its name follows.
+/// The prefix, which the provider name follows.
 const OF_PROVIDERS: &str = "TF_LOG_PROVIDER_";
 
 /// The variable for the log of that provider: `TF_LOG_PROVIDER_MY_CLOUD` for `my-cloud`.

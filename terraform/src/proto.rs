@@ -1,8 +1,7 @@
-//! Wire types of Terraform's plugin protocol, generated from `proto/`. Public only for this crate's own tests: the doors
-//! convert them by hand and no other crate sees them.
+//! Terraform plugin protocol types, generated from `proto/`. They are public only for tests; other production crates
+//! use the `Provider` trait's types.
 
-/// Package `tfplugin5`: the provider service of the older protocol. What has the same form in both is declared in
-/// [`tfplugin6`] only.
+/// Package `tfplugin5`: the protocol 5 provider service. Shared messages are declared only in [`tfplugin6`].
 #[allow(missing_docs, clippy::all, rust_2018_idioms)]
 pub mod tfplugin5 {
     tonic::include_proto!("tfplugin5");
@@ -14,7 +13,7 @@ pub mod tfplugin6 {
     tonic::include_proto!("tfplugin6");
 }
 
-/// Package `plugin`: what go-plugin expects beside the provider service.
+/// Package `plugin`: go-plugin's auxiliary services.
 #[allow(missing_docs, clippy::all, rust_2018_idioms)]
 pub mod plugin {
     tonic::include_proto!("plugin");

@@ -1,11 +1,11 @@
-//! What holds for streams in both directions.
+//! Stream helpers shared by the client and the server.
 
 use denobridge_core::Diagnostic;
 use denobridge_core::provider::InvokeActionEvent;
 use futures::stream::{self, BoxStream};
 use futures::{Stream, StreamExt as _};
 
-/// Ends an action's events after its first completion, and completes one that was left open with `unfinished`.
+/// Ends an action's stream at its first completion event. If there is none, completes it with `unfinished`.
 pub(crate) fn up_to_completion(
     events: impl Stream<Item = InvokeActionEvent> + Send + 'static,
     unfinished: Diagnostic,

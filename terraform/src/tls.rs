@@ -1,8 +1,7 @@
-//! What both sides of AutoMTLS do: make a throw-away certificate, and trust exactly the one that the other side named.
+//! AutoMTLS code shared by both sides: generates a temporary certificate and pins the peer's.
 //!
-//! The stock verifiers cannot do the second: they refuse a leaf that is also a certificate authority, which go-plugin's are.
-//! Those are ECDSA P-521, which is why this needs rustls on aws-lc-rs: where a side does not offer that scheme, Go sends no
-//! certificate at all.
+//! Standard verifiers reject go-plugin's certificates, which are both leaf and CA. They use ECDSA P-521, which requires
+//! the aws-lc-rs backend: Go sends no certificate if the peer does not offer that scheme.
 
 use std::sync::Arc;
 
@@ -16,7 +15,7 @@ use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName as Rustl
 /// The name that both sides have in their certificates.
 pub(crate) const NAME: &str = "localhost";
 
-/// A certificate and its key. P-256, because it is quick to make; Go takes any algorithm. `uses` says what it is for.
+/// Generates a certificate and key for `uses`. P-256 is fast to generate, and Go accepts any algorithm.
 pub(crate) fn throw_away_certificate(
     uses: impl FnOnce(&mut CertificateParams),
 ) -> Result<(rcgen::Certificate, KeyPair), rcgen::Error> {
@@ -34,7 +33,7 @@ pub(crate) fn crypto() -> Arc<CryptoProvider> {
     Arc::new(aws_lc_rs::default_provider())
 }
 
-/// Accepts one certificate only, and only from who holds its key.
+/// Accepts one pinned certificate from a peer that holds its key.
 #[derive(Debug)]
 pub(crate) struct Exactly {
     expected: CertificateDer<'static>,

@@ -1,7 +1,7 @@
-//! Actions: under Pulumi, resources that do something when they are created and when their `triggers` change.
+//! Exposes actions as Pulumi resources that run on creation and whenever `triggers` changes.
 //!
-//! There is no object behind such a resource. Its state is its inputs, so that the next run has something to compare
-//! `triggers` with. An action that fails leaves the state as it was before, or none: the next run does it again.
+//! An action has no remote object. Its state stores the inputs so that the next run can compare `triggers`. A failed
+//! action leaves the state unchanged, so the next run retries it.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use super::detailed_diff::{Change, DetailedDiff};
 use super::plan::Applied;
 use super::prior::Prior;
 use super::read::Found;
-use super::{CAPABILITIES, Operation};
+use super::{CAPABILITIES, EngineRequest};
 use crate::assets;
 use crate::errors::Failure;
 use crate::property_value::{PropertyMap, PropertyValue};
@@ -27,7 +27,7 @@ use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::state;
 use crate::translate::{inputs, outputs};
 
-impl Operation {
+impl EngineRequest {
     pub(crate) fn is_action(&self) -> bool {
         self.kind() == Some(ComponentKind::Action)
     }
@@ -49,7 +49,7 @@ impl Operation {
         self.recorded(wanted)
     }
 
-    /// What would change. Nothing replaces an action.
+    /// Compares the inputs. An action is never replaced.
     pub(crate) async fn diff_action(
         &self,
         state: &PropertyMap,
@@ -70,7 +70,7 @@ impl Operation {
                 detailed.add(path, change, false, true);
             }
         };
-        // The state says what has last triggered the action; write-only properties are in the inputs alone.
+        // The state holds the last triggers. Write-only properties exist only in the inputs.
         own_names.fields().for_each(|field| compare(field, state, &own));
         self.fields().properties().for_each(|field| compare(field, old_inputs, &inputs));
         let unchanged = detailed.is_empty() && !self.has_old_names(state);
@@ -84,17 +84,15 @@ impl Operation {
         })
     }
 
-    /// A refresh finds what is recorded; nothing else can be read of an action.
+    /// Returns the stored state, because an action has nothing to refresh.
     pub(crate) fn read_action(&self, id: &str, state: PropertyMap, inputs: PropertyMap) -> Result<Found, Failure> {
         if !state::is_ours(&state) {
-            return Err(
-                self.failed(&["an action is nothing that exists: it cannot be imported or looked up".to_owned()])
-            );
+            return Err(self.failed(&["actions cannot be imported or looked up".to_owned()]));
         }
         Ok(Found { applied: Applied { id: id.to_owned(), outputs: state, left_out: Vec::new() }, inputs })
     }
 
-    /// Inputs as the provider takes them.
+    /// Converts the inputs for the provider.
     async fn wanted(&self, mut inputs: PropertyMap) -> Result<Wanted, Failure> {
         self.learn(&[&inputs]);
         assets::load(&mut inputs).await?;
@@ -108,11 +106,11 @@ impl Operation {
             let reasons: Vec<_> = errors.iter().map(|error| format!("property `{}`: {error}", error.path())).collect();
             return Err(self.failed(&reasons));
         }
-        // By way of Terraform's values, which drops what a state cannot hold: assets, dependencies.
+        // The round trip through Terraform values drops assets and dependencies, which state cannot hold.
         Ok(Wanted { config, own: outputs::for_programs(outputs::root(&own, &own_names)) })
     }
 
-    /// Asks whether the action could run, and runs it unless this is a preview.
+    /// Plans the action, then invokes it unless this is a preview.
     async fn run_action(&self, config: &Value) -> Result<(), Failure> {
         let (type_name, config) = (Arc::clone(&self.type_name), DynamicValue::from(config.clone()));
         if self.is_preview() && self.is_unconfigured() {
@@ -141,7 +139,7 @@ impl Operation {
                         InvokeActionEvent::Completed(diagnostics) => return Ok(diagnostics),
                     }
                 }
-                let message = "the action ended without saying how".to_owned();
+                let message = "the action ended without reporting a result".to_owned();
                 Err(CallError::Internal { message })
             }
         });
@@ -154,11 +152,11 @@ impl Operation {
         if reasons.is_empty() {
             return Ok(());
         }
-        reasons.push("The action is not recorded as done: the next `pulumi up` runs it again.".to_owned());
+        reasons.push("The action was not recorded as complete. The next `pulumi up` will run it again.".to_owned());
         Err(self.failed(&reasons))
     }
 
-    /// The state of an action: what it has run with.
+    /// Builds the state from the inputs of the last run.
     fn recorded(&self, wanted: Wanted) -> Result<Applied, Failure> {
         let Wanted { config, own } = wanted;
         let mut applied = if self.is_preview() {
@@ -172,14 +170,14 @@ impl Operation {
     }
 }
 
-/// What a program wants an action to do.
+/// The converted inputs of an action.
 struct Wanted {
     config: Value,
-    /// What the provider does not get: the triggers.
+    /// The triggers, which are not sent to the provider.
     own: PropertyMap,
 }
 
-/// A property for comparison: secrecy does not count, and null is the same as nothing.
+/// Normalizes a property for comparison: unwraps secrets and treats null as absent.
 fn present(properties: &PropertyMap, name: &str) -> Option<PropertyValue> {
     properties.get(name).filter(|value| !value.is_null()).map(PropertyValue::without_secrets)
 }

@@ -9,12 +9,12 @@ use denobridge_core::schema::{Block, Schema};
 
 use super::plan::{Applied, Plan};
 use super::prior::Prior;
-use super::{Operation, timeouts};
+use super::{EngineRequest, timeouts};
 use crate::errors::{Failure, Incomplete};
 use crate::property_value::PropertyMap;
 use crate::state::{Attempted, Status};
 
-impl Operation {
+impl EngineRequest {
     /// Applies a plan. If the object exists after a failure, the error carries the state to store.
     pub(crate) async fn apply(&self, plan: Plan, inputs: &PropertyMap) -> Result<Applied, Failure> {
         let request = ApplyResourceChangeRequest {

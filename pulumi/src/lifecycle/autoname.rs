@@ -1,7 +1,7 @@
-//! Names that are made up for resources to which the program gives none.
+//! Auto-naming for resources whose program sets no name.
 //!
-//! A name is made up once and kept from then on: Check gets the inputs of the last time. When a resource is replaced it gets
-//! none, so that the new one has another name than the old one.
+//! A generated name is stable because Check receives the previous inputs. For a replacement, Check receives none, so
+//! the new object gets a new name.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
@@ -9,18 +9,18 @@ use std::sync::Arc;
 use denobridge_sdk_gen::Field;
 use sha2::{Digest as _, Sha256};
 
-use super::Operation;
+use super::EngineRequest;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::check_request::autonaming_options::Mode;
 use crate::proto::pulumirpc::{CheckFailure, CheckRequest};
 
-/// Longest name that is made up. Providers that want shorter ones say so themselves.
+/// The maximum length of a generated name. Providers enforce any lower limit themselves.
 const LONGEST_NAME: usize = 255;
 
-/// Hexadecimal digits at the end of a name that is made up here.
+/// The number of hex digits in the random suffix.
 const SUFFIX_LENGTH: usize = 7;
 
-/// What Check is told for making up names.
+/// The auto-naming parameters of a Check request.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Naming {
     old_inputs: PropertyMap,
@@ -29,15 +29,15 @@ pub(crate) struct Naming {
     wish: Wish,
 }
 
-/// What the user's `pulumi:autonaming` says.
+/// The user's `pulumi:autonaming` setting.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 enum Wish {
-    /// Nothing.
+    /// Not configured.
     #[default]
     Unsaid,
-    /// This name.
+    /// Use this name.
     Name(String),
-    /// No name.
+    /// Do not generate a name.
     Disabled,
 }
 
@@ -61,11 +61,11 @@ impl Naming {
     }
 }
 
-impl Operation {
-    /// Puts made-up names into inputs that have none, and returns the properties that got one.
+impl EngineRequest {
+    /// Adds generated names to the inputs and returns the properties that received one.
     ///
     /// # Errors
-    /// A name is needed and must not or cannot be made up.
+    /// A name is required, but auto-naming is disabled or impossible.
     pub(super) fn autoname(&self, inputs: &mut PropertyMap, naming: &Naming) -> Result<Vec<Arc<str>>, CheckFailure> {
         let mut named = Vec::new();
         for field in self.fields().fields().filter(|field| field.is_autonamed()) {
@@ -77,7 +77,7 @@ impl Operation {
                     inputs.insert(field.pulumi.to_string(), name);
                     named.push(Arc::clone(&field.pulumi));
                 }
-                // The provider may do without, or have its own way of naming.
+                // The provider may not need a name, or may generate one itself.
                 Err(_) if !field.required => {}
                 Err(reason) => return Err(CheckFailure { property: field.pulumi.to_string(), reason }),
             }
@@ -96,13 +96,11 @@ impl Operation {
             let current = naming.old_outputs.get(&*field.pulumi).filter(|_| field.required);
             return current
                 .cloned()
-                .ok_or_else(|| "the program must set it, because the resource already exists".to_owned());
+                .ok_or_else(|| "a name is required because an existing resource cannot be auto-named".to_owned());
         }
         let name = match &naming.wish {
             Wish::Disabled => {
-                return Err(
-                    "the program must set it, since `pulumi:autonaming` says that no names are made up".to_owned()
-                );
+                return Err("a name is required because auto-naming is disabled by `pulumi:autonaming`".to_owned());
             }
             Wish::Name(name) => name.clone(),
             Wish::Unsaid => format!("{}-{}", self.subject.name, suffix(&naming.seed, &self.subject.urn)),
@@ -110,14 +108,14 @@ impl Operation {
         if name.len() > LONGEST_NAME {
             let length = name.len();
             return Err(format!(
-                "the program must set it: the name that would be made up has {length} characters, and the most are \
-                 {LONGEST_NAME}"
+                "a name is required because the auto-generated name is too long ({length} characters, maximum \
+                 {LONGEST_NAME})"
             ));
         }
         Ok(PropertyValue::String(name))
     }
 
-    /// Whether a name looks like one that was made up here, so that a new resource gets another one.
+    /// Whether a name looks auto-generated, in which case a replacement gets a different one.
     pub(super) fn is_made_up(&self, name: &str) -> bool {
         let suffix = name.strip_prefix(&*self.subject.name).and_then(|rest| rest.strip_prefix('-'));
         let is_digit = |byte: u8| byte.is_ascii_digit() || matches!(byte, b'a'..=b'f');
@@ -125,17 +123,11 @@ impl Operation {
     }
 }
 
-/// The end of a name: the same for the same seed, which an update plan keeps, and any where there is none.
+/// Generates a name suffix. It is deterministic given a seed, which update plans store, and random otherwise.
 fn suffix(seed: &[u8], urn: &str) -> String {
     let digest = match seed {
         [] => format!("{:016x}", RandomState::new().hash_one(urn)),
-        seed => Sha256::new()
-            .chain_update(seed)
-            .chain_update(urn)
-            .finalize()
-            .iter()
-            .map(|byte| format!("{byte:02x}"))
-            .collect(),
+        seed => hex::encode(Sha256::new().chain_update(seed).chain_update(urn).finalize()),
     };
     digest.chars().take(SUFFIX_LENGTH).collect()
 }

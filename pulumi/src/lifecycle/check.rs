@@ -1,4 +1,4 @@
-//! Check: are the program's inputs acceptable?
+//! Check: validates a program's inputs.
 
 use std::sync::Arc;
 
@@ -8,25 +8,24 @@ use denobridge_core::provider::*;
 use denobridge_core::{Diagnostics, DynamicValue};
 use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath, Shape};
 
-use super::{CAPABILITIES, Edit, Naming, Operation, unknowns};
+use super::{CAPABILITIES, Edit, EngineRequest, Naming, unknowns};
 use crate::assets;
 use crate::errors::{Failure, diagnostic_text};
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::inputs;
 
-/// Inputs as the provider takes them.
+/// Validated inputs, converted for the provider.
 #[derive(Clone, Debug)]
 pub(crate) struct Checked {
     /// The configuration.
     pub(crate) config: Value,
-    /// What the provider does not get: an object with the [`own`](denobridge_sdk_gen::ComponentNames::own) inputs.
+    /// The Pulumi-only [`own`](denobridge_sdk_gen::ComponentNames::own) inputs, which are not sent to the provider.
     pub(crate) own: Value,
 }
 
-impl Operation {
-    /// Checks inputs. They come back as given, except that names are made up and that what must be kept secret is a
-    /// secret.
+impl EngineRequest {
+    /// Validates inputs and returns them with generated names added and sensitive values marked secret.
     pub(crate) async fn check(
         &self,
         inputs: PropertyMap,
@@ -41,8 +40,8 @@ impl Operation {
             Err(refused) => (Vec::new(), Some(refused)),
         };
         let mut failures = self.checked(&inputs).await?.err().unwrap_or_default();
-        // The program may say by another property how to name it (`name_prefix`), or the provider may want other names:
-        // what is wrong only because of a name that nobody asked for is not wrong.
+        // A generated name may conflict with `name_prefix` or break the provider's naming rules. Such errors are not
+        // the user's, so validate again without the name.
         if !failures.is_empty() && !named.is_empty() && self.checked(&given).await?.is_ok() {
             (inputs, failures, named) = (given, Vec::new(), Vec::new());
         }
@@ -66,7 +65,7 @@ impl Operation {
         Ok((secret_inputs(inputs, self.fields()), failures))
     }
 
-    /// Inputs that nothing is wrong with, or what is wrong with them.
+    /// Returns the validated inputs or the validation failures.
     pub(crate) async fn checked(&self, inputs: &PropertyMap) -> Result<Result<Checked, Vec<CheckFailure>>, Failure> {
         let mut loaded = inputs.clone();
         assets::load(&mut loaded).await?;
@@ -81,9 +80,9 @@ impl Operation {
         }
         if let Err(problems) = planning::conform_config(&self.schema()?.block, &config) {
             let failures = problems.iter().map(|problem| {
-                // Terraform's message has Terraform's name in it.
+                // The original message contains the Terraform attribute name.
                 let missing = problem.summary == "Missing required argument";
-                let reason = if missing { "the property is required, but it is not set" } else { &problem.message };
+                let reason = if missing { "missing required property" } else { &problem.message };
                 self.failure(&problem.path, reason)
             });
             return Ok(Err(failures.collect()));
@@ -97,7 +96,7 @@ impl Operation {
         Ok(if failures.is_empty() { Ok(checked) } else { Err(failures) })
     }
 
-    /// What the provider has to say about a configuration.
+    /// Calls the provider's validation RPC.
     pub(crate) async fn validate(&self, checked: &Checked) -> Result<Diagnostics, Failure> {
         let type_name = Arc::clone(&self.type_name);
         let config = DynamicValue::from(checked.config.clone());
@@ -133,21 +132,21 @@ impl Operation {
                     limit
                 }))
             }
-            // A call is the only question that functions are asked.
+            // Functions have no validation RPC.
             Some(ComponentKind::Function) => Diagnostics::new(),
         };
         self.learn_from(&checked.config);
         Ok(diagnostics)
     }
 
-    /// The errors among diagnostics as failures of properties. Warnings are passed on.
+    /// Converts error diagnostics to check failures, and logs warnings.
     pub(crate) fn told(&self, diagnostics: &Diagnostics) -> Vec<CheckFailure> {
         self.warn(diagnostics);
         let mut failures: Vec<CheckFailure> = Vec::new();
         for error in diagnostics.errors() {
             let text = self.worded(&diagnostic_text(error, &ObjectNames::default()));
             let failure = self.failure(&error.attribute, &text);
-            // Some providers say the same for every part of a list.
+            // Some providers repeat an error for each list element.
             if !failures.contains(&failure) {
                 failures.push(failure);
             }
@@ -160,20 +159,20 @@ impl Operation {
     }
 }
 
-/// Takes out the inputs that the provider does not get.
+/// Removes and returns the Pulumi-only inputs.
 pub(crate) fn take_own(inputs: &mut PropertyMap, own: &ObjectNames) -> PropertyMap {
     own.fields().filter_map(|field| inputs.remove_entry(&*field.pulumi)).collect()
 }
 
-/// A failure about one property. The engine prints the value of `property` if that is a top-level name, so a deeper path
-/// goes into the text.
+/// Builds a check failure. The engine only displays values of top-level properties, so a nested path goes in the
+/// reason.
 pub(crate) fn failure(path: &PropertyPath, reason: &str) -> CheckFailure {
     let property = path.first_property().unwrap_or_default().to_owned();
     let reason = if path.steps().len() > 1 { format!("{reason} (at `{path}`)") } else { reason.to_owned() };
     CheckFailure { property, reason }
 }
 
-/// Inputs with what the schema calls sensitive or write-only as secrets: inputs are stored.
+/// Marks sensitive and write-only inputs as secret, because Pulumi stores inputs.
 pub(crate) fn secret_inputs(inputs: PropertyMap, names: &ObjectNames) -> PropertyMap {
     inputs
         .into_iter()
@@ -202,7 +201,7 @@ fn secret_parts(value: PropertyValue, shape: &Shape) -> PropertyValue {
         (PropertyValue::Array(items), Shape::List(element) | Shape::Set(element)) => {
             PropertyValue::Array(items.into_iter().map(|item| secret_parts(item, element)).collect())
         }
-        // A flattened list or set is its only element by itself.
+        // A flattened list or set is represented by its single element.
         (value @ PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => secret_parts(value, element),
         (value, _) => value,
     }

@@ -14,7 +14,7 @@ use serde_json::Value as Json;
 
 use super::check::{Checked, failure, secret_inputs};
 use super::detailed_diff::{Change, DetailedDiff};
-use super::{CAPABILITIES, Operation, SecretInputs, python_names};
+use super::{CAPABILITIES, EngineRequest, SecretInputs, python_names};
 use crate::assets;
 use crate::errors::{Failure, MissingSetting};
 use crate::property_value::{PropertyMap, PropertyValue, wire};
@@ -23,14 +23,14 @@ use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{CheckFailure, DiffResponse};
 use crate::translate::{TranslateError, TranslateProblem};
 
-/// Settings that every provider has and that are the engine's affair.
+/// Configuration keys that belong to the engine.
 const ENGINE_SETTINGS: [&str; 4] = ["version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
 
-/// The version of Terraform that a provider is told it talks to: the first with all that the seam carries.
+/// The Terraform version reported to providers: the first that supports every feature of the `Provider` trait.
 const TERRAFORM_VERSION: &str = "1.14.0";
 
-impl Operation {
-    /// Checks settings. They come back in the form in which they came.
+impl EngineRequest {
+    /// Validates the configuration and returns it in its original encoding.
     pub(crate) async fn check_config(&self, given: PropertyMap) -> Result<(PropertyMap, Vec<CheckFailure>), Failure> {
         self.learn(&[&given]);
         let (config, errors) = self.provider_config(&given).await?;
@@ -41,9 +41,9 @@ impl Operation {
         failures.extend(missing.map(|field| {
             let name = &field.pulumi;
             let reason = if self.is_default_provider() {
-                format!("the setting is required; try `{}`", self.set_command(field))
+                format!("missing required configuration value; set it with `{}`", self.set_command(field))
             } else {
-                "the setting is required; set it where the program makes the provider".to_owned()
+                "missing required configuration value; pass it to the provider's constructor".to_owned()
             };
             CheckFailure { property: name.to_string(), reason }
         }));
@@ -59,38 +59,39 @@ impl Operation {
         field.sensitive || attribute.is_some_and(planning::is_sensitive)
     }
 
-    /// The command that sets a setting of the default provider.
+    /// The command that sets a configuration key of the default provider.
     fn set_command(&self, field: &Field) -> String {
         let flag = if self.is_sensitive_setting(field) { " --secret" } else { "" };
         format!("pulumi config set{flag} {}:{} VALUE", self.package.served.name, field.pulumi)
     }
 
-    /// What the provider says of a setting, with the place where the user has written it.
+    /// Adds the source of the configuration value to a failure.
     fn located(&self, failure: CheckFailure) -> CheckFailure {
         let CheckFailure { property, reason } = failure;
         let place = match &*property {
-            "" if self.is_default_provider() => format!("settings `{}:…`", self.package.served.name),
+            "" if self.is_default_provider() => format!("configuration keys `{}:…`", self.package.served.name),
             "" => return CheckFailure { property, reason },
             name if self.is_default_provider() => {
                 format!("see `pulumi config get {}:{name}`", self.package.served.name)
             }
-            name => format!("argument `{name}` of the provider {:?}", self.subject.name),
+            name => format!("argument `{name}` of provider {:?}", self.subject.name),
         };
         CheckFailure { reason: format!("{reason} ({place})"), property }
     }
 
-    /// Whether this is the instance that resources get by themselves, whose settings are those of the stack.
+    /// Whether this is the default provider, which uses the stack configuration.
     fn is_default_provider(&self) -> bool {
         self.subject.name == "default" || self.subject.name.starts_with("default_")
     }
 
-    /// Gives the provider its settings. This may be the first that is heard of them: a refresh or destroy takes them
-    /// from the state and checks nothing.
+    /// Configures the provider. Refresh and destroy take the configuration from state without calling CheckConfig
+    /// first.
     pub(crate) async fn configure(&self, given: PropertyMap) -> Result<(), Failure> {
         self.learn(&[&given]);
         let (config, errors) = self.provider_config(&given).await?;
         if !errors.is_empty() {
-            let reasons: Vec<_> = errors.iter().map(|error| format!("setting `{}`: {error}", error.path())).collect();
+            let reasons: Vec<_> =
+                errors.iter().map(|error| format!("configuration key `{}`: {error}", error.path())).collect();
             return Err(self.failed(&reasons));
         }
         let missing = self.missing(&config);
@@ -101,7 +102,8 @@ impl Operation {
                 let mut description = attribute.map(|attribute| attribute.description.text.clone()).unwrap_or_default();
                 if self.is_sensitive_setting(field) {
                     // The engine's own hint would store the value in plaintext.
-                    description = format!("{description} It is sensitive: use `{}`", self.set_command(field));
+                    description =
+                        format!("{description} This value is sensitive; set it with `{}`", self.set_command(field));
                 }
                 MissingSetting { name: format!("{}:{}", self.package.served.name, field.pulumi), description }
             };
@@ -139,7 +141,7 @@ impl Operation {
                 Err(problem) => errors.push(TranslateError::at_property(name, TranslateProblem::Setting(problem))),
             }
         }
-        // Secrets in JSON text are none of the text's.
+        // Secrets inside JSON strings are only visible after decoding.
         self.learn(&[&settings]);
         assets::load(&mut settings).await?;
         let (config, untranslated) = self.config(&settings);
@@ -148,8 +150,8 @@ impl Operation {
         Ok((planning::unset_computed_blocks(block, &config), errors))
     }
 
-    /// Whether a setting is the engine's affair. A provider may have a `version` of its own, which can only be told from
-    /// that of the package by its value.
+    /// Whether a key belongs to the engine. Only its value distinguishes a provider's `version` from the package
+    /// version.
     fn is_engines_setting(&self, name: &str, value: &PropertyValue) -> bool {
         let package_version = || {
             matches!(value.plain(), PropertyValue::String(text) if *text == self.package.served.version)
@@ -169,7 +171,7 @@ impl Operation {
     }
 }
 
-/// What settings have changed. Nothing here replaces the provider, which would replace all its resources.
+/// Compares configurations. Never replaces the provider, because that would replace all its resources.
 pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse {
     let mut detailed = DetailedDiff::default();
     let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
@@ -208,7 +210,7 @@ fn present(settings: &PropertyMap, name: &str) -> Option<PropertyValue> {
     settings.get(name).filter(|value| !value.is_null()).map(PropertyValue::without_secrets)
 }
 
-/// Whether two settings mean the same, of which one may be JSON text and the other not.
+/// Compares two settings, either of which may be JSON-encoded.
 fn same_setting(before: &PropertyValue, after: &PropertyValue) -> bool {
     let [old, new] = [before, after].map(|value| decoded_setting(value).without_secrets());
     match (before, after) {
@@ -226,8 +228,7 @@ fn decoded_setting(value: &PropertyValue) -> PropertyValue {
     }
 }
 
-/// Settings with what the schema calls sensitive as secrets. One that is JSON text with something sensitive or secret
-/// inside is a secret as a whole.
+/// Marks sensitive settings as secret. A JSON string that contains a sensitive or secret value becomes entirely secret.
 fn secret_settings(settings: PropertyMap, names: &ObjectNames) -> PropertyMap {
     let holds_secret = |name: &str, text: &str| {
         let Some(field) = names.by_pulumi(name) else { return false };
@@ -242,16 +243,15 @@ fn secret_settings(settings: PropertyMap, names: &ObjectNames) -> PropertyMap {
     secret_inputs(settings.collect(), names)
 }
 
-/// A setting in its own form. Settings that are no strings come as JSON text from stack configuration and from some
-/// languages, and as themselves from others; secrets may be inside the text.
+/// Decodes a setting. Stack configuration and some SDKs encode non-string values as JSON, which can contain secrets.
 fn native_form(value: &PropertyValue, shape: &Shape) -> Result<PropertyValue, &'static str> {
     match value {
         PropertyValue::Secret(inner) => native_form(inner, shape).map(PropertyValue::into_secret),
         PropertyValue::String(text) => match shape {
             Shape::String => Ok(value.clone()),
-            // An empty setting is none.
+            // An empty string means unset.
             _ if text.is_empty() => Ok(PropertyValue::Null),
-            // Numbers keep all their digits as text, which the translation reads.
+            // Leave numbers as strings to preserve precision. Translation parses them.
             Shape::Number | Shape::Bool => Ok(value.clone()),
             Shape::Dynamic => Ok(from_json_text(text).unwrap_or_else(|_| value.clone())),
             _ => {
@@ -265,9 +265,10 @@ fn native_form(value: &PropertyValue, shape: &Shape) -> Result<PropertyValue, &'
 }
 
 fn from_json_text(text: &str) -> Result<PropertyValue, &'static str> {
-    let json: Json = serde_json::from_str(text).map_err(|_| "it must be JSON, and the text is not valid JSON")?;
+    let json: Json = serde_json::from_str(text).map_err(|_| "expected valid JSON")?;
     let fields = std::iter::once(("value".to_owned(), to_wire(&json))).collect();
-    let mut decoded = wire::decode(Some(Struct { fields })).map_err(|_| "it holds a value that cannot be read")?;
+    let mut decoded =
+        wire::decode(Some(Struct { fields })).map_err(|_| "the JSON contains an invalid Pulumi property value")?;
     Ok(decoded.remove("value").unwrap_or_default())
 }
 

@@ -1,12 +1,12 @@
-//! Create: plan from nothing, and carry it out unless this is a preview.
+//! Create: plans a new resource, and applies the plan unless this is a preview.
 
-use super::{Edit, Operation};
+use super::{Edit, EngineRequest};
 use crate::assets;
 use crate::errors::Failure;
 use crate::lifecycle::plan::{Applied, Plan};
 use crate::property_value::PropertyMap;
 
-impl Operation {
+impl EngineRequest {
     pub(crate) async fn create(&self, inputs: PropertyMap) -> Result<Applied, Failure> {
         if self.is_action() {
             return self.create_action(inputs).await;

@@ -1,4 +1,4 @@
-//! Delete: plan the destruction if the provider wants to, and carry it out.
+//! Delete: plans the destruction if the provider supports that, then applies it.
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, Action, rules};
@@ -6,13 +6,13 @@ use denobridge_core::provider::ApplyResourceChangeRequest;
 
 use super::prior::Prior;
 use super::recovery::Current;
-use super::{Edit, Operation};
+use super::{Edit, EngineRequest};
 use crate::deployment::Progress;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 use crate::state::Status;
 
-impl Operation {
+impl EngineRequest {
     /// Deletes an object. `in_deployment` is false for a client other than the engine, which may delete what it has just
     /// created. The engine never does, so its Delete after a Create is always for the replaced object.
     pub(crate) async fn delete(
@@ -22,7 +22,7 @@ impl Operation {
         in_deployment: bool,
     ) -> Result<(), Failure> {
         if self.is_action() {
-            // What an action has done stays done.
+            // An action cannot be undone.
             return Ok(());
         }
         self.learn(&[outputs, old_inputs]);
@@ -62,7 +62,7 @@ impl Operation {
     async fn destroy_once(&self, prior: Prior) -> Result<(), Failure> {
         let schema = self.schema()?;
         let ty = schema.implied_type();
-        // There is no configuration to hold the limit: providers look for it in the state.
+        // This request has no configuration, so providers read the timeout from the state.
         let prior = match self.with_limit(&schema.block, &prior.value) {
             Some(value) => Prior { value, private: self.private_with_limit(&prior.private), ..prior },
             None => prior,

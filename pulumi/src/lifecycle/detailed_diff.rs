@@ -7,7 +7,7 @@ use denobridge_sdk_gen::PropertyPath;
 use crate::proto::pulumirpc::PropertyDiff;
 use crate::proto::pulumirpc::property_diff::Kind;
 
-/// What has happened at a place.
+/// The kind of change at a property path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
     Add,
@@ -26,12 +26,12 @@ impl Change {
     }
 }
 
-/// Differences as the engine takes them, by property path.
+/// Differences by property path, in the engine's format.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DetailedDiff(BTreeMap<String, (PropertyPath, PropertyDiff)>);
 
 impl DetailedDiff {
-    /// Adds a difference; the first one at a path counts.
+    /// Adds a difference unless the path already has one.
     pub(crate) fn add(&mut self, path: PropertyPath, change: Change, replace: bool, input_diff: bool) {
         let text = path.to_string();
         if text.is_empty() {

@@ -7,7 +7,7 @@ use denobridge_sdk_gen::PropertyPath;
 
 use super::prior::Prior;
 use super::recovery::{Current, UNTAINT};
-use super::{Operation, ignored, unknowns};
+use super::{EngineRequest, ignored, unknowns};
 use crate::deployment::LiveObject;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
@@ -38,7 +38,7 @@ impl<'e> Edit<'e> {
     }
 }
 
-impl Operation {
+impl EngineRequest {
     pub(crate) async fn diff(&self, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
         if self.is_action() {
             return self.diff_action(edit.outputs, edit.old_inputs, edit.inputs.clone(), edit.ignored).await;
@@ -108,8 +108,9 @@ impl Operation {
         let names: Vec<_> = self.outdated_inputs(stored, found).map(|field| format!("`{}`", field.pulumi)).collect();
         if !names.is_empty() {
             self.warn_once(&format!(
-                "the state of {:?} is outdated in {}. The plan uses the real values, but the diff displays the stored \
-                 ones.\nhint: `pulumi refresh` updates the state",
+                "the state of {:?} has outdated values for {}. The plan uses the current values, but the diff \
+                 displays the stored ones.\n\
+                 hint: run `pulumi refresh` to update the state",
                 self.subject.name,
                 names.join(", ")
             ));

@@ -1,9 +1,9 @@
-//! Objects that were of another type, in another package: a program has made one of ours of it by an alias. The engine then
-//! knows the object under its new name, and sends what the other type has stored of it.
+//! Migrates resources that an alias moved from a type in another package. The engine sends the old type's outputs under
+//! the new URN.
 //!
-//! What was stored is told by its names, since a request does not say what the object was. The provider makes a state of its
-//! own of it, as for Terraform's `moved` block. That state is written by an update, even where there is nothing to do:
-//! programs would not find their outputs otherwise.
+//! Requests do not include the old type, so it is inferred from the output names. The provider converts the state as
+//! for a Terraform `moved` block. An update always follows, even without changes, so that programs can read the new
+//! outputs.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::{rules, same_value};
 use denobridge_core::provider::{MoveResourceStateRequest, RawState};
 
-use super::Operation;
+use super::EngineRequest;
 use super::prior::Prior;
 use crate::conventions::Conventions;
 use crate::errors::Failure;
@@ -19,8 +19,8 @@ use crate::package::FormerType;
 use crate::property_value::PropertyMap;
 use crate::state;
 
-impl Operation {
-    /// The type that has stored these outputs, if it was not that of the resource.
+impl EngineRequest {
+    /// Returns the type that wrote these outputs, if it differs from the resource's type.
     pub(super) fn former_type(&self, outputs: &PropertyMap) -> Option<&FormerType> {
         let is_of = |names: &denobridge_sdk_gen::ObjectNames| {
             outputs.keys().all(|name| name.starts_with("__") || names.by_pulumi(name).is_some())
@@ -42,7 +42,7 @@ impl Operation {
         self.former_type(outputs).is_some() || self.has_old_names(outputs) || (!self.is_bridged() && was_migrated())
     }
 
-    /// The state that the provider makes of what `former` has stored.
+    /// Calls the provider to convert the state that `former` stored.
     pub(super) async fn take_over(&self, former: &FormerType, outputs: &PropertyMap) -> Result<Prior, Failure> {
         let stored = state::read(Conventions::Own, outputs, &former.names.fields)?;
         let identity = stored.kept.identity.unwrap_or_default();
@@ -70,7 +70,7 @@ impl Operation {
         Ok(Prior { value, private: answer.target_private, private_is_secret, identity })
     }
 
-    /// A plan by which nothing changes, carried out: its state is written, and the provider is not asked.
+    /// Writes the state of a no-op plan without calling the provider.
     pub(super) fn written_anew(&self, prior: &Prior, config: &Value) -> Result<PropertyMap, Failure> {
         let value = self.marked(&prior.value, config, &prior.value);
         let applied = self.kept(&Prior { value, ..prior.clone() })?;

@@ -1,5 +1,4 @@
-//! The inputs that go with a state that was found: those of the program as far as they are still true, or, for an import,
-//! those that would make such a resource.
+//! Derives inputs from a state after a refresh or an import.
 
 use std::sync::Arc;
 
@@ -8,14 +7,14 @@ use denobridge_core::planning::same_value;
 use denobridge_core::schema::Nesting;
 use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
 
-use super::Operation;
+use super::EngineRequest;
 use super::prior::Prior;
 use crate::errors::Failure;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::{align, inputs, outputs};
 
-impl Operation {
-    /// Inputs that would make a resource like this one, which a later Check and plan leave as they are.
+impl EngineRequest {
+    /// Returns inputs that would create this resource and that a later Check and plan leave unchanged.
     pub(super) async fn imported_inputs(&self, found: &Prior) -> Result<PropertyMap, Failure> {
         let all = derived_inputs(&found.value, self.fields());
         if !self.conventions().imports_what_matters() {
@@ -25,8 +24,7 @@ impl Operation {
     }
 }
 
-/// The program's inputs after a refresh: as they were, except where the state has changed behind the program's back.
-/// Then the input says what is really there, as far as the program has said anything.
+/// Returns the inputs after a refresh. Where an input that the program sets has drifted, it takes the actual value.
 pub(super) fn refreshed_inputs(old: &PropertyMap, prior: &Value, found: &Value, names: &ObjectNames) -> PropertyMap {
     let (configured, _) = inputs::root(old, names, inputs::Origin::State);
     old.iter()
@@ -41,7 +39,7 @@ pub(super) fn refreshed_inputs(old: &PropertyMap, prior: &Value, found: &Value, 
             if as_given || same_value(before, after) {
                 return kept;
             }
-            // The inputs say which parts of them are secret; of the state only the whole property may be.
+            // Inputs can have nested secrets, whereas state only marks whole properties.
             let marked = match configured.attribute(&field.terraform) {
                 Some(configured) => align::with_marks_of(&after.clone().without_marks_deep(), configured),
                 None => after.clone(),
@@ -53,7 +51,7 @@ pub(super) fn refreshed_inputs(old: &PropertyMap, prior: &Value, found: &Value, 
         .collect()
 }
 
-/// What is there, in the extent and secrecy in which the program has said it.
+/// Returns the actual value, limited to the parts that the program sets and with the same secret marks.
 fn merged(input: &PropertyValue, found: PropertyValue, shape: &Shape) -> PropertyValue {
     if input.is_secret() {
         let found = if let PropertyValue::Secret(inner) = found { *inner } else { found };
@@ -85,7 +83,7 @@ fn merged(input: &PropertyValue, found: PropertyValue, shape: &Shape) -> Propert
     }
 }
 
-/// Inputs that would make a resource like this one: what a program may set and what is set.
+/// Returns the configurable attributes that have a value.
 fn derived_inputs(value: &Value, names: &ObjectNames) -> PropertyMap {
     names.fields().filter_map(|field| Some((field.pulumi.to_string(), derived_input(field, value)?))).collect()
 }
@@ -96,12 +94,12 @@ fn derived_input(field: &Field, object: &Value) -> Option<PropertyValue> {
     }
     let property = outputs::field_property(field, object)?;
     let property = settable(property, &field.shape);
-    // A group block is there even when nothing in it is set.
+    // A group block exists even when all its attributes are unset.
     let empty = matches!(&property, PropertyValue::Object(entries) if entries.is_empty());
     if empty && field.source == Source::Block(Nesting::Group) { None } else { Some(property) }
 }
 
-/// What of a value a program may set.
+/// Returns the configurable parts of a value.
 fn settable(value: PropertyValue, shape: &Shape) -> PropertyValue {
     match (value, shape) {
         (PropertyValue::Secret(inner), shape) => settable(*inner, shape).into_secret(),

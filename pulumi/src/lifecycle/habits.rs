@@ -1,48 +1,47 @@
-//! Where the life of a foreign provider's resource differs from that of one of ours, each with its reason. Everything
-//! else in this folder is the same for both.
+//! Lifecycle differences between bridged and native providers, with the reason for each.
 
 use crate::conventions::Conventions;
 
 impl Conventions {
-    /// A property that the schema does not have is passed over with a warning, rather than refused.
+    /// Whether an unknown property causes a warning instead of an error.
     ///
-    /// The Go bridge passes it over in silence, so programs that have worked for years may have one: an SDK made for
-    /// another version of the provider sends it.
+    /// The Go bridge ignores such properties silently, so existing programs may send them, for example from an SDK
+    /// generated for another provider version.
     pub(crate) fn passes_over_unknown_properties(self) -> bool {
         self == Self::GoBridge
     }
 
-    /// What an import takes for inputs is cut down to what matters.
+    /// Whether an import minimizes its inputs.
     ///
-    /// A provider of the older kind has false, zero and empty text for all that nobody has set.
+    /// SDKv2 providers return false, zero or an empty string for every unset attribute.
     pub(crate) fn imports_what_matters(self) -> bool {
         self == Self::GoBridge
     }
 
-    /// The provider also gets settings that are not known yet, as under Terraform.
+    /// Whether the provider is configured with unknown values, as in Terraform.
     ///
-    /// Ours know what to do with them. Of foreign providers many take the placeholder for a value, or crash.
+    /// Native providers handle them. Many third-party providers mistake the placeholder for a value, or crash.
     pub(crate) fn configures_with_unknown_settings(self) -> bool {
         self == Self::Own
     }
 
-    /// Names of attributes are translated between quotes too, in what the provider says.
+    /// Whether attribute names in double quotes are also translated in diagnostics.
     ///
-    /// Ours quote names between backticks, as our scripts do; Go's providers use what `%q` writes.
+    /// Native providers and scripts use backticks. Go providers use `%q`.
     pub(crate) fn quotes_names_as_go_does(self) -> bool {
         self == Self::GoBridge
     }
 
-    /// A changed default or computed value that the plan already knows is shown as a change of its own.
+    /// Whether the diff lists changed defaults and computed values that are known at plan time.
     ///
-    /// The Go bridge lists it, and `replaceOnChanges` of existing programs may name it.
+    /// The Go bridge lists them, so existing programs may use them in `replaceOnChanges`.
     pub(crate) fn shows_planned_defaults(self) -> bool {
         self == Self::GoBridge
     }
 
-    /// An id that is a JSON object means the identity.
+    /// Whether an import ID that is a JSON object is parsed as a resource identity.
     ///
-    /// Ours have ids that are JSON objects themselves: that of a script's resource may say with which permissions to run it.
+    /// Native import IDs can be JSON objects themselves, for example to specify a script's permissions.
     pub(crate) fn reads_identities_in_ids(self) -> bool {
         self == Self::GoBridge
     }

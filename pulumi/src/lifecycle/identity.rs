@@ -1,9 +1,9 @@
-//! Identities: the attributes that tell an object from all others. A provider says them with each state, and gets them back
-//! with it, for which they are kept in the state; and an object can be imported by them.
+//! Resource identities: the attributes that uniquely identify an object. They are stored with the state, sent back to
+//! the provider with it, and can be used for imports.
 //!
-//! Under Pulumi an import has nothing but an id. For a foreign provider, an id that is a JSON object means the identity,
-//! where the resource has one: `pulumi import aws:index/bucket:Bucket name '{"account": "1", "bucket": "b"}'`. The names are
-//! Terraform's or in camel case.
+//! A Pulumi import only has an ID. If a bridged resource has an identity schema, a JSON object ID is parsed as its
+//! identity: `pulumi import aws:index/bucket:Bucket name '{"account": "1", "bucket": "b"}'`. Keys can use Terraform
+//! names or camel case.
 
 use std::sync::Arc;
 
@@ -14,17 +14,17 @@ use denobridge_core::provider::{RawState, UpgradeResourceIdentityRequest};
 use denobridge_core::schema::IdentitySchema;
 use serde_json::{Map, Value as Json};
 
-use super::Operation;
+use super::EngineRequest;
 use crate::errors::Failure;
 use crate::state::KeptIdentity;
 use crate::translate::similar;
 
-impl Operation {
+impl EngineRequest {
     fn identity_schema(&self) -> Option<&IdentitySchema> {
         self.package.schema.identities.get(&self.type_name)
     }
 
-    /// The identity in an answer, and what is wrong with it. It `may_be_unknown` where the object does not exist yet.
+    /// Decodes and validates the identity in a response. Set `may_be_unknown` if the object does not exist yet.
     pub(super) fn identity_in(
         &self,
         answer: Option<&DynamicValue>,
@@ -37,13 +37,13 @@ impl Operation {
                 (Some(identity).filter(|identity| !identity.is_null() && violations.is_empty()), violations)
             }
             Err(error) => {
-                let message = format!("the identity cannot be read: {error}");
+                let message = format!("failed to decode the resource identity: {error}");
                 (None, vec![Violation::new(Rule::Identity, Path::root(), message)])
             }
         }
     }
 
-    /// The same, where a wrong identity fails the operation.
+    /// Like [`Self::identity_in`], but fails on an invalid identity.
     pub(super) fn required_identity(
         &self,
         answer: Option<&DynamicValue>,
@@ -54,21 +54,22 @@ impl Operation {
         Ok(identity)
     }
 
-    /// An identity as it is kept in the state.
+    /// Encodes an identity for storage.
     pub(super) fn kept_identity(&self, identity: Option<&Value>) -> Option<KeptIdentity> {
         let (schema, identity) = (self.identity_schema()?, identity?);
         let raw = json::to_json(identity, &schema.implied_type()).ok()?;
         Some(KeptIdentity { schema_version: schema.version, raw })
     }
 
-    /// An identity out of the state, brought to its current schema by the provider.
+    /// Reads the stored identity and upgrades it to the current schema.
     pub(super) async fn stored_identity(&self, kept: Option<KeptIdentity>) -> Result<Option<Value>, Failure> {
         let (Some(schema), Some(kept)) = (self.identity_schema(), kept) else { return Ok(None) };
         if kept.schema_version == schema.version {
             let identity = json::from_json(&kept.raw, &schema.implied_type());
             return identity.map(Some).map_err(|error| {
                 self.failed(&[format!(
-                    "the identity in the stored state cannot be read: {error}; was the state edited by hand?"
+                    "failed to decode the resource identity in the stored state: {error}\n\
+                     hint: check the state for manual edits"
                 )])
             });
         }
@@ -83,7 +84,7 @@ impl Operation {
         self.required_identity(Some(&answer.upgraded_identity), false)
     }
 
-    /// The identity that an id means; `None` where it is an id like any other.
+    /// Parses an import ID as an identity. Returns `None` for an ordinary ID.
     pub(super) fn identity(&self, id: &str) -> Result<Option<DynamicValue>, Failure> {
         let Some(schema) = self.identity_schema() else { return Ok(None) };
         if !self.package.served.conventions.reads_identities_in_ids() {
@@ -91,7 +92,7 @@ impl Operation {
         }
         let Ok(Json::Object(given)) = serde_json::from_str::<Json>(id) else { return Ok(None) };
         let value = identity_of(schema, given).map_err(|problem| {
-            self.failed(&[format!("the id to import is a JSON object, and so should be an identity: {problem}")])
+            self.failed(&[format!("failed to parse the JSON import ID as a resource identity: {problem}")])
         })?;
         Ok(Some(value.into()))
     }
@@ -107,7 +108,9 @@ fn identity_of(schema: &IdentitySchema, mut given: Map<String, Json>) -> Result<
                 .ok()
                 .or_else(|| convert::convert(&Value::string(said.as_str()?), &attribute.ty).ok())
                 .ok_or_else(|| format!("`{}` must be a {}", attribute.name, attribute.ty))?,
-            None if attribute.required_for_import => return Err(format!("`{}` is missing", attribute.name)),
+            None if attribute.required_for_import => {
+                return Err(format!("missing required attribute `{}`", attribute.name));
+            }
             None => Value::null(attribute.ty.clone()),
         };
         attributes.push((Arc::clone(&attribute.name), value));
@@ -117,7 +120,7 @@ fn identity_of(schema: &IdentitySchema, mut given: Map<String, Json>) -> Result<
         Some(name) => {
             let known = schema.attributes.iter().map(|attribute| &*attribute.name);
             let hint = similar(name, known).map(|known| format!("; did you mean `{known}`?")).unwrap_or_default();
-            Err(format!("there is no attribute `{name}` in it{hint}"))
+            Err(format!("unknown attribute `{name}`{hint}"))
         }
     }
 }

@@ -1,7 +1,7 @@
-//! What the user wants ignored (`ignoreChanges`).
+//! Implements `ignoreChanges`.
 //!
-//! The engine has put the old inputs in place of the program's already. What is left to do is for what the old inputs do not
-//! say: changes that somebody else has made, and what the provider alone decides about.
+//! The engine has already substituted the old inputs. This module handles the values that old inputs do not cover:
+//! external drift and values that the provider computes.
 
 use std::collections::BTreeSet;
 
@@ -10,15 +10,13 @@ use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::translate::{inputs, outputs};
 
-/// A path from somewhere on. An empty one means all that is there.
+/// The remaining steps of a path. An empty slice selects the whole value.
 type Steps<'p> = &'p [PropertyStep];
 
-/// Gives the properties that the user wants ignored the value that they have in the state, so that neither the program's nor
-/// anybody else's change of them is acted on.
+/// Resets ignored properties to their stored values, so that neither program changes nor drift cause an update.
 ///
-/// Lists are compared by position. The elements of a set have none in the state, so a path into one means an element of the
-/// program's array, and what is kept of it is that of the stored element which is the same but for what is ignored. An
-/// element that is ignored as a whole is the old input, which is there already.
+/// List elements match by index. Sets are unordered, so an index refers to the program's array, and that element
+/// matches the stored one that is equal apart from the ignored paths. An entirely ignored element keeps the old input.
 pub(crate) fn keep_ignored(
     inputs: &mut PropertyMap,
     state: &PropertyMap,
@@ -34,14 +32,14 @@ pub(crate) fn keep_ignored(
     keep_entries(inputs, &stored, &paths, &Entries::Fields(names));
 }
 
-/// What is known about the entries of an object.
+/// The schema of an object's entries.
 enum Entries<'n> {
     Fields(&'n ObjectNames),
     All(&'n Shape),
 }
 
 impl<'n> Entries<'n> {
-    /// The shape of an entry that a program may set and the state can tell.
+    /// The shape of an entry that is both configurable and stored in state.
     fn shape(&self, name: &str) -> Option<&'n Shape> {
         match self {
             Self::Fields(names) => names.by_pulumi(name).filter(|field| is_kept(field)).map(|field| &field.shape),
@@ -94,7 +92,7 @@ fn keep(value: &mut PropertyValue, stored: &PropertyValue, paths: &[Steps<'_>], 
         return;
     }
     if is_all(paths) {
-        // What is the same stays what it is in the inputs, since only they tell which part of a property is a secret.
+        // Keep an equal input, because only inputs record which nested values are secret.
         if value.without_secrets() != stored.without_secrets() {
             *value = stored.clone();
         }
@@ -104,7 +102,7 @@ fn keep(value: &mut PropertyValue, stored: &PropertyValue, paths: &[Steps<'_>], 
         (PropertyValue::Secret(inner) | PropertyValue::Output(Output { value: Some(inner), .. }), ..) => {
             keep(inner, stored, paths, shape);
         }
-        // A flattened list or set is its only element by itself.
+        // A flattened list or set is represented by its single element.
         (value @ PropertyValue::Object(_), _, Shape::List(element) | Shape::Set(element)) => {
             keep(value, stored, paths, element);
         }
@@ -136,7 +134,7 @@ fn entries_of(shape: &Shape) -> Entries<'_> {
     }
 }
 
-/// For each element of a program's set the stored one that it is or, but for what is ignored, would be.
+/// Pairs each input element of a set with the stored element that matches apart from ignored paths.
 fn partners<'s>(
     items: &[PropertyValue],
     stored: &'s [PropertyValue],
@@ -145,7 +143,7 @@ fn partners<'s>(
 ) -> Vec<Option<&'s PropertyValue>> {
     let mut free: Vec<_> = stored.iter().map(Some).collect();
     let mut partners = vec![None; items.len()];
-    // Of several that differ only in what is ignored, one that is the same altogether counts first.
+    // Exact matches take precedence over those that differ in ignored paths.
     for ignoring in [false, true] {
         for (index, (item, partner)) in items.iter().zip(&mut partners).enumerate() {
             let inside = if ignoring { paths_at(paths, index) } else { Vec::new() };
@@ -158,8 +156,7 @@ fn partners<'s>(
     partners
 }
 
-/// Whether a program's value makes the stored one, as far as it says anything, but for what is ignored. What is not known yet
-/// makes none.
+/// Whether every non-ignored part that the program sets matches the stored value. Unknown values never match.
 fn agrees(value: &PropertyValue, stored: &PropertyValue, paths: &[Steps<'_>], shape: &Shape) -> bool {
     if is_all(paths) || value.is_null() {
         return true;
@@ -190,18 +187,18 @@ fn entries_agree(entries: &PropertyMap, stored: &PropertyMap, paths: &[Steps<'_>
         let (value, stored) = (entries.get(name), stored.get(name));
         match (known.shape(name), value, stored) {
             (Some(shape), Some(value), Some(stored)) => agrees(value, stored, &inside, shape),
-            // What is empty may be missing in the state.
+            // The state may omit empty values.
             (Some(_), Some(value), None) => {
                 is_all(&inside) || value.children().next().is_none() && text(value).is_none()
             }
-            // What a program does not say of an object, the provider may; a map has nothing but what the program says.
+            // A provider can compute unset object fields, but cannot add map keys.
             (Some(_), None, _) => matches!(known, Entries::Fields(_)) || is_all(&inside),
             (None, ..) => true,
         }
     })
 }
 
-/// The text of a value without parts: programs may say a number or a bool as one.
+/// Formats a primitive. Programs can pass numbers and booleans as strings.
 fn text(value: &PropertyValue) -> Option<String> {
     match value.plain() {
         PropertyValue::String(text) => Some(text.clone()),
@@ -211,7 +208,7 @@ fn text(value: &PropertyValue) -> Option<String> {
     }
 }
 
-/// `value` with secrets at its ends only, so that what is taken out of it is one.
+/// Moves secret marks to the leaves, so that extracted parts remain secret.
 fn with_secret_leaves(value: &PropertyValue, inside_secret: bool) -> PropertyValue {
     let secret = inside_secret || value.is_secret();
     match value.plain() {
@@ -242,14 +239,14 @@ fn paths_at<'p>(paths: &[Steps<'p>], index: usize) -> Vec<Steps<'p>> {
     paths_through(paths, |step| *step == PropertyStep::Index(index))
 }
 
-/// What is left of the paths that begin with such a step, or with one that stands for any.
+/// Returns the remainder of each path that starts with this step or a wildcard.
 fn paths_through<'p>(paths: &[Steps<'p>], fits: impl Fn(&PropertyStep) -> bool) -> Vec<Steps<'p>> {
     let split = paths.iter().filter_map(|path| path.split_first());
     split.filter(|(step, _)| is_any(step) || fits(step)).map(|(_, rest)| rest).collect()
 }
 
-/// The paths among `ignored` that lead somewhere: an element that the state's array does not have cannot keep its value, so
-/// there is nothing to ignore. What an object lacks can: it stays away.
+/// Drops ignored paths whose array index is not in the state. Paths to missing object fields remain, to keep them
+/// unset.
 pub(crate) fn resolvable(ignored: &[PropertyPath], state: &PropertyMap) -> Vec<PropertyPath> {
     let leads = |path: &&PropertyPath| match path.steps().split_first() {
         Some((PropertyStep::Name(name), rest)) => &**name == "*" || leads_somewhere(state.get(&**name), rest),
@@ -313,14 +310,14 @@ mod tests {
             ([disk("z", 3.0), disk("a", 4.0)], "[\"*\"].size", [disk("z", 3.0), disk("a", 4.0)]),
             ([disk("z", 9.0), disk("a", 9.0)], "[\"*\"].size", [disk("z", 3.0), disk("a", 4.0)]),
             ([disk("z", 9.0), disk("a", 9.0)], "[0].size", [disk("z", 3.0), disk("a", 9.0)]),
-            // Nothing is known of an element that is new, or whose identity is not known yet.
+            // New elements and elements with an unknown identity have no stored match.
             ([disk("n", 9.0), disk("a", 9.0)], "[\"*\"].size", [disk("n", 9.0), disk("a", 4.0)]),
-            // All of an element is what the old inputs have there.
+            // An entirely ignored element keeps the old input.
             ([disk("z", 3.0), disk("n", 9.0)], "[0]", [disk("z", 3.0), disk("n", 9.0)]),
         ] {
             assert_eq!(kept(array(&program), &stored, path, &set), array(&expected), "{path}");
         }
-        // One that is the same altogether is not taken for another that differs in what is ignored.
+        // An exact match takes precedence.
         let stored = array(&[disk("a", 4.0), disk("a", 3.0)]);
         let same = array(&[disk("a", 3.0), disk("a", 4.0)]);
         assert_eq!(kept(same.clone(), &stored, "[\"*\"].size", &set), same);
@@ -337,7 +334,7 @@ mod tests {
         for (program, expected) in [
             (value(1.0, false), value(1.0, false)),
             (value(1.0, true), value(1.0, true)),
-            // Of what comes out of the state it is not known which part was the secret.
+            // The state does not record which nested value was secret.
             (value(2.0, false), value(1.0, true)),
         ] {
             assert_eq!(kept(program, &stored, "v", &Shape::Dynamic), expected);

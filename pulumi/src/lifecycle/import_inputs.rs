@@ -11,7 +11,7 @@ use std::sync::Arc;
 use denobridge_core::planning::Action;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
-use super::Operation;
+use super::EngineRequest;
 use super::changes::{is_zero, object_names};
 use super::prior::Prior;
 use crate::errors::Failure;
@@ -30,7 +30,7 @@ struct Choice {
     included: bool,
 }
 
-/// The provider's opinion of a candidate.
+/// The result of validating and planning a candidate.
 struct Trial {
     errors: Vec<CheckFailure>,
     /// For each value that the plan changes, its top-level property. `None` if there is no plan.
@@ -49,7 +49,7 @@ impl Trial {
     }
 }
 
-impl Operation {
+impl EngineRequest {
     /// Reduces `all` configurable values of an object to inputs that are valid and plan no change.
     pub(super) async fn minimal_inputs(&self, found: &Prior, all: &PropertyMap) -> Result<PropertyMap, Failure> {
         let mut choices = self.initial_choices(all)?;
@@ -157,7 +157,7 @@ impl Operation {
         let problem = match trial.cost() {
             _ if !names.is_empty() => format!("cannot read back these inputs: {}", names.join(", ")),
             (0, 0) => return,
-            _ => "rejects the inputs that it read".to_owned(),
+            _ => "rejected the imported inputs".to_owned(),
         };
         let errors: String = trial.errors.iter().map(|error| format!("\n- {}", error.reason)).collect();
         self.warn_once(&format!(

@@ -1,5 +1,4 @@
-//! The life of a resource: each procedure of Pulumi's protocol by procedures of the seam, as Terraform core would call
-//! them.
+//! The resource lifecycle: maps each Pulumi RPC to the `Provider` calls that Terraform core would make.
 
 mod action;
 mod apply;
@@ -39,12 +38,12 @@ pub(crate) use autoname::Naming;
 pub(crate) use configure::diff_config;
 pub(crate) use diff::Edit;
 pub(crate) use invoke::Answer;
-pub(crate) use operation::{Limits, Operation, Subject, Surroundings};
+pub(crate) use operation::{EngineRequest, Limits, Subject, Surroundings};
 pub(crate) use secret_copies::SecretInputs;
 
 use denobridge_core::provider::ClientCapabilities;
 
-/// What we can do, told with every request.
+/// The client capabilities sent with every request.
 pub(crate) const CAPABILITIES: ClientCapabilities = ClientCapabilities {
     deferral_allowed: false,
     write_only_attributes_allowed: true,

@@ -1,4 +1,4 @@
-//! One operation on one resource, function or provider: whom it is about, what bounds it, and how it reports.
+//! The context of one engine request: its target, timeouts, cancellation and error reporting.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -19,13 +19,13 @@ use crate::package::LoadedPackage;
 use crate::property_value::PropertyMap;
 use crate::wording::Wording;
 
-/// Which resource an operation is about, as the engine says it.
+/// The resource that a request targets.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Subject {
     pub(crate) urn: String,
-    /// Empty where the engine did not say: then the URN tells.
+    /// Derived from the URN if the engine leaves it empty.
     pub(crate) name: String,
-    /// Empty where the engine did not say: then the URN tells.
+    /// Derived from the URN if the engine leaves it empty.
     pub(crate) token: String,
 }
 
@@ -39,7 +39,7 @@ impl Subject {
         Self { urn, name, token }
     }
 
-    /// Whether it is a provider, or, from an engine that does not say, must be one.
+    /// Whether the target is a provider. An unspecified target is assumed to be one.
     pub(crate) fn is_provider(&self) -> bool {
         self.token.is_empty() || self.token.starts_with("pulumi:providers:")
     }
@@ -51,16 +51,16 @@ impl Subject {
     }
 }
 
-/// How long an operation may take, and who said so.
+/// The timeouts of an operation.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Limits {
-    /// The user's limit for this operation; none: as long as it takes.
+    /// The `customTimeouts` value, or `None` for no timeout.
     pub(crate) timeout: Option<Duration>,
-    /// How long a provider may go on after it was told to stop.
+    /// The grace period after cancellation.
     pub(crate) grace: Duration,
 }
 
-/// What bounds an operation and whom it tells.
+/// The timeouts, cancellation tokens and log of an operation.
 #[derive(Clone)]
 pub(crate) struct Surroundings {
     pub(crate) engine: EngineLog,
@@ -72,17 +72,17 @@ pub(crate) struct Surroundings {
     pub(crate) limits: Limits,
 }
 
-/// One operation on one resource or function, or on the provider itself.
+/// One engine request for a resource, a function or the provider itself.
 #[derive(Clone)]
-pub(crate) struct Operation {
+pub(crate) struct EngineRequest {
     pub(super) deployment: Arc<Deployment>,
     pub(crate) package: Arc<LoadedPackage>,
     pub(crate) subject: Subject,
     /// Terraform's name of the component; empty for the provider itself.
     pub(crate) type_name: Arc<str>,
-    /// What it is about; none for the provider itself.
+    /// The target component, or `None` for the provider itself.
     component: Option<Arc<ComponentNames>>,
-    /// What the user would call it: `create`, `read`, …; also the name of its limit among `customTimeouts`.
+    /// The operation name in messages and in `customTimeouts`, such as `create` or `read`.
     verb: &'static str,
     engine: EngineLog,
     pub(super) call: Call,
@@ -94,7 +94,7 @@ pub(crate) struct Operation {
 /// The method's name in messages.
 fn verb_of(method: PulumiMethod) -> &'static str {
     match method {
-        PulumiMethod::CheckConfig => "check of the configuration",
+        PulumiMethod::CheckConfig => "configuration check",
         PulumiMethod::Configure => "configure",
         PulumiMethod::Check => "check",
         PulumiMethod::Diff => "diff",
@@ -106,7 +106,7 @@ fn verb_of(method: PulumiMethod) -> &'static str {
     }
 }
 
-impl Operation {
+impl EngineRequest {
     /// An operation on a resource, which may be an action.
     pub(crate) fn on_resource(
         method: PulumiMethod,
@@ -120,7 +120,7 @@ impl Operation {
         }
     }
 
-    /// A call of a function.
+    /// A function call.
     pub(crate) fn on_function(
         package: Arc<LoadedPackage>,
         token: String,
@@ -191,7 +191,7 @@ impl Operation {
         self.deployment.track(&self.subject.urn, access)
     }
 
-    /// The same operation as a preview or not.
+    /// Sets whether the request is a preview.
     pub(crate) fn preview(mut self, preview: bool) -> Self {
         self.call = self.call.with_preview(preview);
         self
@@ -201,17 +201,17 @@ impl Operation {
         self.call.preview()
     }
 
-    /// Whose habits the package follows.
+    /// The package's conventions.
     pub(crate) fn conventions(&self) -> Conventions {
         self.package.served.conventions
     }
 
-    /// What the user would call the operation.
+    /// The operation name in messages.
     pub(crate) fn verb(&self) -> &'static str {
         self.verb
     }
 
-    /// The user's limit for the operation.
+    /// The `customTimeouts` value for the operation.
     pub(crate) fn timeout(&self) -> Option<Duration> {
         self.limits.timeout
     }
@@ -220,7 +220,7 @@ impl Operation {
         self.component.as_ref()
     }
 
-    /// What kind of component it is about; none for the provider itself.
+    /// The component kind, or `None` for the provider itself.
     pub(crate) fn kind(&self) -> Option<ComponentKind> {
         self.component.as_ref().map(|component| component.kind)
     }
@@ -232,7 +232,7 @@ impl Operation {
         }
     }
 
-    /// The inputs that the provider does not get.
+    /// The Pulumi-only inputs, which are not sent to the provider.
     pub(crate) fn own_names(&self) -> Arc<ObjectNames> {
         self.component.as_ref().map(|component| Arc::clone(&component.own)).unwrap_or_default()
     }
@@ -247,9 +247,9 @@ impl Operation {
     }
 
     pub(super) fn message(&self, what: &str) -> String {
-        // A diff always looks ahead, and so never says.
+        // Diff and Check never apply changes, so their messages do not mention the preview.
         let looks_ahead = self.is_preview() && !matches!(self.verb, "diff" | "check");
-        let when = if looks_ahead { " in the preview" } else { "" };
+        let when = if looks_ahead { " during preview" } else { "" };
         let did = match self.kind() {
             None => self.verb.to_owned(),
             Some(kind) if kind.is_resource() => format!("{} of {:?}", self.verb, self.subject.name),
@@ -262,19 +262,19 @@ impl Operation {
         self.engine.clone()
     }
 
-    /// What programs call the function: `getServer`.
+    /// The function's Pulumi name, such as `getServer`.
     pub(crate) fn function_name(&self) -> &str {
         self.subject.token.rsplit(':').next().unwrap_or_default()
     }
 
-    /// What the provider says, with names as they are in programs, and without secrets.
+    /// Redacts a provider message and translates its attribute names to Pulumi names.
     pub(crate) fn worded(&self, text: &str) -> String {
         let provider = &self.package.served.package.names.provider;
         let wording = Wording::of(&[self.fields(), provider], self.conventions().quotes_names_as_go_does());
         wording.apply(&self.engine.masked(text)).into_owned()
     }
 
-    /// Remembers what is secret in properties, so that no message shows it.
+    /// Registers the secrets in these properties for redaction.
     pub(crate) fn learn(&self, properties: &[&PropertyMap]) {
         properties.iter().for_each(|properties| self.engine.learn(properties));
     }
@@ -286,7 +286,7 @@ impl Operation {
         }
     }
 
-    /// Passes warnings on, and makes a failure of errors.
+    /// Logs warnings, and fails if there are errors.
     pub(crate) fn settle(&self, diagnostics: &Diagnostics) -> Result<(), Failure> {
         self.warn(diagnostics);
         match self.reasons(diagnostics) {
@@ -295,22 +295,21 @@ impl Operation {
         }
     }
 
-    /// Passes warnings on.
+    /// Logs warnings.
     pub(crate) fn warn(&self, diagnostics: &Diagnostics) {
         for warning in diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
             self.warn_once(&self.worded(&diagnostic_text(warning, self.fields())));
         }
     }
 
-    /// Warns about what the operation is about, unless that was said already.
+    /// Logs a warning once for the target.
     pub(crate) fn warn_once(&self, text: &str) {
         if self.call.extension::<Speculative>().is_none() {
             self.engine.warn_once(&self.subject.urn, text);
         }
     }
 
-    /// The errors among diagnostics, as texts. A limit that was reached is the first reason: the provider only knows
-    /// that it was told to stop.
+    /// Formats the errors. An expired timeout comes first, because the provider only sees a cancellation.
     pub(crate) fn reasons(&self, diagnostics: &Diagnostics) -> Vec<String> {
         let mut reasons = distinct(error_texts(diagnostics, self.fields()));
         if !reasons.is_empty()
@@ -321,7 +320,7 @@ impl Operation {
         reasons
     }
 
-    /// One reason of several, where the engine shows each by itself.
+    /// Formats a reason that the engine displays on its own.
     pub(crate) fn reason(&self, reason: &str) -> String {
         format!("provider {}: {}", self.package.served.name, self.worded(reason))
     }
@@ -331,23 +330,23 @@ impl Operation {
         Failure::Provider(self.message(&joined(reasons)))
     }
 
-    /// Broken rules as texts.
+    /// Formats protocol violations.
     pub(crate) fn broken(&self, violations: &[Violation]) -> Vec<String> {
         distinct(violations.iter().map(|violation| violation_text(violation, self.fields())))
     }
 
-    /// Fails if rules are broken.
+    /// Fails if there are protocol violations.
     pub(crate) fn require(&self, violations: &[Violation]) -> Result<(), Failure> {
         if violations.is_empty() { Ok(()) } else { Err(self.failed(&self.broken(violations))) }
     }
 
-    /// An object that the provider returned.
+    /// Decodes an object that the provider returned.
     pub(crate) fn decode(&self, value: &DynamicValue, ty: &Type) -> Result<Value, Failure> {
         value.decode(ty).map_err(|error| self.failed(&[format!("the provider returned an invalid object: {error}")]))
     }
 }
 
-/// Texts without repetitions: the same may be wrong with every element of a set, and some providers say it for each.
+/// Removes duplicate messages. Some providers repeat an error for each set element.
 fn distinct(texts: impl IntoIterator<Item = String>) -> Vec<String> {
     let mut distinct = Vec::new();
     for text in texts {
@@ -368,5 +367,5 @@ fn unknown_resource(package: &LoadedPackage, token: &str) -> Failure {
 
 fn unknown(package: &LoadedPackage, what: &str, token: &str) -> String {
     let served = &package.served;
-    format!("the package {} (version {}) has no {what} `{token}`", served.name, served.version)
+    format!("{what} `{token}` not found in package {} (version {})", served.name, served.version)
 }

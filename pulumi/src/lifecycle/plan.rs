@@ -9,7 +9,7 @@ use denobridge_core::provider::{ApplyResourceChangeRequest, PlanResourceChangeRe
 use denobridge_sdk_gen::{PropertyPath, ResourceId};
 
 use super::prior::Prior;
-use super::{CAPABILITIES, Operation, timeouts, unknowns};
+use super::{CAPABILITIES, EngineRequest, timeouts, unknowns};
 use crate::errors::Failure;
 use crate::property_value::{PropertyMap, wire};
 use crate::state::{self, Kept};
@@ -24,16 +24,16 @@ pub(crate) struct Plan {
     pub(crate) action: Action,
     /// The paths that force a replacement, of those the provider named.
     pub(crate) requires_replace: Vec<Path>,
-    /// What the program has said of `timeouts`, if the user's limit was filled in there.
+    /// The program's original `timeouts`, if `customTimeouts` was merged into it.
     pub(super) timeouts: Option<Value>,
     pub(super) private: Bytes,
-    /// What the identity will be, as far as it is known; may be unknown in parts.
+    /// The planned identity, which may be partly unknown.
     pub(super) identity: Option<Value>,
     pub(super) legacy: bool,
 }
 
-impl Operation {
-    /// Plans the change from `prior` to what `config` wants.
+impl EngineRequest {
+    /// Plans the change from `prior` to `config`.
     pub(crate) async fn plan(&self, prior: Prior, config: Value) -> Result<Plan, Failure> {
         let result = self.plan_once(prior.clone(), config.clone()).await;
         if matches!(result, Err(Failure::Provider(_))) && self.is_bridged() {
@@ -78,7 +78,7 @@ impl Operation {
         }
         let decision = planning::decide_action(block, &prior.value, &planned, &answer.requires_replace);
         violations.extend(decision.violations);
-        // A state of the Go bridge, or of before the resource had identities, has none.
+        // State from the Go bridge, or from before the resource had an identity schema, has no identity.
         let is_unknown = matches!(decision.action, Action::Create | Action::Replace) || prior.identity.is_none();
         let (identity, wrong) = self.identity_in(answer.planned_identity.as_ref(), is_unknown);
         violations.extend(wrong);
@@ -138,7 +138,7 @@ impl Operation {
         }
     }
 
-    /// A state in the form in which it is kept.
+    /// Encodes a state for storage.
     pub(crate) fn kept(&self, state: &Prior) -> Result<Applied, Failure> {
         let kept = Kept {
             schema_version: self.schema()?.version,
@@ -149,21 +149,21 @@ impl Operation {
         let written = state::write(self.conventions(), &state.value, self.fields(), &kept);
         let left_out = written.left_out.iter().map(|name| {
             format!(
-                "the output `{name}` is nested more than {} levels deep, which cannot be kept; it is left out",
+                "output `{name}` was omitted from the state because it exceeds the maximum nesting depth of {} levels",
                 wire::MAX_NESTING
             )
         });
         Ok(Applied { id: self.id_of(&state.value), left_out: left_out.collect(), outputs: written.outputs })
     }
 
-    /// The outputs of a plan, with what is not known yet.
+    /// The planned outputs, including unknown values.
     pub(crate) fn previewed(&self, plan: &Plan) -> PropertyMap {
         let planned = timeouts::restored(plan.planned.clone(), plan.timeouts.as_ref());
         outputs::for_programs(outputs::root(&planned, self.fields()))
     }
 
-    /// `value` with secrets marked: what is secret in the configuration, and, where the configuration says nothing,
-    /// what was secret in the state. Copies of secret inputs are marked too.
+    /// Copies secret marks to `value` from the configuration or, for unset attributes, from the state. Copies of secret
+    /// inputs are marked too.
     pub(crate) fn marked(&self, value: &Value, config: &Value, prior: &Value) -> Value {
         let marked = self.fields().fields().fold(value.clone(), |value, field| {
             let name = &field.terraform;
@@ -182,13 +182,12 @@ impl Operation {
         self.with_copies_marked(marked, config)
     }
 
-    /// The Pulumi id of a resource in this state: its own, else the name that the program gives the resource, which is
-    /// unique among resources of its type.
+    /// Returns the resource's ID, falling back to its logical name, which is unique within its type.
     pub(crate) fn id_of(&self, value: &Value) -> String {
         self.own_id(value).unwrap_or_else(|| self.subject.name.clone())
     }
 
-    /// The id that a resource in this state has by itself: the text of its attribute `id`, where that may be shown.
+    /// Returns the `id` attribute as a string, if it is safe to display.
     pub(crate) fn own_id(&self, value: &Value) -> Option<String> {
         let named = self.component().is_some_and(|component| component.id != ResourceId::Absent);
         let id = value.attribute("id").filter(|_| named)?;
@@ -207,6 +206,6 @@ impl Operation {
 pub(crate) struct Applied {
     pub(crate) id: String,
     pub(crate) outputs: PropertyMap,
-    /// What had to be left out of the outputs, as reasons for a failure.
+    /// An error message for each output that had to be omitted.
     pub(crate) left_out: Vec<String>,
 }

@@ -1,4 +1,4 @@
-//! From stored outputs and a program's inputs to the values that requests carry.
+//! Converts stored outputs and program inputs to the values in provider requests.
 
 use std::sync::Arc;
 
@@ -10,20 +10,20 @@ use denobridge_core::provider::{RawState, UpgradeResourceStateRequest};
 use denobridge_core::recording::MarkedState;
 use denobridge_sdk_gen::PropertyPath;
 
-use super::{Operation, ignored, stored_assets, unknowns};
+use super::{EngineRequest, ignored, stored_assets, unknowns};
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 use crate::state::{self, StateError};
 use crate::translate::{TranslateError, align, inputs, outputs};
 
-/// A state, such as that before an operation, with what is kept beside it.
+/// A resource state with its private data and identity.
 #[derive(Clone, Debug)]
 pub(crate) struct Prior {
     pub(crate) value: Value,
     pub(crate) private: Bytes,
     /// See [`state::Kept::private_is_secret`].
     pub(crate) private_is_secret: bool,
-    /// Its identity, as far as it is known, if the resource has one.
+    /// The resource identity, if available.
     pub(crate) identity: Option<Value>,
 }
 
@@ -38,24 +38,25 @@ impl Prior {
     }
 }
 
-impl Operation {
+impl EngineRequest {
     /// No state: the resource does not exist.
     pub(crate) fn nothing(&self) -> Result<Prior, Failure> {
         Ok(Prior::new(Value::null(self.schema()?.implied_type()), Bytes::new()))
     }
 
-    /// Refuses what a newer version of the provider has stored: only it knows what is in there.
+    /// Rejects state written by a newer provider version, which this version cannot interpret.
     pub(super) fn not_newer(&self, what: &str, stored: i64, ours: i64) -> Result<(), Failure> {
         if stored <= ours {
             return Ok(());
         }
         Err(self.failed(&[format!(
-            "{what} was created by a newer provider version (its schema has version {stored}, this one's {ours}); use that \
-             version of the provider or a newer one"
+            "{what} was created by a newer provider version (schema version {stored}; this provider supports up to \
+             {ours})\n\
+             hint: upgrade the provider to the version that wrote the state, or later"
         )]))
     }
 
-    /// The state that was stored as `outputs`, brought to the current schema by the provider.
+    /// Reads the state from `outputs` and upgrades it to the current schema.
     pub(crate) async fn prior(&self, outputs: &PropertyMap) -> Result<Prior, Failure> {
         if let Some(former) = self.former_type(outputs) {
             return self.take_over(former, outputs).await;
@@ -81,7 +82,7 @@ impl Operation {
             let answer = provider.upgrade_resource_state(&call, request);
             async move {
                 match answer.await {
-                    // A provider without this procedure has only ever had one version.
+                    // A provider without this RPC has only one schema version.
                     Err(CallError::Unimplemented { .. }) if current => Ok(None),
                     other => other.map(Some),
                 }
@@ -102,7 +103,7 @@ impl Operation {
         Ok(Prior { value, private, private_is_secret, identity })
     }
 
-    /// The configuration that a program's inputs make. What is wrong with them is reported per property.
+    /// Converts inputs to a configuration, with an error for each invalid property.
     pub(crate) fn config(&self, properties: &PropertyMap) -> (Value, Vec<TranslateError>) {
         let (config, errors) = inputs::root(properties, self.fields(), inputs::Origin::Program);
         match self.schema() {
@@ -111,8 +112,8 @@ impl Operation {
         }
     }
 
-    /// The configuration that checked inputs make, where there may be a prior state to compare with: properties that
-    /// the user wants ignored keep their value, and what inputs cannot carry comes from the state.
+    /// Converts checked inputs to a configuration. The prior state supplies ignored properties and the details that
+    /// Pulumi values cannot represent.
     pub(crate) fn config_over(
         &self,
         mut properties: PropertyMap,

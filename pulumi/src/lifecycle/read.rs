@@ -1,4 +1,4 @@
-//! Read: what has become of a resource (refresh), and what is behind an id (import and `get`).
+//! Read: refreshes a resource, or looks one up by ID for import and `get`.
 
 use std::sync::Arc;
 
@@ -11,28 +11,27 @@ use super::found_inputs::refreshed_inputs;
 use super::plan::Applied;
 use super::prior::Prior;
 use super::recovery::Current;
-use super::{CAPABILITIES, Edit, Operation, timeouts};
+use super::{CAPABILITIES, Edit, EngineRequest, timeouts};
 use crate::conventions::Conventions;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 use crate::state::{self, Status};
 use crate::translate::inputs;
 
-/// What the Go bridge calls a resource whose `id` is no text, or that has none.
+/// The Go bridge's placeholder when `id` is missing or is not a string.
 const GO_BRIDGE_HAS_NO_ID: &str = "missing ID";
 
-/// A resource as it was found.
+/// The result of a read.
 pub(crate) struct Found {
     pub(crate) applied: Applied,
     pub(crate) inputs: PropertyMap,
 }
 
-impl Operation {
-    /// Looks at a resource; `None`: it is gone, or there is none.
+impl EngineRequest {
+    /// Reads a resource. Returns `None` if it does not exist.
     ///
-    /// The engine asks in three situations. For a refresh it sends what is stored. For an import it sends nothing but
-    /// the id. For `get` it sends what the program knows of the resource, which may be nothing: then the provider has
-    /// to find everything by the id, as in an import.
+    /// The engine sends the stored state for a refresh, and only the ID for an import. For `get`, it sends the
+    /// properties that the program supplies. If there are none, the lookup works like an import.
     pub(crate) async fn read(
         &self,
         id: &str,
@@ -54,8 +53,8 @@ impl Operation {
         Ok(Some(Found { applied: self.kept_as(id, &found)?, inputs }))
     }
 
-    /// Whether these are the outputs of a resource that is in the state, rather than what a program knows of one that it
-    /// wants to `get`: that comes as properties and as inputs. What the Go bridge has stored may bear no mark of it.
+    /// Distinguishes stored outputs from `get` arguments, which arrive as both properties and inputs. State from the Go
+    /// bridge may have no identifying metadata.
     fn is_stored(&self, properties: &PropertyMap, inputs: &PropertyMap) -> bool {
         let foreign = self.conventions() == Conventions::GoBridge && !properties.is_empty();
         state::is_ours(properties) || (foreign && properties != inputs)
@@ -84,10 +83,10 @@ impl Operation {
         Ok(Some(Found { applied, inputs }))
     }
 
-    /// The state as the provider finds it now. What was secret still is.
+    /// Refreshes a state, preserving secret marks.
     pub(super) async fn look(&self, prior: &Prior) -> Result<Option<Prior>, Failure> {
         let schema = self.schema()?;
-        // There is no configuration to hold the limit: providers look for it in the state.
+        // This request has no configuration, so providers read the timeout from the state.
         let limited = self.with_limit(&schema.block, &prior.value);
         let said = timeouts::said(limited.is_some(), &prior.value);
         let current = limited.unwrap_or_else(|| prior.value.clone());
@@ -113,7 +112,7 @@ impl Operation {
         Ok(Some(Prior { value, private: answer.private, private_is_secret: prior.private_is_secret, identity }))
     }
 
-    /// What an import starts from; `None`: there is no such resource.
+    /// Returns the initial state of an import, or `None` if the resource does not exist.
     async fn import(&self, id: &str) -> Result<Option<Prior>, Failure> {
         let schema = self.schema()?;
         let identity = self.identity(id)?;
@@ -128,7 +127,7 @@ impl Operation {
         self.settle(&answer.diagnostics)?;
         self.require(&rules::deferral(false, answer.deferred))?;
         let mut found = answer.imported_resources;
-        // An import may bring along other resources; this one is what was asked for.
+        // An import can return related resources too. Select the requested one.
         if found.len() > 1 {
             found.retain(|found| found.type_name == self.type_name);
         }
@@ -145,7 +144,7 @@ impl Operation {
         Ok(Some(Prior { identity, ..Prior::new(value, found.private) }))
     }
 
-    /// What a program knows of a resource that it wants to `get`, as a state to start reading from.
+    /// Converts `get` arguments to an initial state for the read.
     fn known_of(&self, id: &str, properties: &PropertyMap) -> Result<Prior, Failure> {
         let (value, errors) = inputs::root(properties, self.fields(), inputs::Origin::State);
         if let Some(error) = errors.first() {
@@ -153,7 +152,7 @@ impl Operation {
         }
         let value = match self.fields().by_terraform("id") {
             Some(field) if field.is_id => value.with_attribute("id", Value::string(id)),
-            // It is a property as well, which the program need not repeat.
+            // The ID is also a property, but the program need not pass it twice.
             Some(field) if field.ty == Type::String && value.attribute("id").is_some_and(Value::is_null) => {
                 value.with_attribute("id", Value::string(id))
             }
@@ -162,9 +161,8 @@ impl Operation {
         Ok(Prior::new(value, Bytes::new()))
     }
 
-    /// The state in the form in which it is kept. A resource that has no id of its own keeps the one it has, and so does
-    /// one that the Go bridge has found no id for. An ID that is the secret itself, as after some imports, gives way to the
-    /// resource's name.
+    /// Encodes the state for storage. The existing ID is kept if the resource has none of its own or has the Go
+    /// bridge's placeholder. An ID that is itself a secret, as after some imports, is replaced by the resource name.
     fn kept_as(&self, id: &str, found: &Prior) -> Result<Applied, Failure> {
         let applied = self.kept(found)?;
         if !applied.left_out.is_empty() {

@@ -13,7 +13,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::{Action, same_value, unknowns_as_null};
 use denobridge_sdk_gen::Field;
 
-use super::Operation;
+use super::EngineRequest;
 use super::changes::satisfies;
 use super::diff::Edit;
 use super::plan::Plan;
@@ -36,7 +36,7 @@ pub(super) enum Current {
     Gone,
 }
 
-impl Operation {
+impl EngineRequest {
     /// The mark on stored outputs, taking [`UNTAINT`] into account.
     pub(super) fn status(&self, outputs: &PropertyMap) -> Result<Status, Failure> {
         let is_listed = |list: String| {

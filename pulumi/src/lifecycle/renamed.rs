@@ -5,10 +5,10 @@
 
 use denobridge_sdk_gen::{ObjectNames, PropertyPath, Shape};
 
-use super::Operation;
+use super::EngineRequest;
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 
-impl Operation {
+impl EngineRequest {
     /// Returns the inputs with every old property name replaced by the current one.
     pub(crate) fn with_current_names(&self, mut inputs: PropertyMap) -> PropertyMap {
         rename(&mut inputs, self.fields());

@@ -7,7 +7,7 @@ use denobridge_core::cty::{Marks, Value, ValueKind};
 use denobridge_core::mask::Secrets;
 use denobridge_core::planning::{mark_sensitive, same_value};
 
-use super::Operation;
+use super::EngineRequest;
 
 /// The marked values of a configuration.
 #[derive(Default)]
@@ -72,7 +72,7 @@ fn children<'v>(name: &'v str, value: &'v Value) -> impl Iterator<Item = (&'v st
     fields.chain(value.as_elements().into_iter().flatten().map(move |element| (name, element)))
 }
 
-impl Operation {
+impl EngineRequest {
     /// Marks each attribute that contains a secret from `config` or from the provider's settings.
     ///
     /// The ID stays as it is: Pulumi cannot encrypt it. So does an attribute that equals its input, which has its own marks.

@@ -1,10 +1,10 @@
-//! Texts of assets that only the state has.
+//! Restores asset contents from state.
 
 use sha2::{Digest as _, Sha256};
 
 use crate::property_value::{Asset, PropertyMap, PropertyValue};
 
-/// Assets of which the engine gives only the hash: where the state has a text with that hash, that text.
+/// Resolves hash-only assets to stored strings with the same hash.
 pub(crate) fn restore(inputs: &mut PropertyMap, state: &PropertyMap) {
     for (name, value) in inputs {
         restore_text(value, state.get(name));
@@ -31,7 +31,7 @@ fn restore_text(value: &mut PropertyValue, state: Option<&PropertyValue>) {
 }
 
 fn sha256(text: &str) -> String {
-    Sha256::digest(text.as_bytes()).iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(Sha256::digest(text))
 }
 
 #[cfg(test)]

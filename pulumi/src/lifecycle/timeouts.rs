@@ -1,8 +1,7 @@
-//! The `timeouts` of a resource, which the user's `customTimeouts` fill where the program leaves them unset.
+//! Merges `customTimeouts` into the unset fields of a resource's `timeouts`.
 //!
-//! A provider stops by itself after a time of its own choosing, often minutes before the user's limit, unless its `timeouts`
-//! say otherwise. What is filled in is for one plan and its apply: it is no part of what the program has said, so it is in
-//! no preview and no state, where the next plan would take it for a change.
+//! Otherwise a provider's default timeout can expire long before the user's. The merged value applies to one plan and
+//! its apply. It is excluded from previews and state, where the next plan would treat it as a change.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,18 +10,18 @@ use bytes::Bytes;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::{AttributeType, Block, Nesting};
 
-use super::Operation;
+use super::EngineRequest;
 
-/// What providers call it.
+/// The conventional name of the block or attribute.
 const TIMEOUTS: &str = "timeouts";
 
-/// What a provider calls the time of operations that it does not name.
+/// The fallback field for operations without their own timeout.
 const DEFAULT: &str = "default";
 
 /// The key under which SDKv2 stores timeouts in private data.
 const SDK_TIMEOUTS: &str = "e2bfb730-ecaa-11e6-8f88-34363bc7c4c0";
 
-impl Operation {
+impl EngineRequest {
     /// Private data with this operation's timeout. SDKv2 reads the timeout of a deletion from there, not from the state.
     pub(super) fn private_with_limit(&self, private: &Bytes) -> Bytes {
         let updated = || {
@@ -34,7 +33,7 @@ impl Operation {
         updated().unwrap_or_else(|| private.clone())
     }
 
-    /// A configuration or state with this operation's limit in its `timeouts`; `None` where there is nothing to fill in.
+    /// Adds this operation's timeout to a configuration or state. Returns `None` if there is nothing to add.
     pub(super) fn with_limit(&self, block: &Block, value: &Value) -> Option<Value> {
         let limit = self.timeout().filter(|_| !value.is_null())?;
         let Type::Object(members) = timeouts_type(block)? else { return None };
@@ -55,12 +54,12 @@ impl Operation {
     }
 }
 
-/// What the program has said of timeouts, if something was filled in beside it.
+/// Returns the program's original `timeouts` if a value was merged into it.
 pub(super) fn said(filled: bool, value: &Value) -> Option<Value> {
     value.attribute(TIMEOUTS).filter(|_| filled).cloned()
 }
 
-/// A state with what the program has said of timeouts.
+/// Restores the program's original `timeouts` in a state.
 pub(super) fn restored(value: Value, said: Option<&Value>) -> Value {
     match said {
         Some(said) if value.attribute(TIMEOUTS).is_some() => value.with_attribute(TIMEOUTS, said.clone()),
@@ -68,7 +67,7 @@ pub(super) fn restored(value: Value, said: Option<&Value>) -> Value {
     }
 }
 
-/// The type of `timeouts`, where it is one object: a block in providers of both kinds, or an attribute.
+/// The type of `timeouts`, if it is a single block or an object attribute.
 fn timeouts_type(block: &Block) -> Option<Type> {
     if let Some(nested) = block.nested_block(TIMEOUTS) {
         return (nested.nesting == Nesting::Single).then(|| nested.block.implied_type());
@@ -83,7 +82,7 @@ fn timeouts_type(block: &Block) -> Option<Type> {
     .filter(|_| settable)
 }
 
-/// A duration as Go reads it.
+/// Formats a duration for Go's `time.ParseDuration`.
 fn duration(limit: Duration) -> String {
     let milliseconds = limit.as_millis().max(1);
     if milliseconds.is_multiple_of(1000) { format!("{}s", milliseconds / 1000) } else { format!("{milliseconds}ms") }

@@ -1,7 +1,7 @@
-//! What can be said while settings of the provider are not known yet, so that it has not been configured.
+//! Handles requests while the provider is unconfigured because its configuration has unknown values.
 //!
-//! A preview of a new stack may take a setting, such as a token, from a resource that does not exist yet. The Pulumi engine
-//! then asks nothing of the provider; other engines, and a process that several providers share, may.
+//! In a preview, a setting such as a token can come from a resource that does not exist yet. The Pulumi engine then
+//! skips the provider, but requests can still arrive from other engines or in a process that several providers share.
 
 use std::sync::atomic::Ordering;
 
@@ -9,27 +9,27 @@ use bytes::Bytes;
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{Action, computed_unknown, decide_action, proposed_new_state, write_only_nulled};
 
-use super::Operation;
+use super::EngineRequest;
 use super::plan::Plan;
 use super::prior::Prior;
 use crate::errors::Failure;
 
-impl Operation {
-    /// Whether the provider cannot be asked yet.
+impl EngineRequest {
+    /// Whether unknown configuration values prevent provider calls.
     pub(crate) fn is_unconfigured(&self) -> bool {
         self.package.settings_unknown.load(Ordering::Relaxed)
     }
 
-    /// Fails if the provider cannot be asked yet.
+    /// Fails if unknown configuration values prevent provider calls.
     pub(super) fn require_configured(&self) -> Result<(), Failure> {
         if self.is_unconfigured() {
-            let reason = "settings of the provider are not known yet, so it cannot be asked";
+            let reason = "the provider configuration contains unknown values";
             return Err(self.failed(&[reason.to_owned()]));
         }
         Ok(())
     }
 
-    /// A plan without the provider: what the program sets is as it says, all that the provider may compute is unknown.
+    /// Plans without the provider: inputs keep their values, and computed attributes are unknown.
     pub(super) fn plan_unasked(&self, prior: Prior, config: Value) -> Result<Plan, Failure> {
         if !self.is_preview() {
             self.require_configured()?;
@@ -38,7 +38,7 @@ impl Operation {
         let proposed = proposed_new_state(block, &Value::null(config.ty()), &config);
         let planned = write_only_nulled(block, &computed_unknown(block, &proposed));
         let action = match decide_action(block, &prior.value, &planned, &[]).action {
-            // What has been computed once may be so again.
+            // A computed value may be computed again.
             Action::Replace => Action::Update,
             action => action,
         };

@@ -1,18 +1,18 @@
-//! Properties that the schema does not have, in inputs for a foreign provider.
+//! Ignores inputs that a bridged provider's schema does not define.
 //!
-//! They are passed over: see [`Conventions::passes_over_unknown_properties`](crate::Conventions).
+//! See [`Conventions::passes_over_unknown_properties`](crate::Conventions) for the reason.
 
 use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath, PropertyStep, Shape};
 
-use super::Operation;
+use super::EngineRequest;
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::translate::similar;
 
-impl Operation {
-    /// Takes out what the schema does not have, where that is passed over, and returns where it was.
+impl EngineRequest {
+    /// Removes unknown properties if the conventions allow them, and returns their paths.
     pub(crate) fn take_unknown(&self, inputs: &mut PropertyMap) -> Vec<Unknown> {
         let mut found = Vec::new();
-        // A call of a function names its arguments one by one, and settings are few and checked by name.
+        // Function arguments and provider settings are always validated by name.
         let checked = matches!(self.kind(), None | Some(ComponentKind::Function));
         if !checked && self.conventions().passes_over_unknown_properties() {
             take(inputs, self.fields(), &mut PropertyPath::root(), &mut found);
@@ -20,11 +20,11 @@ impl Operation {
         found
     }
 
-    /// Tells the user what is passed over.
+    /// Warns about each ignored property.
     pub(crate) fn warn_of_unknown(&self, found: &[Unknown]) {
         for Unknown { path, similar } in found {
-            let hint = similar.as_ref().map(|name| format!("; did you mean `{name}`?")).unwrap_or_default();
-            self.warn_once(&format!("`{path}` is passed over, since there is no such property{hint}"));
+            let hint = similar.as_ref().map(|name| format!("\nhint: did you mean `{name}`?")).unwrap_or_default();
+            self.warn_once(&format!("ignoring unknown property `{path}`{hint}"));
         }
     }
 }
@@ -32,13 +32,13 @@ impl Operation {
 /// A property that the schema does not have.
 pub(crate) struct Unknown {
     path: PropertyPath,
-    /// A name that the schema has there.
+    /// A similar valid name to suggest.
     similar: Option<String>,
 }
 
 fn take(inputs: &mut PropertyMap, names: &ObjectNames, path: &mut PropertyPath, found: &mut Vec<Unknown>) {
     inputs.retain(|name, value| {
-        // Names that start with two underscores are the engine's own, and null is as good as nothing.
+        // Names with two leading underscores belong to the engine. Null is equivalent to unset.
         if name.starts_with("__") || value.is_null() {
             return true;
         }
@@ -77,7 +77,7 @@ fn take_inside(value: &mut PropertyValue, shape: &Shape, path: &mut PropertyPath
                 path.pop();
             }
         }
-        // A flattened list or set is its only element by itself.
+        // A flattened list or set is represented by its single element.
         (value @ PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => {
             take_inside(value, element, path, found);
         }

@@ -2,7 +2,7 @@
 
 use denobridge_core::planning::Action;
 
-use super::Operation;
+use super::EngineRequest;
 use super::apply::incomplete;
 use super::diff::Edit;
 use super::plan::Plan;
@@ -12,7 +12,7 @@ use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 use crate::state::Status;
 
-impl Operation {
+impl EngineRequest {
     pub(crate) async fn update(&self, edit: &Edit<'_>) -> Result<PropertyMap, Failure> {
         if self.is_action() {
             return self.update_action(edit.outputs, edit.inputs.clone()).await.map(|applied| applied.outputs);
@@ -34,7 +34,8 @@ impl Operation {
         let plan = self.plan(prior, config).await?;
         if self.status(edit.outputs)? == Status::Tainted {
             // An error hook retries a failed create as an update. A plain error would drop the object from the state.
-            let reason = self.reason("an update cannot finish a failed creation.\nhint: run `pulumi up` to replace it");
+            let reason =
+                self.reason("cannot update a resource whose creation failed.\nhint: run `pulumi up` to replace it");
             return Err(incomplete(self.kept(&stored)?, &Status::Tainted, edit.inputs, vec![reason]));
         }
         if plan.action == Action::Replace {
@@ -60,7 +61,7 @@ impl Operation {
         let paths: Vec<_> =
             plan.requires_replace.iter().map(|path| format!("`{}`", self.fields().to_pulumi(path))).collect();
         self.failed(&[format!(
-            "the provider now wants to replace the resource because of {}, but an update was planned.\n\
+            "an update was planned, but the provider now requires a replacement because of {}.\n\
              hint: run `pulumi up --refresh`",
             paths.join(", ")
         )])

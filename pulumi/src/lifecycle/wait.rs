@@ -7,10 +7,10 @@ use std::time::Instant;
 
 use denobridge_core::{Call, CallError, Provider};
 
-use super::Operation;
+use super::EngineRequest;
 use crate::errors::{Failure, in_seconds};
 
-impl Operation {
+impl EngineRequest {
     /// Sends one request to the provider and returns its response.
     pub(crate) async fn ask<'a, T, F>(
         &'a self,
@@ -21,7 +21,7 @@ impl Operation {
     {
         // A cancelled operation must not start its next step, which may be the one that changes something.
         if self.cancellation.is_cancelled() {
-            return Err(self.stopped("the provider was not asked any more"));
+            return Err(self.stopped("no further requests were sent to the provider"));
         }
         let response = request(&*self.package.served.provider, &self.call);
         let response = async { response.await.map_err(|error| self.call_failed(&error)) };
@@ -50,7 +50,9 @@ impl Operation {
         self.cancellation.cancel();
         tokio::time::timeout(self.limits.grace, response).await.unwrap_or_else(|_| {
             let grace = in_seconds(self.limits.grace);
-            Err(self.stopped(&format!("the provider did not say within {grace} what became of the resource")))
+            Err(self.stopped(&format!(
+                "the provider did not respond within {grace}, so the state of the resource is unknown"
+            )))
         })
     }
 
@@ -75,6 +77,6 @@ impl Operation {
     pub(super) fn limit_reached(&self) -> Option<String> {
         let timeout =
             self.limits.timeout.filter(|_| self.deadline.is_some_and(|deadline| deadline <= Instant::now()))?;
-        Some(format!("not done within {}, the limit that `customTimeouts.{}` sets", in_seconds(timeout), self.verb()))
+        Some(format!("timed out after {} (`customTimeouts.{}`)", in_seconds(timeout), self.verb()))
     }
 }

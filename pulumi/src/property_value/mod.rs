@@ -1,6 +1,6 @@
-//! Pulumi's value model: what programs pass and states hold.
+//! Pulumi's value model for inputs, outputs and state.
 //!
-//! [`PropertyValue`] is the decoded form of a protobuf `Struct` with Pulumi's conventions ([`wire`]).
+//! A [`PropertyValue`] is decoded from a protobuf `Struct` according to Pulumi's conventions; see [`wire`].
 
 pub mod wire;
 
@@ -8,45 +8,45 @@ use std::collections::BTreeMap;
 
 use denobridge_sdk_gen::{PropertyPath, PropertyStep};
 
-/// An object's properties by name. Names are arbitrary text: empty, dotted, quoted.
+/// An object's properties by name. Names can be empty or contain dots and quotes.
 pub type PropertyMap = BTreeMap<String, PropertyValue>;
 
-/// One value.
+/// A Pulumi value.
 #[derive(Clone, Default, PartialEq)]
 pub enum PropertyValue {
-    /// Nothing.
+    /// Null.
     #[default]
     Null,
     /// A bool.
     Bool(bool),
     /// A double, Pulumi's only kind of number.
     Number(f64),
-    /// Text.
+    /// A string.
     String(String),
-    /// Text that is not UTF-8.
+    /// A string that is not valid UTF-8.
     Bytes(Vec<u8>),
-    /// Values in order.
+    /// An array.
     Array(Vec<PropertyValue>),
-    /// Values by name.
+    /// An object or map.
     Object(PropertyMap),
     /// A value that must not be shown and is stored encrypted.
     Secret(Box<PropertyValue>),
-    /// A value that is not known yet.
+    /// An unknown value.
     Unknown,
-    /// A value with what it depends on.
+    /// A value with its dependencies.
     Output(Output),
-    /// A text, file or download.
+    /// A string, file or remote asset.
     Asset(Asset),
-    /// Several assets together.
+    /// A collection of assets.
     Archive(Archive),
-    /// Another resource.
+    /// A reference to another resource.
     Resource(ResourceReference),
 }
 
-/// A value with what it depends on.
+/// A value with its dependencies.
 #[derive(Clone, Default, PartialEq)]
 pub struct Output {
-    /// The value; none while it is not known.
+    /// The value, or `None` if it is unknown.
     pub value: Option<Box<PropertyValue>>,
     /// Whether it is a secret.
     pub secret: bool,
@@ -54,47 +54,47 @@ pub struct Output {
     pub dependencies: Vec<String>,
 }
 
-/// A text, file or download. With a hash alone, the engine holds the content.
+/// A string, file or remote asset. If only the hash is set, the engine holds the content.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Asset {
     /// SHA-256 of the content in hexadecimal digits.
     pub hash: Option<String>,
-    /// Where the content is.
+    /// The source of the content.
     pub content: Option<AssetContent>,
 }
 
-/// Where the content of an asset is.
+/// The source of an asset's content.
 #[derive(Clone, PartialEq)]
 pub enum AssetContent {
-    /// Here.
+    /// An inline string.
     Text(String),
-    /// In a file.
+    /// A file path.
     Path(String),
-    /// At an address.
+    /// A URL.
     Uri(String),
 }
 
-/// Several assets together. With a hash alone, the engine holds the content.
+/// A collection of assets. If only the hash is set, the engine holds the content.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Archive {
     /// SHA-256 of the content in hexadecimal digits.
     pub hash: Option<String>,
-    /// Where the content is.
+    /// The source of the content.
     pub content: Option<ArchiveContent>,
 }
 
-/// Where the content of an archive is.
+/// The source of an archive's content.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ArchiveContent {
     /// Assets and archives by name.
     Assets(PropertyMap),
-    /// In an archive file or a folder.
+    /// The path of an archive file or a directory.
     Path(String),
-    /// At an address.
+    /// A URL.
     Uri(String),
 }
 
-/// Another resource.
+/// A reference to another resource.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ResourceReference {
     /// Its URN.
@@ -115,7 +115,7 @@ pub enum ResourceReferenceId {
 }
 
 impl PropertyValue {
-    /// The value as a secret; nothing is wrapped twice.
+    /// Wraps the value as a secret, unless it already is one.
     #[must_use]
     pub fn into_secret(self) -> Self {
         match self {
@@ -151,7 +151,7 @@ impl PropertyValue {
         self.is_secret() || self.children().any(Self::contains_secret)
     }
 
-    /// Whether the value or any part of it is not known yet.
+    /// Whether the value is or contains an unknown.
     #[must_use]
     pub fn contains_unknown(&self) -> bool {
         match self {
@@ -161,7 +161,7 @@ impl PropertyValue {
         }
     }
 
-    /// How many objects, arrays, secrets and other wrappers there are around the innermost value.
+    /// The nesting depth, counting objects, arrays, secrets and other wrappers.
     #[must_use]
     pub fn nesting(&self) -> usize {
         let deepest = self.children().map(Self::nesting).max();
@@ -175,7 +175,7 @@ impl PropertyValue {
         matches!(self.plain(), Self::Null)
     }
 
-    /// The same value with no secret wrapper anywhere: for comparisons.
+    /// Removes all secret wrappers, for comparisons.
     #[must_use]
     pub fn without_secrets(&self) -> Self {
         match self {
@@ -200,7 +200,7 @@ impl PropertyValue {
         })
     }
 
-    /// What to call this kind of value in a message.
+    /// The name of this kind of value in messages.
     #[must_use]
     pub fn kind_name(&self) -> &'static str {
         match self {
@@ -208,13 +208,13 @@ impl PropertyValue {
             Self::Bool(_) => "a boolean",
             Self::Number(_) => "a number",
             Self::String(_) => "a string",
-            Self::Bytes(_) => "a string that is not UTF-8",
+            Self::Bytes(_) => "a non-UTF-8 string",
             Self::Array(_) => "an array",
             Self::Object(_) => "an object",
             Self::Secret(inner) => inner.kind_name(),
-            Self::Unknown => "a value that is not known yet",
+            Self::Unknown => "an unknown value",
             Self::Output(Output { value: Some(inner), .. }) => inner.kind_name(),
-            Self::Output(_) => "a value that is not known yet",
+            Self::Output(_) => "an unknown value",
             Self::Asset(_) => "an asset",
             Self::Archive(_) => "an archive",
             Self::Resource(_) => "a resource",
@@ -233,24 +233,24 @@ impl PropertyValue {
     }
 }
 
-/// Collects the steps to a place while an error travels up from it: the path is only built where something is wrong.
+/// Builds a path while an error propagates, so that successful conversions allocate no paths.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Trail(Vec<PropertyStep>);
 
 impl Trail {
-    /// The place is inside this property of what is being looked at.
+    /// Prepends a property name.
     pub(crate) fn inside_key(mut self, name: &str) -> Self {
         self.0.push(PropertyStep::Name(name.into()));
         self
     }
 
-    /// The place is inside this element of what is being looked at.
+    /// Prepends an array index.
     pub(crate) fn inside_index(mut self, index: usize) -> Self {
         self.0.push(PropertyStep::Index(index));
         self
     }
 
-    /// The path from the outermost value that was looked at.
+    /// The path from the root value.
     pub(crate) fn path(&self) -> PropertyPath {
         self.0.iter().rev().cloned().collect()
     }
@@ -263,7 +263,7 @@ impl From<&str> for PropertyValue {
 }
 
 impl std::fmt::Debug for PropertyValue {
-    /// For logs and test failures: a secret never shows what it is.
+    /// Redacts secrets, so the output is safe for logs and test failures.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Null => f.write_str("null"),

@@ -1,7 +1,7 @@
-//! Property values as protobuf `Struct`s: signatures for special objects, sentinels for unknown values.
+//! Encodes property values as protobuf `Struct`s, with signatures for special objects and sentinels for unknowns.
 //!
-//! An object with the key [`SIGNATURE_KEY`] is special and its value says how. Nesting is bounded by [`MAX_NESTING`], and of
-//! the records in a stored state by [`MAX_RECORD_NESTING`].
+//! [`SIGNATURE_KEY`] identifies the kind of a special object. [`MAX_NESTING`] limits the depth of properties, and
+//! [`MAX_RECORD_NESTING`] that of state metadata.
 
 use std::collections::BTreeMap;
 
@@ -18,18 +18,18 @@ use super::{
 };
 use crate::proto::Struct;
 
-/// The key that makes an object special.
+/// The key that identifies a special object.
 pub const SIGNATURE_KEY: &str = "4dabf18193072939515e22adb298388d";
 
-/// How deeply a property may be nested: objects, arrays and secrets around its innermost value. What is deeper can be sent
-/// but never be read again, and a state that is never read again is a resource that can never be deleted.
+/// The maximum depth of a property, counting objects, arrays and secrets. A deeper value could be stored but never read
+/// back, which would make the resource impossible to delete.
 ///
-/// The raw state of a dynamic value says its type too, in JSON with two levels for each of the value's, and JSON is read up to
-/// 128 levels.
+/// The raw state of a dynamic value includes its type, which takes two JSON levels per value level. The JSON parser
+/// accepts 128 levels.
 pub const MAX_NESTING: usize = 60;
 
-/// The same for what is kept beside outputs (names that begin with two underscores), which may take several levels to say
-/// what to make of one. The Go implementation of protobuf reads more than 3,000.
+/// The maximum depth of state metadata (names with two leading underscores), which can take several levels per value
+/// level. Go's protobuf decoder accepts more than 3,000.
 pub const MAX_RECORD_NESTING: usize = 400;
 
 mod signature {
@@ -41,10 +41,10 @@ mod signature {
     pub(super) const BYTES: &str = "803fd3297a5875dc03ca845dda5d2a98";
 }
 
-/// The text that stands for an unknown value. It is the only one that the engine and we send.
+/// The sentinel for an unknown value, and the only one that the engine and denobridge send.
 pub const UNKNOWN: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
-/// Texts that stand for unknown values of one kind; accepted, never sent.
+/// Sentinels for typed unknown values. They are accepted but never sent.
 const UNKNOWN_OF_A_KIND: [&str; 6] = [
     "1c4a061d-8072-4f0a-a4cb-0ff528b18fe7",
     "3eeb2bf0-c639-47a8-9e75-3b44932eb421",
@@ -54,13 +54,13 @@ const UNKNOWN_OF_A_KIND: [&str; 6] = [
     "dd056dcd-154b-4c76-9bd3-c8f88648b5ff",
 ];
 
-/// Whether a text stands for an unknown value.
+/// Whether a string is a sentinel for an unknown value.
 #[must_use]
 pub fn is_unknown(text: &str) -> bool {
     text == UNKNOWN || UNKNOWN_OF_A_KIND.contains(&text)
 }
 
-/// Whether an object in protobuf's JSON is a secret, or an output that is one.
+/// Whether a protobuf JSON object is a secret or a secret output.
 pub(crate) fn is_secret_signature(members: &serde_json::Map<String, serde_json::Value>) -> bool {
     match members.get(SIGNATURE_KEY).and_then(serde_json::Value::as_str) {
         Some(signature::SECRET) => true,
@@ -69,16 +69,16 @@ pub(crate) fn is_secret_signature(members: &serde_json::Map<String, serde_json::
     }
 }
 
-/// Why a message is not a property value.
+/// An error decoding a property value.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("the engine sent a property value that cannot be read{}: {problem}", at(&.trail.path()))]
+#[error("failed to decode a property value from the Pulumi engine{}: {problem}", at(&.trail.path()))]
 pub struct WireError {
     trail: Trail,
-    /// What is wrong there; never quotes a value.
+    /// The cause. It never includes a value.
     pub problem: WireProblem,
 }
 
-fn at(path: &PropertyPath) -> String {
+pub(crate) fn at(path: &PropertyPath) -> String {
     if path.is_root() { String::new() } else { format!(" at `{path}`") }
 }
 
@@ -92,24 +92,24 @@ impl WireError {
     }
 }
 
-/// What is wrong with a message.
+/// The cause of a [`WireError`].
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum WireProblem {
-    /// A special object of a kind that we do not know.
+    /// A special object has an unknown signature.
     #[error("unknown signature `{0}`")]
     Signature(String),
-    /// A special object lacks a member, or the member has another type.
-    #[error("the {kind} has no valid `{member}`")]
+    /// A field of a special object is missing or has the wrong type.
+    #[error("{kind} has a missing or invalid `{member}` field")]
     Member {
         /// The kind of object.
         kind: &'static str,
-        /// The member.
+        /// The field name.
         member: &'static str,
     },
     /// Nested too deeply.
     #[error(
-        "it is nested too deeply: this plugin reads up to {MAX_NESTING} levels of objects, lists and secrets. Make the \
-         value flatter, or pass a part of it as JSON text, for example by `fn::toJSON`"
+        "the value exceeds the maximum nesting depth of {MAX_NESTING} levels of objects, lists and secrets\n\
+         hint: flatten the value, or pass part of it as a JSON string, for example with `fn::toJSON`"
     )]
     TooDeep,
 }
@@ -124,7 +124,7 @@ pub fn decode(message: Option<Struct>) -> Result<PropertyMap, WireError> {
         let levels = if key.starts_with("__") { MAX_RECORD_NESTING } else { MAX_NESTING };
         match decode_value(value, levels) {
             Ok(value) => Ok((key, value)),
-            // Where it is too deep is a long story.
+            // The full path would be too long to display.
             Err(WireError { problem: WireProblem::TooDeep, .. }) => {
                 Err(WireError { trail: Trail::default(), problem: WireProblem::TooDeep }.inside_key(&key))
             }
@@ -150,7 +150,7 @@ fn fail<T>(problem: WireProblem) -> Result<T, WireError> {
     Err(WireError { trail: Trail::default(), problem })
 }
 
-/// Reads entries, in which `levels` more may be.
+/// Decodes entries with a remaining depth of `levels`.
 fn decode_fields(fields: Fields, levels: usize) -> Result<PropertyMap, WireError> {
     fields
         .into_iter()
@@ -161,7 +161,7 @@ fn decode_fields(fields: Fields, levels: usize) -> Result<PropertyMap, WireError
         .collect()
 }
 
-/// Reads a value, which may have so many levels.
+/// Decodes a value within the remaining depth.
 fn decode_value(value: Value, levels: usize) -> Result<PropertyValue, WireError> {
     let inner = |levels: usize| match levels.checked_sub(1) {
         Some(inner) => Ok(inner),
@@ -204,7 +204,7 @@ fn decode_object(mut fields: Fields, levels: usize) -> Result<PropertyValue, Wir
         })),
         signature::ARCHIVE => decode_archive(fields, levels),
         signature::BYTES => match text(&fields, "value").and_then(|text| STANDARD.decode(text).ok()) {
-            // Bytes that are text after all must not become a second form of the same value.
+            // Valid UTF-8 becomes a string, so that each value has one representation.
             Some(bytes) => Ok(match String::from_utf8(bytes) {
                 Ok(text) => PropertyValue::String(text),
                 Err(error) => PropertyValue::Bytes(error.into_bytes()),
@@ -261,7 +261,7 @@ fn text(fields: &Fields, member: &str) -> Option<String> {
     fields.get(member).and_then(as_text).map(str::to_owned)
 }
 
-/// A member that says something: SDKs write the places that do not apply as empty text.
+/// Returns a non-empty field. SDKs write empty strings for unused fields.
 fn present(fields: &Fields, member: &str) -> Option<String> {
     text(fields, member).filter(|text| !text.is_empty())
 }
@@ -427,7 +427,7 @@ mod tests {
         let unknown = decode(Some(object(&[(SIGNATURE_KEY, text_value("beef"))]))).expect_err("unknown signature");
         assert_eq!(
             unknown.to_string(),
-            "the engine sent a property value that cannot be read at `p`: unknown signature `beef`"
+            "failed to decode a property value from the Pulumi engine at `p`: unknown signature `beef`"
         );
         let bare = decode(Some(object(&[(SIGNATURE_KEY, text_value(signature::SECRET))]))).expect_err("no value");
         assert_eq!(bare.problem, WireProblem::Member { kind: "secret", member: "value" });

@@ -1,9 +1,8 @@
-//! `google.protobuf.Struct`, which carries all properties, decoded to any depth that we want.
+//! A `google.protobuf.Struct` decoder that supports deeply nested properties.
 //!
-//! prost refuses a message with more than 100 others around it. An object takes three (itself, its entry, the value in there),
-//! so 33 objects in each other are too many; the Go implementation takes 10,000 messages. What the engine has stored may well
-//! be deeper: the record that rebuilds a foreign resource's state takes up to five objects for each level of the state. So the
-//! outermost message is decoded here, with everything that is in it, and the bound is ours.
+//! prost accepts 100 nested messages, whereas Go accepts 10,000. Each object takes three messages (struct, entry and
+//! value), so prost fails at 33 objects. Stored state can be deeper, because a raw state delta takes up to five objects
+//! per level. This module therefore decodes the whole `Struct` with its own limit.
 
 use std::collections::BTreeMap;
 
@@ -13,8 +12,7 @@ use prost::{DecodeError, Message};
 use prost_types::value::Kind;
 use prost_types::{ListValue, Value};
 
-/// Whatever is inside of more values than this is left out: one more than anybody may read, who therefore sees that there
-/// was more.
+/// Deeper values are dropped. The limit is one more than readers accept, so they still detect excessive nesting.
 const MOST_VALUES: usize = crate::property_value::wire::MAX_RECORD_NESTING + 2;
 
 /// An object with its entries in order of name.
@@ -70,7 +68,7 @@ impl Message for Struct {
     }
 }
 
-/// One field of an object: an entry. `depth` values are around it.
+/// Decodes one entry of an object nested inside `depth` values.
 fn merge_entry(
     fields: &mut BTreeMap<String, Value>,
     tag: u32,
@@ -94,7 +92,7 @@ fn merge_entry(
     Ok(())
 }
 
-/// All of a value that has `depth - 1` others around it.
+/// Decodes a value nested inside `depth - 1` others.
 fn merge_value(value: &mut Value, buffer: &mut Bytes, depth: usize) -> Result<(), DecodeError> {
     if depth > MOST_VALUES {
         return Ok(());
@@ -158,14 +156,14 @@ fn list(mut buffer: Bytes, depth: usize) -> Result<ListValue, DecodeError> {
     Ok(ListValue { values })
 }
 
-/// The bytes of a message inside of another.
+/// Returns the bytes of an embedded message.
 fn message(wire_type: WireType, buffer: &mut impl Buf) -> Result<Bytes, DecodeError> {
     let mut message = Bytes::new();
     encoding::bytes::merge(wire_type, &mut message, buffer, DecodeContext::default())?;
     Ok(message)
 }
 
-/// Passes over a field that this program does not know.
+/// Skips an unknown field.
 fn skip(tag: u32, wire_type: WireType, buffer: &mut impl Buf) -> Result<(), DecodeError> {
     encoding::skip_field(wire_type, tag, buffer, DecodeContext::default())
 }

@@ -1,4 +1,4 @@
-//! Messages of Pulumi's protocol as JSON, and back.
+//! Converts Pulumi protocol messages to and from JSON.
 
 use std::sync::LazyLock;
 
@@ -14,7 +14,7 @@ static POOL: LazyLock<Result<DescriptorPool, String>> = LazyLock::new(|| {
     DescriptorPool::decode(descriptors).map_err(|error| error.to_string())
 });
 
-/// What a request is about.
+/// The target of a request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct About {
     /// The type of resource, or the function.
@@ -27,7 +27,7 @@ impl About {
     pub(super) fn of(request: &Json) -> Self {
         let text = |name: &str| request[name].as_str().filter(|text| !text.is_empty()).map(str::to_owned);
         let urn = text("urn");
-        // The third part of a URN is the type, behind the types of all parents.
+        // The third part of a URN lists the parent types, then the resource type.
         let in_urn = urn.as_deref().and_then(|urn| urn.split("::").nth(2)?.rsplit('$').next().map(str::to_owned));
         Self { token: text("tok").or_else(|| text("type")).or(in_urn), urn }
     }
@@ -36,7 +36,7 @@ impl About {
 fn method(procedure: &str) -> Result<MethodDescriptor, String> {
     let service = POOL.as_ref().map_err(Clone::clone)?.get_service_by_name("pulumirpc.ResourceProvider");
     let method = service.and_then(|service| service.methods().find(|method| method.name() == procedure));
-    method.ok_or_else(|| format!("Pulumi's protocol has no procedure {procedure}"))
+    method.ok_or_else(|| format!("unknown Pulumi RPC {procedure}"))
 }
 
 pub(super) fn request_to_json(procedure: &str, bytes: &[u8]) -> Result<Json, String> {
@@ -58,10 +58,10 @@ pub(super) fn request_from_json(procedure: &str, request: &Json) -> Result<Vec<u
     let message = DynamicMessage::deserialize(method(procedure)?.input(), request.clone());
     message
         .map(|message| message.encode_to_vec())
-        .map_err(|error| format!("the recorded request cannot be read: {error}"))
+        .map_err(|error| format!("failed to decode the recorded request: {error}"))
 }
 
-/// A status with its details, as far as it is known what they are.
+/// Converts a status and its recognized details to JSON.
 pub(super) fn status_to_json(status: &Status) -> Json {
     let details = rpc::Status::decode(status.details()).map(|status| status.details).unwrap_or_default();
     let details = details.iter().map(|detail| {

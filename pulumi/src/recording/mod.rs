@@ -1,7 +1,7 @@
-//! What the engine asks and is answered, recorded without secrets, and asked again from a recording.
+//! Records engine requests and responses with secrets redacted, and replays them.
 //!
-//! Messages are recorded as protobuf's own JSON by the names in the protocol files; property values are then what the engine
-//! has on the wire, signatures and all.
+//! Messages use protobuf JSON with the original field names. Property values keep their wire format, including
+//! signatures.
 
 mod messages;
 mod player;
@@ -20,7 +20,7 @@ use secrets::Concealing;
 pub use player::Player;
 pub(crate) use secrets::SecretNames;
 
-/// A call of the engine that is being recorded.
+/// An engine call that is being recorded.
 pub(crate) struct RecordedCall {
     recorder: Arc<Recorder>,
     begun: Begun,
@@ -30,8 +30,8 @@ pub(crate) struct RecordedCall {
 }
 
 impl RecordedCall {
-    /// Notes the call, and what in it is secret: whatever else is recorded until it ends is to be without. `packages` are
-    /// those that the engine may mean; their schemas tell what is secret.
+    /// Starts recording a call and registers its secrets, which are also redacted from nested calls. The schemas of the
+    /// candidate `packages` identify secret properties.
     pub(crate) fn begin(
         recorder: &Arc<Recorder>,
         procedure: &'static str,
@@ -47,7 +47,7 @@ impl RecordedCall {
         Self { recorder, begun, procedure, request, about }
     }
 
-    /// Writes the call down, with the packages that there are now.
+    /// Writes the finished call, using the currently loaded packages.
     pub(crate) fn end(self, packages: &[Arc<LoadedPackage>], answer: Result<&impl prost::Message, &Status>) {
         let Self { recorder, begun, procedure, mut request, about } = self;
         let answer = match answer {

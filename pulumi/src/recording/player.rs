@@ -1,4 +1,4 @@
-//! Asks the service what the engine asked, without an engine.
+//! Replays recorded engine requests without an engine.
 
 use std::sync::Arc;
 
@@ -13,23 +13,23 @@ use crate::proto::pulumirpc::resource_provider_server::ResourceProvider as _;
 use crate::server::Options;
 use crate::service::{Service, Shared};
 
-/// A provider instance that is asked from a recording.
+/// A provider instance that receives recorded requests.
 pub struct Player(Instance);
 
 impl Player {
-    /// An instance that serves packages from there. Its log goes nowhere.
+    /// Creates an instance for a package source. Logs are discarded.
     #[must_use]
     pub fn new(options: Options, source: Arc<dyn PackageSource>) -> Self {
-        // Without an engine there is nobody who would have to be told.
+        // There is no engine to send logs to.
         let options = Options { engine_address: Some(String::new()), ..options };
         Self(Instance(Arc::new(Shared::new(options, source))))
     }
 
-    /// The answer to a recorded request, as it would be recorded, or the error that there is instead. `None`: the procedure
-    /// is about the connection to the engine and has no answer of its own.
+    /// Replays a request and returns the response or error in recording format. Returns `None` for RPCs that only
+    /// manage the engine connection.
     ///
     /// # Errors
-    /// The request is none of that procedure.
+    /// The request is not valid for the RPC.
     pub async fn play(&self, procedure: &str, request: &Json) -> Result<Option<Result<Json, Json>>, String> {
         let bytes = messages::request_from_json(procedure, request)?;
         macro_rules! ask {

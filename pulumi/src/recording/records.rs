@@ -1,12 +1,12 @@
-//! The records that we keep among the outputs of a resource, such as `__meta`: JSON in a text. What they hold is read again
-//! when the recording is played, so what stands for a secret in them has the form that is read there.
+//! Redacts state metadata such as `__meta`, which is a JSON string. Replay parses the metadata again, so placeholders
+//! must have the format of the values that they replace.
 //!
-//! | member | what stands for it |
+//! | Field | Replacement |
 //! |---|---|
-//! | `private`, `private_state`: private data in base64 | the placeholder of the data, in base64 |
-//! | `types` | itself: types hold no values |
-//! | `numbers`: digits that no double holds | nothing where the number is a secret: its placeholder is a double |
-//! | other texts of a secret record | their placeholders |
+//! | `private`, `private_state`: base64 private data | the base64 of its placeholder |
+//! | `types` | unchanged, because types contain no values |
+//! | `numbers`: values beyond double precision | removed if secret, because the placeholder is a double |
+//! | other strings in a secret record | their placeholders |
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -18,13 +18,13 @@ use crate::property_value::wire::{SIGNATURE_KEY, is_secret_signature};
 /// Replaces the secrets in records.
 pub(super) struct Records<'a> {
     pub(super) placeholders: &'a Placeholders,
-    /// Whether they are of an answer of ours; see [`Placeholders::hide_part`].
+    /// Whether the records are in a response; see [`Placeholders::hide_part`].
     pub(super) is_answer: bool,
 }
 
 impl Records<'_> {
-    /// Replaces the secrets in a record, which is a secret as a whole or is not. Whether anything is left of it: where the
-    /// recording is played, an empty record is not written.
+    /// Redacts a record, which may be entirely secret. Returns whether anything remains, because replay does not write
+    /// empty records.
     pub(super) fn conceal(&self, record: &mut Json) -> bool {
         match record {
             Json::String(text) => self.clear(text),
@@ -58,7 +58,7 @@ impl Records<'_> {
         text != "{}"
     }
 
-    /// Replaces private data. It is known by itself too from then on, as a provider is given it.
+    /// Redacts private data and registers the decoded bytes, which the provider receives.
     fn private(&self, record: &mut Map<String, Json>) -> bool {
         let mut found = false;
         for (_, private) in record.iter_mut().filter(|(name, _)| is_private(name)) {
@@ -88,7 +88,7 @@ impl Records<'_> {
         }
     }
 
-    /// Replaces a record that is no text: every value in it.
+    /// Redacts every value of a record that is not a string.
     fn whole(&self, json: &mut Json) {
         match json {
             Json::Array(items) => items.iter_mut().for_each(|item| self.whole(item)),
@@ -101,7 +101,7 @@ impl Records<'_> {
         }
     }
 
-    /// Replaces a value that is a secret, or a part of one in an answer.
+    /// Redacts a secret value, or part of a secret in a response.
     pub(super) fn replace(&self, json: &mut Json) {
         match self.is_answer {
             true => self.placeholders.hide_part(json),
@@ -109,7 +109,7 @@ impl Records<'_> {
         }
     }
 
-    /// Replaces the texts in a part of a record, some of which have a form that is known already.
+    /// Redacts the strings in part of a record, preserving known formats.
     fn leaves(&self, json: &mut Json) {
         match json {
             Json::String(text) => {
@@ -127,7 +127,7 @@ impl Records<'_> {
     }
 }
 
-/// Whether a record keeps private data under that name: in our own form, or in that of the Go bridge.
+/// Whether the field holds private data, in either the native or the Go bridge format.
 fn is_private(name: &str) -> bool {
     matches!(name, "private" | "private_state")
 }
@@ -150,7 +150,7 @@ mod tests {
         is_left.then(|| serde_json::from_str(json["value"].as_str().unwrap()).unwrap())
     }
 
-    /// The first that a process sees of private data may be what the engine has kept of it.
+    /// A process can first encounter private data in stored state.
     #[test]
     fn private_data_is_private_data_when_it_is_played() {
         let placeholders = Placeholders::default();
@@ -161,7 +161,7 @@ mod tests {
             let expected = json!({"private": of_placeholder});
             assert_eq!(concealed(&placeholders, is_answer, &record), Some(expected));
         }
-        // The provider is told the same.
+        // The provider receives the same placeholder.
         assert_eq!(placeholders.bytes(private.as_bytes()), r#"{"digest":"denobridge-secret-1","pin":900000001}"#);
     }
 
@@ -176,7 +176,7 @@ mod tests {
         }
     }
 
-    /// Types are read, and digits are kept of numbers only that no double holds.
+    /// Types stay readable, and exact digits are stored only for numbers beyond double precision.
     #[test]
     fn what_is_known_of_values_is_so_of_their_placeholders() {
         let placeholders = Placeholders::default();
@@ -186,7 +186,7 @@ mod tests {
         assert_eq!(concealed(&placeholders, false, &record), Some(json!({"types": types})));
         assert_eq!(concealed(&placeholders, true, &record), Some(json!({"types": types})));
         assert_eq!(concealed(&placeholders, false, &json!({"numbers": {"/pin": exact}})), None);
-        // The double beside the record and the exact number at the provider are the same.
+        // The double in the outputs equals the exact number that the provider receives.
         let mut numbers: Json = serde_json::from_str(&format!("[0.1, {exact}]")).unwrap();
         placeholders.replace(&mut numbers);
         assert_eq!(numbers, json!([900_000_001, 900_000_001]));

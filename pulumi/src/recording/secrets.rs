@@ -1,5 +1,5 @@
-//! What in a message of the engine is a secret: what it has wrapped as one, and what the package's schema calls one, which
-//! the engine may have in clear.
+//! Finds secrets in engine messages: wrapped values, and properties that the package schema marks as secret, which the
+//! engine can send in plaintext.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use super::records::Records;
 use crate::package::LoadedPackage;
 use crate::property_value::wire::{SIGNATURE_KEY, is_secret_signature, is_unknown};
 
-/// What a diff says of each property, by their names.
+/// The response field that maps property paths to kinds of change.
 const DETAILED_DIFF: &str = "detailedDiff";
 
 /// Replaces the secrets of one call.
@@ -20,7 +20,7 @@ pub(super) struct Concealing<'a> {
     placeholders: &'a Placeholders,
     /// Properties that are secret wherever they are.
     names: BTreeSet<String>,
-    /// Whether this is an answer of ours, in which whole properties are secret that have only some secret in them.
+    /// Whether this is a response, where one nested secret makes the whole property secret.
     is_answer: bool,
 }
 
@@ -44,13 +44,13 @@ impl<'a> Concealing<'a> {
         Self { placeholders, names, is_answer: false }
     }
 
-    /// The same for the answer, once the request is recorded.
+    /// Switches to redacting the response, after the request is recorded.
     pub(super) fn of_answer(self) -> Self {
         Self { is_answer: true, ..self }
     }
 
-    /// Replaces the secrets in a request, a response or an error. Its own fields are no properties, whatever they are called,
-    /// and what a diff says of a property is no value of it.
+    /// Redacts a request, response or error. Message fields and diff entries are not property values, even if the names
+    /// match.
     pub(super) fn message(&self, json: &mut Json) {
         match json {
             Json::Object(fields) => {
@@ -72,7 +72,7 @@ impl<'a> Concealing<'a> {
             Json::Object(members) => {
                 let records = self.records();
                 members.retain(|name, member| {
-                    // Settings also come by names with the package before them.
+                    // Configuration keys can have a package prefix.
                     match name.rsplit(':').next() {
                         Some(name) if self.names.contains(name) => self.secret(member),
                         _ if name.starts_with("__") => return records.conceal(member),
@@ -94,7 +94,7 @@ impl<'a> Concealing<'a> {
             Json::String(text) if is_unknown(text) => {}
             Json::Array(items) => items.iter_mut().for_each(|item| self.secret(item)),
             Json::Object(members) if members.contains_key(SIGNATURE_KEY) => {
-                // Of an asset, its text; its hash would tell which text it was.
+                // Also redact an asset's hash, which could identify its content.
                 for name in ["value", "text", "hash", "assets"] {
                     if let Some(member) = members.get_mut(name) {
                         self.secret(member);
@@ -107,13 +107,13 @@ impl<'a> Concealing<'a> {
     }
 }
 
-/// The names of a package's properties that its schema says are secret.
+/// The properties that a package schema marks as secret.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct SecretNames {
     configuration: BTreeSet<String>,
-    /// Of resources and functions that have any.
+    /// Secret properties of resources and functions.
     by_token: BTreeMap<String, BTreeSet<String>>,
-    /// Of the types that properties have, whoever uses them.
+    /// Secret properties of all nested types.
     of_types: BTreeSet<String>,
 }
 
@@ -134,7 +134,7 @@ impl SecretNames {
     }
 }
 
-/// Adds the names of properties that are secret in what is described here.
+/// Collects the names of secret properties in part of a schema.
 fn collect(described: &Json, names: &mut BTreeSet<String>) {
     let lists = [
         &described["properties"],
@@ -216,7 +216,7 @@ mod tests {
         assert_eq!(SecretNames::of(&schema), expected);
     }
 
-    /// A diff of a secret is none, and a message is about a resource, whatever the resource's properties are called.
+    /// Diff entries and message fields are not redacted, even if a secret property has the same name.
     #[test]
     fn fields_of_a_message_are_no_properties() {
         let placeholders = Placeholders::default();
@@ -229,7 +229,7 @@ mod tests {
         assert_eq!(answer, json!({"name": "visible", "detailedDiff": diff, "properties": properties}));
     }
 
-    /// An answer has whole properties that are secret because something in them is.
+    /// In a response, one nested secret makes the whole property secret.
     #[test]
     fn what_was_recorded_in_clear_does_not_tell_the_secret_beside_it() {
         let placeholders = Placeholders::default();

@@ -1,4 +1,4 @@
-//! Requests about functions.
+//! Handles function requests.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::Shared;
 use crate::errors::Failure;
-use crate::lifecycle::{Answer, Operation};
+use crate::lifecycle::{Answer, EngineRequest};
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{InvokeRequest, InvokeResponse};
 
@@ -18,7 +18,7 @@ pub(super) async fn invoke(
 ) -> Result<InvokeResponse, Failure> {
     let package = request.tok.split(':').next().unwrap_or_default();
     let package = shared.packages.named(&shared.general_call(token.clone()), Some(package)).await?;
-    let operation = Operation::on_function(package, request.tok, shared.surroundings(token, 0.0))?;
+    let operation = EngineRequest::on_function(package, request.tok, shared.surroundings(token, 0.0))?;
     let operation = operation.preview(request.preview);
     // A provider's functions work without its settings.
     if operation.kind() != Some(ComponentKind::Function) {

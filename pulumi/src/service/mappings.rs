@@ -1,4 +1,4 @@
-//! What `pulumi convert` asks: which Terraform provider a package stands for, and how its names are translated.
+//! Handles the mapping requests of `pulumi convert`: a package's Terraform provider and its name translations.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::errors::Failure;
 use crate::package::LoadedPackage;
 use crate::proto::pulumirpc::{GetMappingRequest, GetMappingResponse, GetMappingsRequest, GetMappingsResponse};
 
-/// The converters that translate from Terraform, by the names under which they ask.
+/// The mapping keys that Terraform converters use.
 const KEYS: [&str; 2] = ["terraform", "tf"];
 
 pub(super) fn list(shared: &Shared, request: &GetMappingsRequest) -> Result<GetMappingsResponse, Failure> {
@@ -28,14 +28,14 @@ pub(super) fn get(shared: &Shared, request: &GetMappingRequest) -> Result<GetMap
     if !request.provider.is_empty() && request.provider != provider {
         let wanted = &request.provider;
         return Err(Failure::InvalidRequest(format!(
-            "this package stands for the provider {provider:?}, not {wanted:?}"
+            "no mapping for provider {wanted:?}: this package bridges {provider:?}"
         )));
     }
     let mapping = mapping_with_functions(&package.schema, &package.served.package.names, &package.served.version);
     Ok(GetMappingResponse { provider, data: mapping.to_string().into_bytes() })
 }
 
-/// The package, if the plugin was told to be a foreign provider. Nothing is converted to scripts.
+/// Returns the package if it is bridged. Script packages are not conversion targets.
 fn foreign(shared: &Shared, procedure: &'static str) -> Result<Arc<LoadedPackage>, Failure> {
     match shared.packages.parameterized() {
         Some(package) if package.served.conventions == Conventions::GoBridge => Ok(package),

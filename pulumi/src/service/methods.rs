@@ -1,5 +1,4 @@
-//! Methods of providers: foreign ones have `terraformConfig`, which gives a program their configuration in Terraform's names,
-//! to be handed on to a Terraform module.
+//! The `terraformConfig` method of bridged providers, which returns the configuration for use in a Terraform module.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -29,20 +28,20 @@ pub(super) async fn call(
     Ok(CallResponse { r#return: Some(wire::encode(&result)), ..CallResponse::default() })
 }
 
-/// All settings by their Terraform names. Each is a secret: which of them the user holds for one is not told here.
+/// Returns all settings by Terraform name. All are secret, because the user's secret marks are not available here.
 fn terraform_config(package: &LoadedPackage) -> Result<PropertyMap, Failure> {
     let name = &package.served.name;
     if package.settings_unknown.load(Ordering::Relaxed) {
         return Err(Failure::InvalidRequest(format!(
-            "terraformConfig of the provider {name} needs all its settings, and some are known only after `pulumi up`"
+            "cannot call terraformConfig on provider {name}: some configuration values are unknown until `pulumi up`"
         )));
     }
     let Some(config) = package.last_configuration.get() else {
-        return Err(Failure::InvalidRequest(format!("the provider {name} has not been configured yet")));
+        return Err(Failure::InvalidRequest(format!("provider {name} is not configured")));
     };
     let config = config
         .decode(&package.schema.provider.implied_type())
-        .map_err(|error| Failure::Bridge(format!("the configuration of {name} cannot be read: {error}")))?;
+        .map_err(|error| Failure::Bridge(format!("failed to decode the configuration of provider {name}: {error}")))?;
     let settings = match outputs::as_it_is(&config) {
         PropertyValue::Object(settings) => settings,
         _ => PropertyMap::new(),

@@ -1,7 +1,7 @@
-//! The gRPC service that the engine calls: unpacks requests, runs them as tasks of their own, packs answers.
+//! The gRPC service: decodes engine requests, runs them and encodes the responses.
 //!
-//! A request runs as its own task, so that a panic in it becomes an error of that request alone, and so that an engine
-//! which hangs up cancels the work instead of cutting it off between two steps.
+//! Each request runs in its own task. A panic therefore fails only that request, and a disconnect cancels the work
+//! cooperatively instead of dropping it between two steps.
 
 mod functions;
 mod mappings;
@@ -39,20 +39,20 @@ use crate::server::Options;
 
 use packages::Packages;
 
-/// How long an answer to Cancel waits for log lines to be sent; the engine gives Cancel five seconds.
+/// How long Cancel waits for logs to flush. The engine allows five seconds for Cancel.
 const FLUSH_LIMIT: Duration = Duration::from_secs(1);
 
-/// What all requests for a provider instance share.
+/// State shared by all requests to one provider instance.
 pub(crate) struct Shared {
     options: Options,
     packages: Packages,
     engine: EngineLog,
     leases: Leases,
     deployment: Arc<Deployment>,
-    /// Cancels everything that runs. Replaced by Cancel, which may come before anything else.
+    /// Cancels all running requests. Cancel replaces the token, because it can arrive before any other request.
     running: Mutex<CancellationToken>,
     tasks: TaskTracker,
-    /// Whether the provider has its settings.
+    /// Whether the provider is configured.
     is_configured: AtomicBool,
 }
 
@@ -65,8 +65,8 @@ impl Shared {
         Self { options, packages, engine, leases, deployment: Arc::default(), running, tasks, is_configured }
     }
 
-    /// Tells everything that runs to stop, and the providers too. Closes what was opened once nothing runs that may still
-    /// need it; what takes longer than the engine waits for is closed in the end, by [`Shared::shut_down`] or [`Shared::end`].
+    /// Cancels requests and stops providers. Closes ephemeral resources once no request can need them. If that outlasts
+    /// the engine's timeout, [`Shared::shut_down`] or [`Shared::end`] closes them.
     pub(crate) async fn cancel(&self) {
         self.stop().await;
         let limit = self.options.shutdown_limit.saturating_sub(FLUSH_LIMIT);
@@ -75,8 +75,8 @@ impl Shared {
         }
     }
 
-    /// Stops everything and closes what was opened, at once: nobody is left who could be told how a call ends, and what
-    /// does not heed being stopped ends with the process.
+    /// Cancels requests and closes ephemeral resources immediately, because the engine is gone. Calls that ignore
+    /// cancellation end with the process.
     pub(crate) async fn abandon(&self) {
         self.stop().await;
         self.close_leases().await;
@@ -85,14 +85,14 @@ impl Shared {
     async fn stop(&self) {
         self.cancel_calls();
         for package in self.packages.loaded() {
-            // A provider that cannot be stopped is none of the engine's business.
+            // The engine cannot act on a failure to stop.
             let _ = package.served.provider.stop_provider(&Call::new(), StopProviderRequest {}).await;
         }
     }
 
-    /// Whether all that runs comes to its end in time.
+    /// Returns whether all requests finish within the timeout.
     async fn nothing_runs_within(&self, limit: Duration) -> bool {
-        // Closed says no more than that its end may be waited for.
+        // Closing the tracker only enables waiting; new tasks can still start.
         self.tasks.close();
         tokio::time::timeout(limit, self.tasks.wait()).await.is_ok()
     }
@@ -107,48 +107,49 @@ impl Shared {
         let limit = self.options.shutdown_limit.saturating_sub(FLUSH_LIMIT);
         for name in self.leases.close(limit).await {
             let limit = in_seconds(limit);
-            let line = format!("{name}: what it opened was not closed within {limit}, and is left open");
+            let line = format!("{name}: timed out after {limit} while closing the ephemeral resource; it remains open");
             self.engine.line(LogSeverity::Warning, "", line);
         }
     }
 
-    /// Cancels, and waits for what runs to say what became of it.
+    /// Cancels running calls and waits for their results.
     pub(crate) async fn shut_down(&self) {
         let ended = async {
             self.stop().await;
-            // Half of the time is for what runs; the other half must do to close what would else stay open.
+            // Reserve half of the time for closing ephemeral resources.
             self.nothing_runs_within(self.options.shutdown_limit / 2).await;
             self.close_leases().await;
             self.wind_up().await;
         };
-        // Whoever does not end in time ends with the process.
+        // Calls that time out end with the process.
         let _ = tokio::time::timeout(self.options.shutdown_limit, ended).await;
     }
 
-    /// The engine is done with this instance, but not with the process: the provider may be shared with others, so it is
-    /// not told to stop.
+    /// Ends this instance while the process continues. The provider is not stopped, because other instances may share
+    /// it.
     pub(crate) async fn end(&self) {
         self.cancel_calls();
         self.wind_up().await;
     }
 
-    /// Waits for what runs, and closes what was opened.
+    /// Waits for running requests and closes ephemeral resources.
     async fn wind_up(&self) {
         self.tasks.close();
         self.tasks.wait().await;
-        // Also what was still being opened.
+        // Include resources that were still opening.
         self.close_leases().await;
         self.engine.flush(FLUSH_LIMIT).await;
     }
 
-    /// The engine always configures a provider before it asks for anything else. But its connection to a plugin that was
-    /// started by hand may be made anew after a long silence, and then belongs to no instance any more.
+    /// The engine always configures a provider first. However, it can reconnect to a manually started plugin after a
+    /// long idle period, and the new connection has an unconfigured instance.
     fn require_configured(&self) -> Result<(), Failure> {
         let attached = self.options.engine_address.is_none();
         if attached && !self.is_configured.load(Ordering::Relaxed) {
             return Err(Failure::InvalidRequest(format!(
-                "the connection to the plugin {} was made anew, after half an hour without a request or because it broke, \
-                 and the plugin cannot tell which settings it is for; run the command again",
+                "plugin {} lost its provider configuration because the engine reconnected after a connection failure \
+                 or 30 minutes of inactivity\n\
+                 hint: run the command again",
                 self.options.plugin_name
             )));
         }
@@ -160,7 +161,7 @@ impl Shared {
     }
 
     fn surroundings(&self, cancellation: CancellationToken, timeout: f64) -> Surroundings {
-        // The engine's 0 is no limit; so is what is no duration at all.
+        // Zero and invalid durations mean no timeout.
         let timeout = Some(timeout).filter(|seconds| *seconds > 0.0);
         let timeout = timeout.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
         Surroundings {
@@ -173,12 +174,12 @@ impl Shared {
     }
 }
 
-/// The service. What it serves is with each request: the connection knows its instance.
+/// The stateless gRPC service. Each request carries its connection's instance.
 #[derive(Clone)]
 pub(crate) struct Service;
 
 impl Service {
-    /// Runs a request as a task of its own.
+    /// Runs a request in its own task.
     async fn run<Q, T, F>(
         &self,
         procedure: &'static str,
@@ -195,13 +196,13 @@ impl Service {
         let recorded = recorder
             .map(|recorder| RecordedCall::begin(recorder, procedure, &shared.packages.loaded(), request.get_ref()));
         let token = shared.child_token();
-        // Dropped without being disarmed when the engine hangs up.
+        // Cancels the request if the engine disconnects.
         let hung_up = token.clone().drop_guard();
         let answer = shared.tasks.spawn(work(Arc::clone(&shared), token, request.into_inner())).await;
         hung_up.disarm();
         let answer: Result<T, Status> = match answer {
             Ok(answer) => answer.map_err(Status::from),
-            // What the panic said may hold anything; it is in the plugin's own log.
+            // The panic message may contain secrets, so it only appears in the plugin's own log.
             Err(_) => Err(Failure::Bridge(format!("{procedure} panicked")).into()),
         };
         if let Some(recorded) = recorded {
@@ -214,10 +215,10 @@ impl Service {
 /// The instance that a request is for.
 fn instance<Q>(request: &Request<Q>) -> Result<Arc<Shared>, Status> {
     let instance = request.extensions().get::<Instance>().map(|instance| Arc::clone(&instance.0));
-    instance.ok_or_else(|| Failure::Bridge("a request came over no connection".to_owned()).into())
+    instance.ok_or_else(|| Failure::Bridge("the request is not associated with a connection".to_owned()).into())
 }
 
-/// An answer that needs no task of its own, recorded if anything is.
+/// Returns an immediate response, and records it if recording is enabled.
 fn noted<T: prost::Message>(
     procedure: &'static str,
     request: &Request<impl prost::Message>,
@@ -256,7 +257,7 @@ impl ResourceProvider for Service {
 
     async fn get_plugin_info(&self, request: Request<()>) -> Result<Response<PluginInfo>, Status> {
         let instance = instance(&request)?;
-        // Once it has become another package, a plugin has that package's version, as the Go bridge has it.
+        // Like the Go bridge, a parameterized plugin reports the package's version.
         let package = instance.packages.parameterized();
         let version =
             package.map_or_else(|| instance.options.plugin_version.clone(), |package| package.served.version.clone());
@@ -332,7 +333,7 @@ impl ResourceProvider for Service {
         self.run("Invoke", request, functions::invoke).await
     }
 
-    /// May come twice, before anything else, and while requests run.
+    /// Can arrive twice, before any other request, or concurrently with requests.
     async fn cancel(&self, request: Request<()>) -> Result<Response<()>, Status> {
         let shared = instance(&request)?;
         shared.cancel().await;
@@ -368,7 +369,7 @@ impl ResourceProvider for Service {
 }
 
 impl Shared {
-    /// A call about no resource in particular.
+    /// A call context that is not tied to a resource.
     fn general_call(&self, cancellation: CancellationToken) -> Call {
         let log = self.engine.about("");
         Call::new().with_cancellation(cancellation).with_progress(Arc::clone(&log) as _).with_log(log)

@@ -1,6 +1,6 @@
-//! The packages that are served to one provider instance, by name.
+//! The packages of one provider instance, by name.
 //!
-//! There is one, or one more that was asked for by a parameter.
+//! These are the base package and any loaded by Parameterize.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,7 +14,7 @@ use crate::package::{LoadedPackage, PackageSource, Parameter};
 pub(crate) struct Packages {
     source: Arc<dyn PackageSource>,
     parameterized: Mutex<Parameterized>,
-    /// The plugin's own package, which is there without being asked for.
+    /// The base package, which needs no parameter.
     own: OnceCell<Arc<LoadedPackage>>,
 }
 
@@ -29,9 +29,9 @@ impl Packages {
         Self { source, parameterized: Mutex::default(), own: OnceCell::new() }
     }
 
-    /// Serves the package that a parameter asks for, from now on.
+    /// Loads and registers the package for a parameter.
     pub(crate) async fn parameterize(&self, call: &Call, parameter: Parameter) -> Result<Arc<LoadedPackage>, Failure> {
-        // Asked for the same again: the same provider goes on, with what it has already started.
+        // A repeated parameter reuses the provider and its running processes.
         let known = {
             let parameterized = self.lock();
             let mut known = parameterized.by_name.values();
@@ -48,7 +48,7 @@ impl Packages {
         Ok(package)
     }
 
-    /// The package of that name; without a name, the plugin's own.
+    /// Returns the named package, or the base package if no name is given.
     pub(crate) async fn named(&self, call: &Call, name: Option<&str>) -> Result<Arc<LoadedPackage>, Failure> {
         if let Some(name) = name
             && let Some((_, package)) = self.lock().by_name.get(name)
@@ -58,21 +58,21 @@ impl Packages {
         let own = self.own(call).await?;
         match name {
             Some(name) if name != own.served.name => Err(Failure::InvalidRequest(format!(
-                "this plugin process does not serve the package {name}; it serves {}",
+                "package {name} is not loaded in this plugin process (available: {})",
                 self.names(&own.served.name)
             ))),
             _ => Ok(own),
         }
     }
 
-    /// The package that was asked for last, with a parameter.
+    /// The most recently parameterized package.
     pub(crate) fn parameterized(&self) -> Option<Arc<LoadedPackage>> {
         let parameterized = self.lock();
         let latest = parameterized.latest.as_ref().and_then(|name| parameterized.by_name.get(name));
         latest.map(|(_, package)| Arc::clone(package))
     }
 
-    /// The package that was asked for last; without any, the plugin's own.
+    /// The most recently parameterized package, or the base package.
     pub(crate) async fn latest(&self, call: &Call) -> Result<Arc<LoadedPackage>, Failure> {
         match self.parameterized() {
             Some(package) => Ok(package),
@@ -80,7 +80,7 @@ impl Packages {
         }
     }
 
-    /// All packages that are there by now.
+    /// All loaded packages.
     pub(crate) fn loaded(&self) -> Vec<Arc<LoadedPackage>> {
         let parameterized = self.lock();
         let packages = parameterized.by_name.values().map(|(_, package)| package);

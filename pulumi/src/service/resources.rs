@@ -1,4 +1,4 @@
-//! Requests about resources.
+//! Handles resource requests.
 
 use std::sync::Arc;
 
@@ -83,7 +83,7 @@ pub(super) async fn read(
     let operation = shared.operation(PulumiMethod::Read, token, &request, request.timeout).await?;
     let (properties, inputs) = (wire::decode(request.properties)?, wire::decode(request.inputs)?);
     Ok(match operation.read(&request.id, &properties, &inputs).await? {
-        // Neither id nor properties: that is how the engine is told that there is nothing.
+        // An empty response means that the resource does not exist.
         None => ReadResponse::default(),
         Some(found) => ReadResponse {
             id: found.applied.id,

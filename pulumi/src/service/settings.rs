@@ -1,4 +1,4 @@
-//! Requests about the provider's own configuration.
+//! Handles provider configuration requests.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -36,7 +36,7 @@ pub(super) async fn configure(
     let operation = shared.operation(PulumiMethod::Configure, token, &request, 0.0).await?;
     operation.configure(wire::decode(request.args)?).await?;
     shared.is_configured.store(true, Ordering::Relaxed);
-    // What the handshake has said already, for an engine that has not made one.
+    // Repeat the capabilities for engines that do not call Handshake.
     Ok(ConfigureResponse {
         accept_secrets: true,
         supports_preview: true,

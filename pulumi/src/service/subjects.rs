@@ -1,11 +1,11 @@
-//! Whom a request is about. All requests about resources and providers say it in the same three fields.
+//! Identifies the target of a request. All resource and provider requests use the same three fields.
 
 use denobridge_core::call::PulumiMethod;
 use tokio_util::sync::CancellationToken;
 
 use super::Shared;
 use crate::errors::Failure;
-use crate::lifecycle::{Operation, Subject};
+use crate::lifecycle::{EngineRequest, Subject};
 use crate::proto::pulumirpc::*;
 
 /// A request about a resource or a provider.
@@ -35,26 +35,26 @@ impl About for ConfigureRequest {
 }
 
 impl Shared {
-    /// The operation that a request asks for. `timeout` is the user's limit in seconds; 0 means none.
+    /// Builds the request context. `timeout` is in seconds, and 0 means no timeout.
     pub(super) async fn operation(
         &self,
         method: PulumiMethod,
         token: CancellationToken,
         request: &impl About,
         timeout: f64,
-    ) -> Result<Operation, Failure> {
+    ) -> Result<EngineRequest, Failure> {
         let subject = request.subject();
         let call = self.general_call(token.clone());
-        // An older engine does not say in Configure which provider it means.
+        // Older engines do not identify the provider in Configure.
         let package = match subject.package() {
             "" => self.packages.latest(&call).await?,
             name => self.packages.named(&call, Some(name)).await?,
         };
         let surroundings = self.surroundings(token, timeout);
         if subject.is_provider() {
-            return Ok(Operation::on_provider(method, package, subject, surroundings));
+            return Ok(EngineRequest::on_provider(method, package, subject, surroundings));
         }
         self.require_configured()?;
-        Operation::on_resource(method, package, subject, surroundings)
+        EngineRequest::on_resource(method, package, subject, surroundings)
     }
 }

@@ -1,13 +1,12 @@
-//! How resources are kept in Pulumi's state: the outputs that programs see, and records beside them of what outputs
-//! cannot carry. There are two forms, one for each of the [`Conventions`]:
+//! Stores resources in Pulumi state as outputs, plus metadata records for the details that outputs cannot represent.
+//! Each of the [`Conventions`] has a format:
 //!
-//! | form | who is kept in it | records |
+//! | Format | Used by | Records |
 //! |---|---|---|
-//! | [`own`] | scripted resources, and those of providers written with the framework | `__meta`, `__sensitive_meta` |
-//! | [`go_bridge`] | resources of foreign providers; the Go bridge reads and writes it too | `__meta`, `__pulumi_raw_state_delta` |
+//! | [`own`] | scripts and framework providers | `__meta`, `__sensitive_meta` |
+//! | [`go_bridge`] | bridged providers, under denobridge or the Go bridge | `__meta`, `__pulumi_raw_state_delta` |
 //!
-//! Either form is read back as the JSON that Terraform would have in its state file, since that is what a provider has to
-//! be given: only the provider knows what a state of an older schema means.
+//! Both are read back as Terraform state JSON, because only the provider can interpret state from an older schema.
 
 pub mod go_bridge;
 mod names;
@@ -26,79 +25,80 @@ use crate::Conventions;
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::{TranslateError, outputs};
 
-/// The output that holds a record of schema version, private data and more, as JSON text. Each form has its own members.
-/// Names that start with two underscores are not shown by the engine.
+/// The output that holds the schema version, private data and format-specific fields as a JSON string. The engine hides
+/// names with two leading underscores.
 pub const META: &str = "__meta";
 
-/// What is kept with the state of a resource.
+/// Metadata stored with a resource's state.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Kept {
     /// Version of the schema that the state was written with.
     pub schema_version: i64,
     /// The provider's private data.
     pub private: Bytes,
-    /// The private data may tell a secret that the state itself does not hold.
+    /// The private data may reveal a secret that is not in the state itself.
     pub private_is_secret: bool,
-    /// What tells the object from all others, if the resource has an identity. There are no secrets in one.
+    /// The resource identity, if any. Identities never contain secrets.
     pub identity: Option<KeptIdentity>,
 }
 
-/// An identity as it is kept.
+/// A stored resource identity.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct KeptIdentity {
-    /// Version of the identity's schema that it was written with.
+    /// The identity schema version at the time of writing.
     pub schema_version: i64,
-    /// The identity by Terraform's names.
+    /// The identity, keyed by Terraform names.
     pub raw: Json,
 }
 
-/// Why stored outputs cannot be read.
+/// An error reading stored outputs.
 #[derive(Clone, Debug, Error, PartialEq)]
 pub enum StateError {
-    /// The record is not what we write.
-    #[error("the output `{META}` in the stored state cannot be read: {0}; was the state edited by hand?")]
+    /// The metadata record is malformed.
+    #[error("invalid `{META}` output in the stored state: {0}\nhint: check the state for manual edits")]
     Meta(&'static str),
-    /// The record is of a later version of this program.
+    /// A newer version of denobridge wrote the record.
     #[error(
-        "the stored state was written by a newer version of the plugin (form {found}, this one knows up to {known}); use \
-         that version or a newer one"
+        "the stored state was written by a newer version of the plugin (format {found}; this version supports up to \
+         {known})\n\
+         hint: upgrade the plugin to the version that wrote the state, or later"
     )]
     NewerForm {
-        /// The version of the form.
+        /// The stored format version.
         found: u64,
-        /// The newest one that we know.
+        /// The latest supported format version.
         known: u64,
     },
-    /// The recipe for the raw state does not fit the outputs that it is for.
+    /// The raw state delta does not match the outputs.
     #[error(transparent)]
     Delta(#[from] go_bridge::DeltaError),
-    /// An output does not fit the schema.
-    #[error("the output `{}` in the stored state does not fit the resource's schema: {}", .0.path(), .0.problem)]
+    /// An output does not match the schema.
+    #[error("output `{}` in the stored state does not match the resource schema: {}", .0.path(), .0.problem)]
     Output(TranslateError),
-    /// What was stored is no state of the current schema, or none that JSON could say.
-    #[error("the stored state does not fit the resource's schema: {0}")]
+    /// The state does not match the current schema or cannot be represented in JSON.
+    #[error("the stored state does not match the resource schema: {0}")]
     Raw(#[from] json::JsonError),
 }
 
-/// Stored outputs, read.
+/// A decoded stored state.
 #[derive(Clone, Debug)]
 pub struct Stored {
-    /// The state as JSON by Terraform's names, as the schema had it that it was written with.
+    /// The Terraform state JSON, in the schema version that wrote it.
     pub raw: Bytes,
-    /// The state as far as outputs alone tell it and the current schema can read it. It knows what is secret.
+    /// A best-effort conversion of the outputs using the current schema, including secret marks.
     pub value: Value,
-    /// What is kept with it.
+    /// The stored metadata.
     pub kept: Kept,
     /// Outputs that the current schema cannot read, which only matter if the schema has not changed since.
     pub problems: Vec<TranslateError>,
 }
 
-/// A state, written.
+/// An encoded state.
 #[derive(Clone, Debug)]
 pub struct Written {
     /// Outputs and records.
     pub outputs: PropertyMap,
-    /// Outputs that had to be left out, since they are nested more than [`wire::MAX_NESTING`] levels deep.
+    /// Outputs omitted because they exceed [`wire::MAX_NESTING`] levels.
     pub left_out: Vec<String>,
 }
 
@@ -122,10 +122,9 @@ pub fn write(conventions: Conventions, value: &Value, names: &ObjectNames, kept:
     Written { outputs, left_out }
 }
 
-/// Keeps the order that sets have in `stored`, where `outputs` are of the same resource and have the same elements: a
-/// refresh that finds nothing new must not look like a change.
+/// Preserves the stored order of sets whose elements are unchanged, so that a refresh shows no spurious diff.
 pub fn keep_order(conventions: Conventions, outputs: &mut PropertyMap, stored: &PropertyMap, names: &ObjectNames) {
-    // Ours are always in one order, and the records of our form count on it.
+    // The native format always uses canonical order, and its records depend on that.
     if conventions == Conventions::GoBridge {
         go_bridge::order::keep(outputs, stored, names);
     }
@@ -142,20 +141,19 @@ pub fn read(conventions: Conventions, properties: &PropertyMap, names: &ObjectNa
     }
 }
 
-/// Whether these are outputs as [`write`] makes them, rather than what a program knows of a resource. A state of the Go
-/// bridge may have no record.
+/// Whether [`write()`] produced these outputs, as opposed to a program. Go bridge state may have no record to detect.
 #[must_use]
 pub fn is_ours(properties: &PropertyMap) -> bool {
     [META, go_bridge::DELTA].iter().any(|record| properties.contains_key(*record))
 }
 
-/// The JSON object that a record holds as text; `None`: there is no such record.
+/// Parses a record's JSON string. Returns `None` if the record is absent.
 fn record(properties: &PropertyMap, name: &str) -> Result<Option<Map<String, Json>>, StateError> {
     match properties.get(name).map(PropertyValue::plain) {
         None | Some(PropertyValue::Null) => Ok(None),
         Some(PropertyValue::String(text)) => {
-            serde_json::from_str(text).map(Some).map_err(|_| StateError::Meta("it is not a JSON object"))
+            serde_json::from_str(text).map(Some).map_err(|_| StateError::Meta("expected a JSON object"))
         }
-        Some(_) => Err(StateError::Meta("it is not text")),
+        Some(_) => Err(StateError::Meta("expected a string")),
     }
 }

@@ -1,7 +1,7 @@
-//! Names of properties without a table.
+//! Infers Terraform names without a name table.
 
-/// The Terraform name that a property most likely has: `fooBar` → `foo_bar`. The Go bridge keeps the names of those
-/// properties only for which this is wrong, so it must not change.
+/// Infers a Terraform name: `fooBar` → `foo_bar`. The rule must not change, because the Go bridge only stores the names
+/// that deviate from it.
 pub(super) fn nearest_terraform_name(pulumi: &str) -> String {
     let mut name = String::with_capacity(pulumi.len() + 4);
     for (index, character) in pulumi.char_indices() {

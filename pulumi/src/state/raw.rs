@@ -1,4 +1,4 @@
-//! States as the JSON that Terraform has in its state file: Terraform's names, every attribute there.
+//! Builds Terraform state JSON, with Terraform names and all attributes present.
 
 use denobridge_core::cty::{Value, json};
 use denobridge_sdk_gen::{ObjectNames, Shape};
@@ -8,7 +8,7 @@ use super::names::nearest_terraform_name;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::{TranslateError, inputs};
 
-/// The JSON of a state of the current schema.
+/// Encodes a state that matches the current schema.
 pub(super) fn of_value(value: &Value, names: &ObjectNames) -> Result<Map<String, Json>, json::JsonError> {
     let attributes = names.fields().map(|field| {
         let json = match value.attribute(&field.terraform) {
@@ -20,8 +20,8 @@ pub(super) fn of_value(value: &Value, names: &ObjectNames) -> Result<Map<String,
     attributes.collect()
 }
 
-/// The JSON of a state that was read from outputs. A state of an older schema may hold what the current one does not
-/// know: that is passed on by its nearest Terraform name, for the provider to make sense of.
+/// Encodes a state read from outputs. Properties from an older schema are included under their inferred Terraform
+/// names, so that the provider can migrate them.
 pub(super) fn of_outputs(
     value: &Value,
     outputs: &PropertyMap,
@@ -69,7 +69,7 @@ fn add_removed_inside(raw: Option<&mut Json>, property: &PropertyValue, shape: &
     }
 }
 
-/// The JSON that looks most like a property.
+/// Converts a property to JSON without a schema.
 pub(super) fn natural(property: &PropertyValue) -> Json {
     match property.plain() {
         PropertyValue::Bool(value) => Json::Bool(*value),
@@ -83,12 +83,12 @@ pub(super) fn natural(property: &PropertyValue) -> Json {
     }
 }
 
-/// The number that the shortest decimal text of a double says, written without exponent.
+/// Converts a double using its shortest decimal representation, without an exponent.
 pub(super) fn number(double: f64) -> Json {
     inputs::exact(double).and_then(|number| serde_json::from_str(&number.to_string()).ok()).unwrap_or(Json::Null)
 }
 
-/// JSON as text.
+/// Serializes JSON.
 pub(super) fn text(raw: Map<String, Json>) -> bytes::Bytes {
     Json::Object(raw).to_string().into_bytes().into()
 }

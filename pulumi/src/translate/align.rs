@@ -1,8 +1,8 @@
-//! What Pulumi's values cannot carry, put back from a value that has it: collection types inside dynamic values, exact
-//! numbers, content of assets, marks.
+//! Restores the details that Pulumi values lose: collection types in dynamic values, exact numbers, asset contents and
+//! marks.
 //!
-//! A program's inputs are aligned with the prior state, so that what has not changed compares as unchanged: an array
-//! in a dynamic property reads as a tuple, but is a list again where the state has one.
+//! Inputs are aligned with the prior state so that unchanged values compare equal. For example, an array in a dynamic
+//! property converts to a tuple, but becomes a list if the state has a list.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,8 +10,8 @@ use std::sync::Arc;
 use denobridge_core::cty::{Type, Value, ValueKind};
 use denobridge_core::mask::carry_marks;
 
-/// `value` with the collection types, null types and exact numbers of `prior`, wherever that changes nothing but what a
-/// property value could not say. Marks of `value` stay.
+/// Copies collection types, null types and exact numbers from `prior` wherever the Pulumi representation stays the
+/// same. Preserves the marks of `value`.
 #[must_use]
 pub fn with_prior(value: &Value, prior: &Value) -> Value {
     let marks = value.marks();
@@ -20,7 +20,7 @@ pub fn with_prior(value: &Value, prior: &Value) -> Value {
         (ValueKind::Number(number), ValueKind::Number(exact)) if is_rounded(number, exact) => {
             Value::number(exact.clone())
         }
-        // A number beyond the doubles has come to Pulumi as text.
+        // A number outside the range of doubles was sent to Pulumi as a string.
         (ValueKind::String(text), ValueKind::Number(exact))
             if !exact.to_f64().is_finite() && **text == exact.to_string() =>
         {
@@ -41,7 +41,7 @@ pub fn with_prior(value: &Value, prior: &Value) -> Value {
     aligned.with_marks(marks)
 }
 
-/// Whether `number` is what the wire made of `exact`.
+/// Whether `number` is `exact` rounded to a double.
 fn is_rounded(number: &denobridge_core::cty::Number, exact: &denobridge_core::cty::Number) -> bool {
     number != exact && super::inputs::exact(exact.to_f64()).as_ref() == Some(number)
 }
@@ -67,7 +67,7 @@ fn align_named(entries: &Entries, priors: &Entries) -> Entries {
 
 type Entries = BTreeMap<Arc<str>, Value>;
 
-/// A tuple aligned element by element, and as the collection that the prior value is if it fits.
+/// Aligns a tuple's elements, then converts it to the prior collection type if possible.
 fn align_items(items: &[Value], prior: &Value) -> Value {
     if let ValueKind::Set(..) = prior.kind() {
         return retyped(&Value::tuple(items.iter().cloned()), &prior.ty())
@@ -89,8 +89,8 @@ fn align_entries(entries: &Entries, prior: &Value) -> Value {
     }
 }
 
-/// `value` as a value of exactly `ty`, where tuples and objects become the collections that `ty` says and untyped nulls
-/// get a type. Nothing else is converted: `None` where that does not suffice. Marks stay.
+/// Converts `value` to `ty` by turning tuples and objects into collections and typing nulls. Preserves marks. Returns
+/// `None` if any other conversion is needed.
 #[must_use]
 pub fn retyped(value: &Value, ty: &Type) -> Option<Value> {
     let retyped = match (value.kind(), ty) {
@@ -126,8 +126,7 @@ fn retype_each(items: &[Value], element: &Type) -> Option<Vec<Value>> {
     items.iter().map(|item| retyped(item, element)).collect()
 }
 
-/// `value` with the marks that `marked` has at the same places. Providers drop marks on the way through; what was a
-/// secret in the configuration is one in the state.
+/// Copies the marks of `marked` to `value`. Providers drop marks, but secret inputs must remain secret in the state.
 #[must_use]
 pub fn with_marks_of(value: &Value, marked: &Value) -> Value {
     carry_marks(marked, value.clone())

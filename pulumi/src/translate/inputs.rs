@@ -1,4 +1,4 @@
-//! From property values to Terraform's values.
+//! Converts Pulumi property values to Terraform values.
 
 use std::sync::Arc;
 
@@ -9,16 +9,16 @@ use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
 use super::{TranslateError, TranslateProblem};
 use crate::property_value::{Asset, AssetContent, Output, PropertyMap, PropertyValue, ResourceReferenceId};
 
-/// Whose values are read, which decides what is asked of them.
+/// The source of the values, which determines how strictly they are validated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
     /// A program's inputs: names must exist and be settable.
     Program,
-    /// Stored outputs: the id counts, and names that the schema does not have (any more) are passed over.
+    /// Stored outputs: the ID is included and unknown names are ignored.
     State,
 }
 
-/// The whole object of a schema's root block. Every part that cannot be translated is reported and null.
+/// Converts a root block. Each invalid part is reported and replaced with null.
 #[must_use]
 pub fn root(properties: &PropertyMap, names: &ObjectNames, origin: Origin) -> (Value, Vec<TranslateError>) {
     let mut errors = Vec::new();
@@ -55,7 +55,7 @@ pub fn unexpected_properties(properties: &PropertyMap, names: &ObjectNames) -> V
     properties.iter().filter_map(|(name, value)| unexpected(name, value, names)).collect()
 }
 
-/// The elements of a list, each by itself: unlike those of a list value, they need not be of one type.
+/// Converts array elements individually, so their types can differ.
 ///
 /// # Errors
 /// See [`TranslateProblem`].
@@ -66,7 +66,7 @@ pub fn elements(field: &Field, property: Option<&PropertyValue>, origin: Origin)
     let marks = if secret { Marks::SECRET } else { Marks::NONE };
     match property.map(PropertyValue::plain) {
         None | Some(PropertyValue::Null) => Ok(Vec::new()),
-        // How many there are is not known; that something is not known suffices.
+        // The length is unknown. One unknown element is enough to signal that.
         Some(PropertyValue::Unknown) => Ok(vec![Value::unknown(ty).with_marks(marks)]),
         Some(PropertyValue::Array(items)) => {
             let items = items.iter().enumerate().map(|(index, item)| {
@@ -79,7 +79,7 @@ pub fn elements(field: &Field, property: Option<&PropertyValue>, origin: Origin)
     }
 }
 
-/// What is wrong with setting this property at all. Names that start with two underscores are the engine's own.
+/// Returns an error if the program cannot set this property. Names with two leading underscores belong to the engine.
 fn unexpected(name: &str, value: &PropertyValue, names: &ObjectNames) -> Option<TranslateError> {
     if name.starts_with("__") || value.is_null() {
         return None;
@@ -111,7 +111,7 @@ pub fn field_value(field: &Field, property: Option<&PropertyValue>, origin: Orig
     shaped(property, &field.shape, &field.ty, origin)
 }
 
-/// What an attribute or block is when nothing is said about it.
+/// The value of an unset attribute or block.
 fn absent(field: &Field) -> Value {
     let Source::Block(nesting) = field.source else { return Value::null(field.ty.clone()) };
     match (nesting, &field.shape) {
@@ -128,7 +128,7 @@ fn empty(shape: &Shape, ty: &Type) -> Value {
         (_, Type::List(element)) => Value::list((**element).clone(), []),
         (_, Type::Set(element)) => Value::set((**element).clone(), []),
         (_, Type::Map(element)) => Value::map::<&str>((**element).clone(), []),
-        // Blocks with dynamic content have no collection type: Terraform makes tuples and objects of them.
+        // Blocks with dynamic content have no collection type. Terraform represents them as tuples and objects.
         (Shape::Map(_), _) => Value::object::<Arc<str>>([]),
         _ => Value::tuple([]),
     }
@@ -151,10 +151,10 @@ fn shaped(value: &PropertyValue, shape: &Shape, ty: &Type, origin: Origin) -> Re
         PropertyValue::Resource(reference) => match &reference.id {
             Some(ResourceReferenceId::Known(id)) => shaped(&PropertyValue::String(id.clone()), shape, ty, origin),
             Some(ResourceReferenceId::Unknown) => Ok(Value::unknown(ty.clone())),
-            None => unsupported("a component resource", ", since it has no id"),
+            None => unsupported("a component resource", " because it has no ID"),
         },
         PropertyValue::Archive(_) => unsupported("an archive", ""),
-        PropertyValue::Bytes(_) => unsupported("text that is not UTF-8", ""),
+        PropertyValue::Bytes(_) => unsupported("a non-UTF-8 string", ""),
         plain => match shape {
             Shape::String => string(plain),
             Shape::Number => number(plain),
@@ -176,18 +176,18 @@ fn kind<T>(expected: &'static str, value: &PropertyValue) -> Result<T, Translate
     Err(TranslateError::new(TranslateProblem::Kind { expected, found: value.kind_name() }))
 }
 
-/// The content of an asset. Where only the hash is known (the engine keeps the rest) the text is not known here;
-/// [`crate::assets`] has put the content of files in place before.
+/// Returns an asset's content, which is unknown if the engine sent only a hash. [`crate::assets`] has already loaded
+/// files.
 fn asset_text(asset: &Asset) -> Result<PropertyValue, TranslateError> {
     match &asset.content {
         Some(AssetContent::Text(text)) => Ok(PropertyValue::String(text.clone())),
         None => Ok(PropertyValue::Unknown),
-        Some(AssetContent::Path(_)) => unsupported("a file asset", " here, since its content was not read"),
-        Some(AssetContent::Uri(_)) => unsupported("an asset to download", "; download it in the program"),
+        Some(AssetContent::Path(_)) => unsupported("a file asset", " because its contents were not loaded"),
+        Some(AssetContent::Uri(_)) => unsupported("a remote asset", "; download the file in your program instead"),
     }
 }
 
-/// The number that the shortest decimal text of a double says.
+/// Converts a double using its shortest decimal representation.
 #[must_use]
 pub fn exact(double: f64) -> Option<Number> {
     // Display never writes an exponent, and writes the shortest digits that read back as the same double.
@@ -212,9 +212,9 @@ fn number(value: &PropertyValue) -> Result<Value, TranslateError> {
             Some(number) => Ok(Value::number(number)),
             None => Err(TranslateError::new(TranslateProblem::NotFinite)),
         },
-        // No text is no number: some languages have it where nothing is set.
+        // Some SDKs send an empty string for an unset number.
         PropertyValue::String(text) if text.is_empty() => Ok(Value::null(Type::Number)),
-        // Text is how a program passes a number that no double holds.
+        // Programs pass numbers beyond double precision as strings.
         PropertyValue::String(text) => match text.parse::<Number>() {
             Ok(number) => Ok(Value::number(number)),
             Err(_) => Err(TranslateError::new(TranslateProblem::NotANumber)),
@@ -268,7 +268,7 @@ fn array(
     collection(shape, ty, items.collect::<Result<_, _>>()?)
 }
 
-/// A list or set of these elements, or the tuple that stands for blocks with dynamic content.
+/// Builds a list or set, or a tuple for blocks with dynamic content.
 fn collection(shape: &Shape, ty: &Type, items: Vec<Value>) -> Result<Value, TranslateError> {
     let Some(element) = ty.element() else { return Ok(Value::tuple(items)) };
     let (element, items) = one_type(element, items)?;
@@ -278,7 +278,7 @@ fn collection(shape: &Shape, ty: &Type, items: Vec<Value>) -> Result<Value, Tran
     })
 }
 
-/// The elements of a collection brought to one type, where the schema leaves it open.
+/// Unifies the element types of a collection whose schema type is dynamic.
 fn one_type(element: &Type, items: Vec<Value>) -> Result<(Type, Vec<Value>), TranslateError> {
     if !element.has_dynamic() || items.is_empty() {
         return Ok((element.clone(), items));

@@ -1,18 +1,18 @@
-//! Between property values and Terraform's values, by the name tables of the package.
+//! Converts between Pulumi and Terraform values using the package's name tables.
 //!
-//! [`inputs`] goes from Pulumi to Terraform, [`outputs`] back, [`align`] restores what Pulumi's values cannot carry.
+//! [`inputs`] converts to Terraform, [`outputs`] converts to Pulumi, and [`align`] restores lost details.
 //!
 //! | Pulumi | Terraform |
 //! |---|---|
-//! | property names | attribute and block names, by the table; keys of maps and of dynamic values as they are |
-//! | null, or absent | null; for nested blocks the empty collection or object |
+//! | property names | attribute and block names; keys in maps and dynamic values are unchanged |
+//! | null or absent | null; an empty collection or object for nested blocks |
 //! | unknown | unknown |
 //! | secret | the mark [`Marks::SECRET`](denobridge_core::cty::Marks::SECRET), at any depth |
-//! | number (a double) | the number that its shortest decimal text says: 0.1 is a tenth |
+//! | number (a double) | its shortest decimal representation: 0.1 is exactly one tenth |
 //! | array, object in a dynamic value | tuple, object |
-//! | text or file asset | its content, as text |
-//! | archive, downloaded asset, component, text that is not UTF-8 | an error that names the property |
-//! | another resource | its id |
+//! | string or file asset | its content as a string |
+//! | archive, remote asset, component, non-UTF-8 string | an error that names the property |
+//! | resource reference | its ID |
 
 pub mod align;
 pub mod inputs;
@@ -27,58 +27,58 @@ use thiserror::Error;
 
 use crate::property_value::Trail;
 
-/// Why a property value cannot become a value of the schema.
+/// An error converting a property value to its schema type.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{problem}")]
 pub struct TranslateError {
     trail: Trail,
-    /// What is wrong; never quotes a value.
+    /// The cause. It never includes a value.
     pub problem: TranslateProblem,
 }
 
-/// What is wrong with a property value.
+/// The cause of a [`TranslateError`].
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum TranslateProblem {
-    /// The value is of another kind.
-    #[error("{expected} is required, but this is {found}")]
+    /// The value has the wrong type.
+    #[error("expected {expected}, found {found}")]
     Kind {
-        /// What the schema asks for.
+        /// The expected type.
         expected: &'static str,
-        /// What there is.
+        /// The actual type.
         found: &'static str,
     },
     /// A string is not a number.
-    #[error("a number is required, but the text is not one")]
+    #[error("expected a number, found a non-numeric string")]
     NotANumber,
-    /// A double that is no number.
-    #[error("the number is not finite")]
+    /// The number is NaN or infinite.
+    #[error("expected a finite number")]
     NotFinite,
-    /// A tuple of another length.
-    #[error("an array of {expected} elements is required, but this has {found}")]
+    /// A tuple has the wrong length.
+    #[error("expected an array of {expected} elements, found {found}")]
     Length {
-        /// How many the schema asks for.
+        /// The expected length.
         expected: usize,
-        /// How many there are.
+        /// The actual length.
         found: usize,
     },
     /// There is no such property.
-    #[error("there is no such property{}", suggestion(.name, .known))]
+    #[error("unknown property{}", suggestion(.name, .known))]
     UnknownProperty {
         /// The name.
         name: String,
-        /// Property names that exist, by Pulumi name.
+        /// The valid Pulumi property names.
         known: Vec<String>,
     },
-    /// The provider sets the property, programs do not.
-    #[error("the provider sets this property, so the program must not")]
+    /// The property is read-only.
+    #[error("cannot set a read-only property")]
     ReadOnly,
     /// Elements of a collection have no common type.
-    #[error("all elements must be of one type")]
+    #[error("all elements must have the same type")]
     MixedElements,
-    /// The text of a setting has not the form that settings of its type come in.
+    /// A configuration string is not a valid encoding of its type.
     #[error("{0}")]
     Setting(&'static str),
-    /// A kind of value that the provider cannot be given.
+    /// Providers do not support this kind of value.
     #[error("{0} cannot be passed to the provider{1}")]
     Unsupported(&'static str, &'static str),
 }
@@ -89,8 +89,8 @@ fn suggestion(name: &str, known: &[String]) -> String {
     }
     let all = known.join(", ");
     match similar(name, known.iter().map(String::as_str)) {
-        Some(similar) => format!("; did you mean `{similar}`? There are: {all}"),
-        None => format!("; there are: {all}"),
+        Some(similar) => format!("; did you mean `{similar}`? Valid properties: {all}"),
+        None => format!("; valid properties: {all}"),
     }
 }
 
@@ -99,7 +99,7 @@ impl TranslateError {
         Self { trail: Trail::default(), problem }
     }
 
-    /// A problem with a property of the root.
+    /// Creates an error for a top-level property.
     pub(crate) fn at_property(name: &str, problem: TranslateProblem) -> Self {
         Self::new(problem).inside_key(name)
     }
@@ -112,7 +112,7 @@ impl TranslateError {
         Self { trail: self.trail.inside_index(index), ..self }
     }
 
-    /// Where.
+    /// The path of the invalid value.
     #[must_use]
     pub fn path(&self) -> PropertyPath {
         self.trail.path()

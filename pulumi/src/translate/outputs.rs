@@ -1,24 +1,21 @@
-//! From Terraform's values to property values.
+//! Converts Terraform values to Pulumi property values.
 
 use denobridge_core::cty::{Number, Value, ValueKind};
 use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
 
 use crate::property_value::{PropertyMap, PropertyValue};
 
-/// The properties of an object of a schema's root block. Null attributes and empty blocks are left out (but for blocks
-/// of the Go bridge's packages, which keep empty ones), since the engine would store the nulls; write-only attributes
-/// are never among outputs. Sensitive attributes and marked values come
-/// out as secrets, at the place where they are.
+/// Converts a root block. Omits write-only attributes, and omits nulls and empty blocks so that the engine does not
+/// store them. Bridged packages keep empty blocks. Sensitive attributes and marked values become secrets in place.
 #[must_use]
 pub fn root(value: &Value, names: &ObjectNames) -> PropertyMap {
     names.fields().filter_map(|field| Some((field.pulumi.to_string(), field_property(field, value)?))).collect()
 }
 
-/// Outputs with every secret at its root property: one that holds a secret anywhere becomes a secret as a whole.
+/// Marks each top-level property as secret if it contains a secret.
 ///
-/// That is what the SDKs for Node, Python and Go make of a nested secret when a program reads the property. Pulumi YAML
-/// does not: a program that passes on an object with a secret inside passes on an empty object in its place, or, through
-/// a function such as `fn::toJSON`, the secret in clear.
+/// The Node, Python and Go SDKs do this when a program reads a property, but Pulumi YAML does not. It replaces an
+/// object that has a nested secret with an empty object, or exposes the secret through functions such as `fn::toJSON`.
 #[must_use]
 pub fn for_programs(outputs: PropertyMap) -> PropertyMap {
     let hoisted = |value: PropertyValue| {
@@ -27,7 +24,7 @@ pub fn for_programs(outputs: PropertyMap) -> PropertyMap {
     outputs.into_iter().map(|(name, value)| (name, hoisted(value))).collect()
 }
 
-/// The property of one field of an object; `None` where there is nothing to say.
+/// Converts one field of an object. Returns `None` if the property is omitted.
 #[must_use]
 pub fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
     if field.write_only {
@@ -48,13 +45,13 @@ pub fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
     Some(property.into_secret_if(field.sensitive))
 }
 
-/// A value that is all there is, as the property that the field names. It is there even where it is null.
+/// Converts a standalone value to the field's property, even if it is null.
 #[must_use]
 pub fn only(field: &Field, value: &Value) -> (String, PropertyValue) {
     (field.pulumi.to_string(), wrapped(value, &field.shape))
 }
 
-/// A value with the names that it has in Terraform.
+/// Converts a value without translating its Terraform names.
 #[must_use]
 pub fn as_it_is(value: &Value) -> PropertyValue {
     wrapped(value, &Shape::Dynamic)
@@ -64,7 +61,7 @@ fn is_empty(value: &Value, field: &Field) -> bool {
     !matches!(field.shape, Shape::Object(_)) && value.children().next().is_none()
 }
 
-/// The value as a property, a secret where it is marked.
+/// Converts a value, wrapping it as a secret if it is marked.
 fn wrapped(value: &Value, shape: &Shape) -> PropertyValue {
     bare(value, shape).into_secret_if(!value.marks().is_empty())
 }
@@ -103,7 +100,7 @@ pub(crate) fn element_shape(shape: &Shape, index: usize) -> &Shape {
     }
 }
 
-/// The nearest double. A number beyond the doubles comes out as text, since the engine takes no infinity.
+/// Returns the nearest double, or a string on overflow because the engine rejects infinity.
 fn double(number: &Number) -> PropertyValue {
     let double = number.to_f64();
     if double.is_finite() { PropertyValue::Number(double) } else { PropertyValue::String(number.to_string()) }

@@ -1,4 +1,4 @@
-//! Translation held to its laws: what goes to Pulumi comes back the same.
+//! Round-trip tests of value translation.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -85,7 +85,7 @@ pub(crate) fn any_of(ty: &Type) -> BoxedStrategy<Value> {
         }
         Type::Set(element) => {
             let element = (**element).clone();
-            // Elements that differ in digits which no double holds fall together on the wire.
+            // Elements that differ only beyond double precision become equal.
             let items = proptest::collection::vec(any::<i16>(), 0..3);
             let of_number = element == Type::Number;
             let set = move |items: Vec<i16>| {
@@ -173,7 +173,7 @@ fn any_everything() -> impl Strategy<Value = Value> {
         .collect();
     parts.prop_map(|parts| {
         Value::object(parts.into_iter().map(|(name, value, secret)| {
-            // Nothing is no secret, and the door does not say so.
+            // Null is never marked secret.
             let value = if secret && !value.is_null() { value.with_marks(Marks::SECRET) } else { value };
             (name, value)
         }))
@@ -312,13 +312,14 @@ fn a_resource_is_its_id() {
 #[test]
 fn errors_name_the_place_in_the_programs_words() {
     let wrong = PropertyValue::Array(vec!["a".into(), object(&[])]);
-    assert_eq!(one("aList", wrong), Err("aList[1]: a string is required, but this is an object".to_owned()));
+    assert_eq!(one("aList", wrong), Err("aList[1]: expected a string, found an object".to_owned()));
     let wrong = object(&[("k.dot", object(&[("inner_name", "x".into())]))]);
     let error = one("aMap", wrong).expect_err("refused");
     assert_eq!(
         error,
-        "aMap[\"k.dot\"].inner_name: there is no such property; did you mean `innerName`? There are: count, innerName"
+        "aMap[\"k.dot\"].inner_name: unknown property; did you mean `innerName`? Valid properties: count, \
+         innerName"
     );
     let short = PropertyValue::Array(vec!["a".into()]);
-    assert_eq!(one("aTuple", short), Err("aTuple: an array of 2 elements is required, but this has 1".to_owned()));
+    assert_eq!(one("aTuple", short), Err("aTuple: expected an array of 2 elements, found 1".to_owned()));
 }

@@ -1,4 +1,4 @@
-//! The tables of names of a bridged provider, which both the schema and the translation of values read.
+//! Builds a bridged provider's name tables, which drive both schema generation and value translation.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::error::SchemaError;
 use crate::names::{Field, ObjectNames, ResourceId, Returns, Shape, Source, wrap};
 use crate::native::{self, ComponentKind};
 
-/// What no property may be called.
+/// A property name that is reserved everywhere.
 const PULUMI: &str = "pulumi";
 
 /// Builds tables.
@@ -26,8 +26,7 @@ pub(super) struct Builder<'o> {
     pub(super) repairs: &'o Repairs,
 }
 
-/// What stands in place of a name with which Pulumi refuses the package, wherever it is: one without a letter that everybody
-/// can type, or the word that it keeps for itself.
+/// Replaces a name that Pulumi rejects at any level: the reserved word, or a name without an ASCII letter.
 fn usable(name: &str) -> Option<&'static str> {
     match name {
         PULUMI => Some("pulumiInfo"),
@@ -36,8 +35,8 @@ fn usable(name: &str) -> Option<&'static str> {
     }
 }
 
-/// Gives every field a name of its own that Pulumi takes. Where several have the same, one keeps it whose Terraform name is
-/// the ordinary way to write it, and the others are numbered.
+/// Makes field names valid and unique. In a collision, the field with the conventional Terraform spelling keeps the
+/// name and the others are numbered.
 fn make_distinct(fields: &mut [Field]) {
     for field in fields.iter_mut() {
         if let Some(name) = usable(&field.pulumi) {
@@ -61,11 +60,10 @@ fn make_distinct(fields: &mut [Field]) {
     }
 }
 
-/// What it is that a type belongs to; that decides which members of objects are optional.
+/// The owner of a type, which determines the optional fields of its objects.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum TypesOf {
-    /// A provider of the older kind says nothing of what is optional inside types of attributes, so where nothing is
-    /// said to be optional, everything is.
+    /// SDKv2 does not declare optional fields in attribute types. If none is declared, all are treated as optional.
     Attributes,
     Functions,
 }
@@ -222,8 +220,7 @@ impl Builder<'_> {
         Ok((self.table(fields), id))
     }
 
-    /// The table of a component of a kind that the Go bridge does not offer. What Pulumi keeps for itself there is renamed
-    /// as for scripts.
+    /// The table of a component kind that the Go bridge does not support. Reserved names follow the native rules.
     pub(super) fn of_kind(
         &self,
         kind: ComponentKind,
@@ -237,8 +234,8 @@ impl Builder<'_> {
         Ok(self.with_identifiers(fields))
     }
 
-    /// What a list finds: objects with what people call them, their identity if such objects have one, and, if it was
-    /// asked for, all there is to know about them.
+    /// The result of a list resource. Each item has a display name, an identity if the resource has one, and optionally
+    /// the full object.
     pub(super) fn list_result(
         &self,
         type_name: &str,
@@ -257,7 +254,7 @@ impl Builder<'_> {
         }
         if let Some(resource) = all.resources.get(type_name) {
             let (object, _) = self.resource(type_name, &resource.block, &inside(place, "resource", 0)?)?;
-            // Only there if it was asked for.
+            // Only present with `includeResource`.
             let resource = found("resource", "resource", Shape::Object(object));
             fields.push(Field { computed: false, optional: true, ..resource });
         }
@@ -299,7 +296,7 @@ impl Builder<'_> {
         })
     }
 
-    /// The parameters of a function in their order, and what it returns.
+    /// A function's ordered parameters and its return type.
     pub(super) fn function(
         &self,
         signature: &FunctionSignature,
@@ -329,7 +326,7 @@ impl Builder<'_> {
         Ok((fields, returns))
     }
 
-    /// Terraform's names of parameters are documentation: they may be missing or the same.
+    /// Terraform parameter names are only documentation, so they can be missing or duplicated.
     fn parameter(
         &self,
         parameter: &FunctionParameter,
@@ -351,7 +348,7 @@ impl Builder<'_> {
     }
 }
 
-/// A field with its names and its shape. Arrays are in the plural, unless they are one object by itself.
+/// Builds a field. Array names are pluralized unless the array is flattened.
 fn field(name: &Arc<str>, taken: &BTreeSet<&str>, shape: Shape, flattened: bool) -> Field {
     let is_array = matches!(shape, Shape::List(_) | Shape::Set(_)) && !flattened;
     let pulumi: Arc<str> = property_name(name, is_array.then_some(taken)).into();
@@ -370,7 +367,7 @@ fn check_depth(place: &str, depth: usize) -> Result<(), SchemaError> {
     if depth >= MAX_DEPTH { Err(SchemaError::TooDeep { place: place.to_owned() }) } else { Ok(()) }
 }
 
-/// The name of the type of a function's parameter or of a member of one.
+/// The type name for a function parameter or one of its fields.
 pub(super) fn function_type_name(parent: &str, property: &str) -> String {
     format!("{parent}{}", upper_first(property))
 }

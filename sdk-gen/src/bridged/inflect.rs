@@ -1,11 +1,10 @@
-//! English plurals and singulars as the Go bridge forms them (the tables of `pulumi/inflector` 0.2.1, which descend from
-//! CakePHP's), since property and type names in generated SDKs depend on every one of its answers, odd ones included.
+//! English inflection compatible with the Go bridge (`pulumi/inflector` 0.2.1, whose tables derive from CakePHP).
+//! Generated SDK names depend on its exact results, including its quirks.
 //!
-//! In order: irregular words, words that have one form only, and then the first rule that fits the end of the name. The
-//! end is that of the whole name in snake case, and an underscore does not begin a word, so `log_status` follows rules
-//! while `status` alone may be a word of a list.
+//! Irregular words take precedence, then uninflected words, then the first matching suffix rule. An underscore is not a
+//! word boundary, so `log_status` follows the suffix rules even if `status` is a listed word.
 
-/// Words with a plural of their own.
+/// Words with an irregular plural.
 const IRREGULAR: &[(&str, &str)] = &[
     ("atlas", "atlases"),
     ("beef", "beefs"),
@@ -50,7 +49,7 @@ const IRREGULAR: &[(&str, &str)] = &[
 const IRREGULAR_SINGULARS: &[(&str, &str)] =
     &[("foe", "foes"), ("wave", "waves"), ("curve", "curves"), ("cache", "caches")];
 
-/// Whole names with one form.
+/// Uninflected names.
 const UNCHANGED: &str = "amoyese bison borghese bream breeches britches buffalo cantus carp chassis clippers cod coitus \
                          congoese contretemps corps debris diabetes djinn eland elk equipment faroese flounder \
                          foochowese gallows genevese genoese gilbertese graffiti headquarters herpes hijinks \
@@ -60,7 +59,7 @@ const UNCHANGED: &str = "amoyese bison borghese bream breeches britches buffalo 
                          shavese shears siemens species swine testes trousers trout tuna vermontese wenchowese whiting \
                          wildebeest yengeese";
 
-/// Endings of names with one form.
+/// Suffixes of uninflected names.
 const UNCHANGED_ENDINGS: &[&str] =
     &["media", "nese", "rese", "lese", "mese", "deer", "fish", "measles", "ois", "pox", "sheep"];
 
@@ -84,8 +83,8 @@ pub(super) fn singular(name: &str) -> String {
         .unwrap_or_else(|| regular_singular(name))
 }
 
-/// The other form of an irregular word at the end of a name. The first letter of that form is the first letter of the
-/// whole name, as the Go package has it.
+/// Inflects an irregular word at the end of a name. As in the Go package, the result takes its first letter from the
+/// start of the whole name.
 fn irregular<'w>(name: &str, pairs: impl Iterator<Item = (&'w str, &'w str)>) -> Option<String> {
     let starts_word = |before: &str| !before.ends_with(|last: char| last.is_ascii_alphanumeric() || last == '_');
     // The longest text before the word is tried first, so the shortest word wins.
@@ -102,7 +101,7 @@ fn has_one_form(name: &str) -> bool {
 
 fn regular_plural(name: &str) -> String {
     let consonant = |before: &str| before.ends_with(|c: char| !"aeiouyAEIOUY".contains(c)) || ends(before, "qu");
-    // Kept letters of an ending are counted from its start.
+    // `kept` counts letters from the start of the suffix.
     let replaced = |ending: &str, kept: usize, with: &str| {
         strip(name, ending).and_then(|before| Some(format!("{}{with}", name.get(..before.len() + kept)?)))
     };
@@ -128,7 +127,7 @@ fn regular_plural(name: &str) -> String {
     if let Some(before) = strip(name, "y").filter(|before| consonant(before)) {
         return format!("{before}ies");
     }
-    // A slip in the package's table, which names a group that is not there: `archive` becomes `arc`.
+    // The Go rule refers to a missing capture group, so `archive` becomes `arc`.
     if let Some(before) = strip(name, "hive") {
         return before.to_owned();
     }
@@ -160,7 +159,7 @@ fn regular_plural(name: &str) -> String {
 }
 
 fn regular_singular(name: &str) -> String {
-    // Kept letters of an ending are counted from its start.
+    // `kept` counts letters from the start of the suffix.
     let replaced = |ending: &str, kept: usize, with: &str| {
         strip(name, ending).and_then(|before| Some(format!("{}{with}", name.get(..before.len() + kept)?)))
     };
@@ -200,7 +199,7 @@ fn regular_singular(name: &str) -> String {
     if let Some(singular) = second {
         return singular;
     }
-    // These two rules are about small letters only.
+    // These two rules only match lowercase letters.
     if let Some(before) = name.strip_suffix("ouses") {
         return format!("{before}ouse");
     }
@@ -274,7 +273,7 @@ fn late_singular(name: &str) -> String {
     strip(name, "s").unwrap_or(name).to_owned()
 }
 
-/// `alias` followed by any number of `es`: all of them go.
+/// Removes every `es` after `alias`.
 fn alias(name: &str) -> Option<String> {
     let mut rest = name;
     loop {
@@ -285,7 +284,7 @@ fn alias(name: &str) -> Option<String> {
     }
 }
 
-/// `faxes`, `taxes` and `waxes` lose their `es` wherever they stand in the name, since that rule alone has no end.
+/// `faxes`, `taxes` and `waxes` lose their `es` anywhere in the name, because this rule is not anchored.
 fn taxes(name: &str) -> Option<String> {
     let lower = name.to_ascii_lowercase();
     let found = |text: &str| ["faxes", "taxes", "waxes"].iter().filter_map(|word| text.find(word)).min();
@@ -304,7 +303,7 @@ fn taxes(name: &str) -> Option<String> {
     Some(out)
 }
 
-/// What is before the ending; case does not matter.
+/// Strips a suffix, ignoring case.
 fn strip<'n>(name: &'n str, ending: &str) -> Option<&'n str> {
     let at = name.len().checked_sub(ending.len())?;
     let (before, end) = name.split_at_checked(at)?;
@@ -319,7 +318,7 @@ fn ends(name: &str, ending: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// What `pulumi/inflector` 0.2.1 answered, one `word plural singular` a line.
+    /// Results from `pulumi/inflector` 0.2.1, one `word plural singular` per line.
     const ANSWERS: &str = include_str!("../../tests/inflector.txt");
 
     #[test]

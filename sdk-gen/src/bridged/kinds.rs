@@ -1,7 +1,7 @@
-//! The kinds of components that the Go bridge does not offer: ephemeral resources, actions and list resources. They become
-//! what they are for scripts: `openX` and `listX` are functions, `XAction` a resource that runs.
+//! Component kinds that the Go bridge does not support: ephemeral resources, list resources and actions. As for
+//! scripts, they become the functions `openX` and `listX` and the resource `XAction`.
 //!
-//! No name that the Go bridge gives is taken: a component whose name is there already gets a number.
+//! Go bridge names take precedence: a component whose name collides gets a numeric suffix.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,12 +17,12 @@ use super::types::Side;
 use super::writer::{Context, Place, Writer, required};
 use crate::error::SchemaError;
 use crate::names::{ComponentNames, Field, ResourceId, Returns, own_inputs};
-use crate::native::{self, ComponentKind};
+use crate::native::ComponentKind;
+use crate::package::describe_own;
 use crate::package::docs::Docs;
-use crate::package::own_description;
-use crate::package::spec::{FunctionSpec, ObjectTypeSpec, Properties, ResourceSpec, ReturnSpec, TypeSpec};
+use crate::package::spec::{FunctionSpec, ObjectTypeSpec, Properties, ResourceSpec, ReturnSpec};
 
-/// All components of these kinds, with what each adds to the package.
+/// All components of these kinds, each with its module.
 pub(super) fn components(
     schema: &ProviderSchema,
     options: &BridgedOptions,
@@ -143,7 +143,7 @@ fn outputs(writer: &Writer<'_, '_>, name: &str, names: &ComponentNames, docs: Do
     };
     let mut properties = writer.properties(name, fields, docs, Place::TopLevel, Field::is_output);
     if names.kind == ComponentKind::EphemeralResource {
-        // What was opened is a secret, whatever the schema says of it, apart from what the program has said.
+        // Ephemeral results are secret regardless of the schema, except for the program's own inputs.
         for field in fields.fields().filter(|field| !field.is_input()) {
             properties.entry(field.pulumi.to_string()).and_modify(|property| property.secret = true);
         }
@@ -155,14 +155,7 @@ fn outputs(writer: &Writer<'_, '_>, name: &str, names: &ComponentNames, docs: Do
     }
 }
 
-/// The inputs that a component has in Pulumi only.
+/// A component's Pulumi-only inputs.
 fn own_properties(writer: &Writer<'_, '_>, names: &ComponentNames) -> Properties {
-    let mut own = writer.properties("", &names.own, Docs::None, Place::TopLevel, |_| true);
-    for (name, property) in &mut own {
-        property.description = own_description(name);
-        if name == native::LIMIT {
-            property.ty = TypeSpec::integer();
-        }
-    }
-    own
+    describe_own(writer.properties("", &names.own, Docs::None, Place::TopLevel, |_| true))
 }

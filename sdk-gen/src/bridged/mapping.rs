@@ -1,5 +1,4 @@
-//! What `pulumi convert` asks of a plugin: how Terraform's names become those of the package, as the JSON that the Go bridge
-//! writes for it.
+//! The Terraform-to-Pulumi name mapping for `pulumi convert`, in the Go bridge's JSON format.
 
 use std::sync::Arc;
 
@@ -12,7 +11,7 @@ use super::tokens::common_word;
 use crate::names::{ComponentNames, Field, ObjectNames, PackageNames, Shape, Source};
 use crate::native::ComponentKind;
 
-/// The Go bridge's numbers for types.
+/// The Go bridge's numeric type codes.
 mod shim {
     pub(super) const INVALID: u8 = 0;
     pub(super) const BOOL: u8 = 1;
@@ -23,8 +22,7 @@ mod shim {
     pub(super) const DYNAMIC: u8 = 8;
 }
 
-/// The provider's name in Terraform configurations, which may differ from that of the package: the first word of its
-/// resources.
+/// The provider's name in Terraform configurations: its resource prefix, which can differ from the package name.
 #[must_use]
 pub fn mapped_provider(schema: &ProviderSchema, names: &PackageNames) -> String {
     common_word(schema.resources.keys()).unwrap_or_else(|| names.package.to_string())
@@ -113,7 +111,7 @@ fn data_source((name, component): (String, &Arc<ComponentNames>)) -> (String, Va
     (name, json!({"tok": &*component.token, "fields": renamed(&component.fields)}))
 }
 
-/// Fields that are called otherwise than the rule for names says: the converter knows the rule.
+/// Fields whose names deviate from the default rule, which the converter applies itself.
 fn renamed(names: &ObjectNames) -> Value {
     let siblings = names.fields().map(|field| &*field.terraform).collect();
     omit_empty(names.fields().map(|field| {
@@ -160,8 +158,8 @@ fn of_field(field: &Field) -> Value {
     schema.into()
 }
 
-/// A type. What a collection holds is a resource, in the Go bridge's sense, where attributes or blocks are nested; objects of
-/// plain types are schemas that hold a resource.
+/// Encodes a type. In Go bridge terms, the element of a nested attribute or block is a resource, and a plain object
+/// type is a schema that contains a resource.
 fn of_shape(shape: &Shape, is_plain: bool) -> Map<String, Value> {
     let (number, element) = match shape {
         Shape::Bool => (shim::BOOL, None),

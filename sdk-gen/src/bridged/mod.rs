@@ -1,17 +1,17 @@
-//! The naming policy for foreign providers: the package that the Go dynamic bridge makes of the same provider, so that
-//! SDKs and stacks made with it keep working, plus [`Repair`]s of what it loses.
+//! Generates packages for bridged providers. The output matches the Go dynamic bridge, so existing SDKs and stacks keep
+//! working. Optional [`Repair`]s restore information that the Go bridge loses.
 //!
-//! | what | rule |
+//! | Item | Rule |
 //! |---|---|
-//! | property | camel case; lists and sets in the plural, unless the plural is an attribute of its own |
-//! | block of one object at most | the object by itself |
-//! | `id`, `urn`, `pulumi` of a resource | renamed, except an `id` that is a computed string: that is the Pulumi id |
-//! | token | `package:index/name:Name`, for data sources `package:index/getName:getName` |
-//! | object type | the name of what it is in, then the property, in the singular for arrays |
+//! | property | camel case; lists and sets are pluralized unless another attribute has that name |
+//! | block with at most one element | flattened to an object |
+//! | a resource's `id`, `urn`, `pulumi` | renamed, except that a computed string `id` becomes the Pulumi ID |
+//! | token | `package:index/name:Name`, or `package:index/getName:getName` for data sources |
+//! | object type | the parent's name, then the property name (singular for arrays) |
 //!
-//! Each rule has its module: [`inflect`] plurals, [`naming`] names, [`tokens`] components, [`kinds`] those that the Go bridge
-//! does not offer, [`fields`] the tables, [`types`] object types, [`text`] and [`references`] descriptions, [`writer`] and
-//! [`module`] the schema, [`mapping()`] what `pulumi convert` is told.
+//! [`inflect`], [`naming`] and [`tokens`] derive names. [`fields`] builds name tables and [`types`] collects object
+//! types. [`text`] and [`references`] rewrite descriptions. [`writer`] and [`module`] emit the schema, [`kinds`] adds
+//! components that the Go bridge lacks, and [`mapping()`] serves `pulumi convert`.
 
 mod fields;
 mod identifiers;
@@ -49,30 +49,30 @@ use crate::native::ComponentKind;
 use crate::options::BasePlugin;
 use crate::package::{Package, PackageSchema};
 
-/// How a foreign provider becomes a package.
+/// Options for generating a bridged provider's package.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BridgedOptions {
     /// The provider's name: the last part of its address, or of its binary's name.
     pub provider: String,
-    /// The provider's version, three numbers; `0.0.0` where nobody knows it.
+    /// The provider version as MAJOR.MINOR.PATCH, or `0.0.0` if unknown.
     pub version: String,
-    /// The first part of its address after the host: who publishes it. `None` for a binary of the user's.
+    /// The registry namespace, or `None` for a local binary.
     pub namespace: Option<String>,
-    /// The package is called this rather than what the provider is called.
+    /// Overrides the package name, which defaults to the provider name.
     pub package: Option<String>,
-    /// Terraform names of the resources, data sources and functions that the package offers; empty means all. Names that
-    /// the provider does not have are no error.
+    /// Terraform names of the resources, data sources and functions to include. Empty means all. Unknown names are
+    /// ignored.
     pub includes: BTreeSet<String>,
-    /// Those that it does not offer.
+    /// Terraform names of the components to exclude.
     pub excludes: BTreeSet<String>,
-    /// The plugin that serves the package and what makes it do so.
+    /// The base plugin and the parameter that selects this package.
     pub parameterization: Option<BasePlugin>,
-    /// What is done better than the Go bridge does it.
+    /// The enabled improvements over the Go bridge.
     pub repairs: Repairs,
 }
 
 impl BridgedOptions {
-    /// Everything that a provider has, with all repairs.
+    /// Options that include every component and enable all repairs.
     #[must_use]
     pub fn new(provider: impl Into<String>, version: impl Into<String>) -> Self {
         Self {
@@ -87,23 +87,22 @@ impl BridgedOptions {
         }
     }
 
-    /// What the package is called.
+    /// The package name.
     #[must_use]
     pub fn package_name(&self) -> &str {
         self.package.as_deref().unwrap_or(&self.provider)
     }
 
-    /// Whether the package has the component of that Terraform name.
+    /// Whether the filters include the component with this Terraform name.
     fn offers(&self, name: &str) -> bool {
         !self.excludes.contains(name) && (self.includes.is_empty() || self.includes.contains(name))
     }
 }
 
-/// Makes the package of a foreign provider.
+/// Generates the package for a bridged provider.
 ///
 /// # Errors
-/// The options are not usable, or the provider has names or types that have no place in a package; with all repairs on
-/// that is next to nothing.
+/// The options are invalid, or Pulumi cannot represent a name or type. The latter is rare with all repairs enabled.
 pub fn generate_bridged(schema: &ProviderSchema, options: &BridgedOptions) -> Result<Package, SchemaError> {
     let both: Vec<_> = options.includes.intersection(&options.excludes).cloned().collect();
     if !both.is_empty() {
@@ -121,7 +120,7 @@ pub fn generate_bridged(schema: &ProviderSchema, options: &BridgedOptions) -> Re
     let mut collected = Collected { package, ..Collected::default() };
     collected.components(schema, &tokens, &builder, context)?;
     let Collected { modules, mut components, .. } = collected;
-    // Of types with one name the last keeps it, which must not be one that the Go bridge does not have.
+    // The last of several colliding types keeps the name, so the Go bridge's types must come last.
     let mut all = Vec::new();
     if options.repairs.contains(Repair::NewKinds) {
         let (names, modules): (Vec<_>, Vec<_>) =
@@ -155,11 +154,11 @@ fn references(package: &str, tokens: &Tokens) -> References {
     }
 }
 
-/// What the components of a provider come to.
+/// The output collected from a provider's components.
 #[derive(Default)]
 struct Collected<'p> {
     package: &'p str,
-    /// By the name of the module, which decides whose type counts where two have one name.
+    /// Keyed by module name, whose order resolves type name collisions.
     modules: BTreeMap<String, Vec<Module>>,
     components: Vec<Arc<ComponentNames>>,
 }

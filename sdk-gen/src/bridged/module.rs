@@ -1,4 +1,4 @@
-//! One module of the package: what it offers and the types of that; and how modules become one package.
+//! Builds a module for each component and its types, and merges the modules into a package.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::package::spec::{
     ComplexTypeSpec, FunctionSpec, ObjectTypeSpec, PackageSpec, PropertySpec, ResourceSpec, ReturnSpec, TypeSpec,
 };
 
-/// What a module adds to the package.
+/// A module's contribution to the package.
 #[derive(Default)]
 pub(super) struct Module {
     pub(super) types: BTreeMap<String, ObjectTypeSpec>,
@@ -116,7 +116,7 @@ fn is_input(field: &Field) -> bool {
     field.optional || field.required
 }
 
-/// What a component is for, which only we say.
+/// A component's description, which the Go bridge omits.
 pub(super) fn described(context: Context<'_>, text: &str) -> String {
     if context.repairs.contains(Repair::Descriptions) { text::lines(&context.describe(text)) } else { String::new() }
 }
@@ -126,8 +126,8 @@ pub(super) fn deprecation(context: Context<'_>, block: &Block) -> Option<String>
     said.then(|| context.deprecation(block.deprecation.as_deref())).flatten()
 }
 
-/// Puts modules together. Where two have different types of one name, the later one takes the name; the earlier one's is
-/// lost, or numbered if the repair is on.
+/// Merges modules. If two different types have the same name, the later one keeps it. The earlier one is numbered if
+/// the repair is enabled, and dropped otherwise.
 pub(super) fn assemble(mut modules: Vec<Module>, distinct: bool, spec: &mut PackageSpec) {
     if distinct {
         number_types(&mut modules);
@@ -140,9 +140,9 @@ pub(super) fn assemble(mut modules: Vec<Module>, distinct: bool, spec: &mut Pack
     }
 }
 
-/// Gives types that later modules would overwrite names of their own.
+/// Renames the types that later modules would overwrite.
 fn number_types(modules: &mut [Module]) {
-    // Which module has the type of that token.
+    // The module that owns each type token.
     let mut taken: BTreeMap<String, usize> = BTreeMap::new();
     for index in (0..modules.len()).rev() {
         let (earlier, later) = modules.split_at_mut(index + 1);
@@ -151,7 +151,7 @@ fn number_types(modules: &mut [Module]) {
             let owner = taken.get(token)?.checked_sub(index + 1)?;
             later.get(owner)?.types.get(token)
         };
-        // A type that is renamed changes those that refer to it, which may then be different ones as well.
+        // Renaming a type changes the types that refer to it, which can cause further collisions.
         loop {
             let clash = module
                 .types

@@ -1,11 +1,12 @@
-//! Names of properties, types and components as the Go bridge forms them.
+//! The Go bridge's naming rules for properties, types and components.
 
 use std::collections::BTreeSet;
 
 use super::inflect;
+pub(super) use crate::languages::title as upper_first;
 
-/// The Pulumi name of an attribute or block. `plural_of` holds all names at that level where the value is an array, so
-/// that the name is made plural unless the plural is a name of its own.
+/// The Pulumi name of an attribute or block. For an array, `plural_of` holds the sibling names, and the name is
+/// pluralized unless a sibling already uses the plural.
 pub(super) fn property_name(terraform: &str, plural_of: Option<&BTreeSet<&str>>) -> String {
     // An attribute of an old provider ends in a colon.
     let name = terraform.strip_suffix(':').unwrap_or(terraform);
@@ -18,8 +19,8 @@ pub(super) fn property_name(terraform: &str, plural_of: Option<&BTreeSet<&str>>)
     }
 }
 
-/// `write_only_props` → `writeOnlyProps`. Underscores at the start stay and so does one at the end; only ASCII letters
-/// change their case.
+/// `write_only_props` → `writeOnlyProps`. Preserves leading underscores and one trailing underscore. Only ASCII letters
+/// change case.
 pub(super) fn camel(name: &str) -> String {
     let mut out = String::with_capacity(name.len());
     let mut started = false;
@@ -39,12 +40,12 @@ pub(super) fn camel(name: &str) -> String {
     out
 }
 
-/// What a component is called: `my_web-server` → `MyWebServer`, `3des` → `ThreeDes`.
+/// A component name: `my_web-server` → `MyWebServer`, `3des` → `ThreeDes`.
 pub(super) fn pascal(name: &str) -> String {
     spell_first_digit(&upper_first(&words(name)))
 }
 
-/// What a function is called: the same with a small first letter where the name has one.
+/// Like [`pascal`], but preserves a lowercase first letter.
 pub(super) fn function_name(name: &str) -> String {
     spell_first_digit(&words(name))
 }
@@ -53,7 +54,7 @@ fn words(name: &str) -> String {
     join(&join(name, '_'), '-')
 }
 
-/// Takes separators out; what follows one is upper case.
+/// Removes separators and capitalizes the character after each.
 fn join(name: &str, separator: char) -> String {
     match name.split_once(separator) {
         None => name.to_owned(),
@@ -70,20 +71,14 @@ fn spell_first_digit(name: &str) -> String {
     }
 }
 
-/// The first character in upper case.
-pub(super) fn upper_first(text: &str) -> String {
-    let mut characters = text.chars();
-    characters.next().map_or_else(String::new, |first| first.to_uppercase().chain(characters).collect())
-}
-
-/// The first character in lower case, which is how the module of a token is called.
+/// Lowercases the first character, as in the module part of a token.
 pub(super) fn lower_first(text: &str) -> String {
     let mut characters = text.chars();
     characters.next().map_or_else(String::new, |first| first.to_lowercase().chain(characters).collect())
 }
 
-/// The first letter of each word in upper case, with Unicode's idea of a word: hyphens and other signs separate words;
-/// underscores do not, nor do full stops and colons inside.
+/// Capitalizes each word, using Unicode word boundaries. Hyphens and other punctuation separate words. Underscores and
+/// internal periods and colons do not.
 pub(super) fn title(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut in_word = false;
@@ -100,8 +95,7 @@ pub(super) fn title(text: &str) -> String {
     out
 }
 
-/// The name of the type of an object: the name of what it is in, then the property that holds it, in the singular if
-/// that is an array.
+/// An object's type name: the parent's name, then the property name (singular for arrays).
 pub(super) fn type_name(parent: &str, property: &str, is_array: bool) -> String {
     if is_array {
         format!("{parent}{}", title(&inflect::singular(property)))
@@ -160,7 +154,7 @@ mod tests {
         assert_eq!(component_token("p", "MyToken"), "p:index/myToken:MyToken");
     }
 
-    /// Answers of `golang.org/x/text/cases` with `NoLower`.
+    /// Results from `golang.org/x/text/cases` with `NoLower`.
     #[test]
     fn titles_are_those_of_the_go_library() {
         let cases = [
@@ -181,12 +175,12 @@ mod tests {
         }
     }
 
-    /// Names in packages that the Go bridge has made of providers whose schemas are not at hand (random 3.3.0, b2 0.8.9,
-    /// bunnynet 0.5.1, databricks 1.50.0, alz 0.11.1), a fact in each line: the token of a component; the name of an array;
-    /// what the object in a property is called (its parent, the property, how it is in there, its name).
+    /// Names from Go bridge packages whose provider schemas are unavailable (random 3.3.0, b2 0.8.9, bunnynet 0.5.1,
+    /// databricks 1.50.0, alz 0.11.1). Each line has a component token, an array name, or an object type (parent,
+    /// property, nesting and name).
     const OF_THE_GO_BRIDGE: &str = include_str!("../../tests/go-bridge-names.txt");
 
-    /// The Terraform name that is the nearest to that of a property.
+    /// Infers the Terraform name of a property.
     fn snake(name: &str) -> String {
         name.chars().fold(String::new(), |mut snake, character| {
             if character.is_ascii_uppercase() {
@@ -207,7 +201,7 @@ mod tests {
                     assert_eq!(component_token(package, name), token);
                     seen[0] += 1;
                 }
-                // A plural stays as it is, whether the provider or the Go bridge has formed it.
+                // A plural is unchanged, whether it comes from the provider or the Go bridge.
                 ["array", name] => {
                     assert_eq!(property_name(&snake(name), Some(&BTreeSet::new())), name);
                     seen[1] += 1;

@@ -1,4 +1,4 @@
-//! The parts of the package schema that are about the package as a whole.
+//! The package-level parts of a bridged schema.
 
 use serde_json::{Value, json};
 
@@ -42,7 +42,7 @@ pub(super) fn package_spec(options: &BridgedOptions) -> Result<PackageSpec, Sche
     })
 }
 
-/// What both kinds of package have.
+/// The fields shared by parameterized and unparameterized packages.
 fn bare_spec(package: &str) -> PackageSpec {
     PackageSpec {
         meta: Some(MetadataSpec { module_format: Some("(.*)(?:/[^/]*)"), support_pack: false }),
@@ -51,10 +51,10 @@ fn bare_spec(package: &str) -> PackageSpec {
     }
 }
 
-/// The package of the plugin before it is told which provider to be, which the Go plugin describes so.
+/// The package of the unparameterized plugin, matching the Go plugin's.
 ///
 /// # Errors
-/// The schema has no JSON form.
+/// JSON serialization fails.
 pub fn unparameterized(name: &str, version: &str) -> Result<PackageSchema, SchemaError> {
     let repository = "https://github.com/pulumi/pulumi-terraform-provider";
     let spec = PackageSpec {
@@ -113,7 +113,7 @@ fn terraform_config_token(package: &str) -> String {
     format!("pulumi:providers:{package}/terraformConfig")
 }
 
-/// A method of the provider that gives its configuration in Terraform's names.
+/// The provider method that returns the configuration with Terraform names.
 fn terraform_config(package: &str) -> FunctionSpec {
     let property = |ty| PropertySpec { ty, ..PropertySpec::default() };
     FunctionSpec {
@@ -136,7 +136,7 @@ fn terraform_config(package: &str) -> FunctionSpec {
     }
 }
 
-/// The configuration of the provider that programs use without naming one. Its types are in a module of their own.
+/// The default provider's configuration, whose types are in a separate module.
 pub(super) fn configuration(
     context: Context<'_>,
     fields: &ObjectNames,

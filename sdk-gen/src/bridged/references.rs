@@ -1,21 +1,21 @@
-//! Names in the text of descriptions, which become the names that each language has for the same thing.
+//! Rewrites Terraform names in descriptions to their equivalents in each SDK language.
 
 use std::collections::BTreeMap;
 
 use super::naming::{camel, upper_first};
 use crate::languages::python;
 
-/// What the names in descriptions may mean.
+/// The components that descriptions can refer to.
 #[derive(Debug, Default)]
 pub(super) struct References {
     pub(super) package: String,
     /// The Pulumi names of the resources of the package, by Terraform name.
     pub(super) resources: BTreeMap<String, String>,
-    /// The same of data sources.
+    /// The Pulumi names of the data sources, by Terraform name.
     pub(super) data_sources: BTreeMap<String, String>,
 }
 
-/// A name as each language writes it, with the signs around it.
+/// A name's spelling in each language, including its delimiters.
 struct Spellings {
     dotnet: String,
     go: String,
@@ -25,8 +25,8 @@ struct Spellings {
 }
 
 impl References {
-    /// Replaces what looks like a name in code: words that underscores join, between blanks, quotes, backquotes or
-    /// brackets; or one word of small letters and digits between backquotes.
+    /// Rewrites likely identifiers: snake_case names between spaces, quotes, backticks or brackets, and single
+    /// lowercase alphanumeric words between backticks.
     pub(super) fn rewrite(&self, text: &str) -> String {
         if !text.contains(['`', '_']) {
             return text.to_owned();
@@ -50,7 +50,7 @@ impl References {
         out
     }
 
-    /// `whole` is the name with the sign before and the sign after it.
+    /// `whole` is the name with its delimiters.
     fn spell(&self, name: &str, whole: &str) -> Spellings {
         let (open, close) = whole.split_once(name).unwrap_or_default();
         let quoted = |text: &str| format!("{open}{text}{close}");
@@ -86,7 +86,7 @@ impl Spellings {
     }
 }
 
-/// The name that the text starts with, after a sign, and the length with the signs around it.
+/// Parses a delimited name at the start of the text. The returned length includes the delimiters.
 fn reference(text: &str) -> Option<(&str, usize)> {
     let blank = |character: char| matches!(character, ' ' | '\t' | '\n' | '\r' | '\x0c');
     let open = text.chars().next().filter(|first| matches!(first, '"' | '`' | '[') || blank(*first))?;

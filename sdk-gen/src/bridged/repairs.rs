@@ -1,35 +1,35 @@
-//! What we do better than the Go bridge, each difference by name, so that every one can be switched off and counted.
-//! `docs/reference/schema-repairs.md` gives the reason for each. Only `identifiers` renames existing properties.
+//! Named improvements over the Go bridge's schemas, which can be disabled and counted individually.
+//! `docs/reference/schema-repairs.md` explains each. Only `identifiers` renames existing properties.
 
 use std::collections::BTreeSet;
 
 /// One difference from the Go bridge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Repair {
-    /// Tuples are arrays of anything; the Go bridge refuses the whole provider.
+    /// Converts tuples to arrays of `any`. The Go bridge rejects the whole provider.
     Tuples,
-    /// Maps of dynamic values are maps of anything rather than maps of strings.
+    /// Types maps of dynamic values as maps of `any` instead of strings.
     DynamicMaps,
-    /// Resources and data sources say what they are for, and so do the arguments and results of data sources.
+    /// Includes descriptions of resources, data sources and data source properties.
     Descriptions,
-    /// Resources and data sources that are deprecated say so, and deprecations have the provider's words.
+    /// Marks deprecated resources and data sources, and uses the provider's deprecation messages.
     Deprecations,
     /// Two objects of different shapes never share one type; the Go bridge lets one overwrite the other.
     DistinctTypes,
-    /// An `id` that is a number, a bool or never computed is the Pulumi id of its resource, rather than `missing ID`.
+    /// Uses a numeric, boolean or non-computed `id` as the Pulumi ID instead of `missing ID`.
     ResourceIds,
-    /// Attributes of one object never share a property, and none has a name that makes Pulumi refuse the package.
+    /// Renames properties that collide or that Pulumi rejects.
     PropertyNames,
     /// Components that do not begin with the provider's prefix keep their whole name; the Go bridge refuses the provider.
     ForeignPrefixes,
-    /// Ephemeral resources, actions and list resources are offered, as they are for scripts.
+    /// Exposes ephemeral resources, actions and list resources, as for scripts.
     NewKinds,
-    /// Properties that .NET would call like their class have another name there.
+    /// Renames .NET members that have the same name as their class.
     DotnetMembers,
 }
 
 impl Repair {
-    /// All of them.
+    /// All repairs.
     pub const ALL: [Self; 10] = [
         Self::Tuples,
         Self::DynamicMaps,
@@ -43,7 +43,7 @@ impl Repair {
         Self::DotnetMembers,
     ];
 
-    /// Its name in settings and documentation.
+    /// The repair's name in settings and documentation.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -61,7 +61,7 @@ impl Repair {
     }
 }
 
-/// The repairs that are on.
+/// A set of enabled repairs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Repairs {
     enabled: BTreeSet<Repair>,
@@ -78,13 +78,13 @@ impl Repairs {
         Self::from_iter(Repair::ALL)
     }
 
-    /// None: names, types and texts are the Go bridge's.
+    /// No repairs: names, types and descriptions match the Go bridge.
     #[must_use]
     pub fn none() -> Self {
         Self::from_iter([])
     }
 
-    /// Whether a repair is on.
+    /// Whether a repair is enabled.
     #[must_use]
     pub fn contains(&self, repair: Repair) -> bool {
         self.enabled.contains(&repair)

@@ -1,5 +1,5 @@
-//! The Markdown of descriptions as the Go bridge cleans it up: notes become quotations, links that lead nowhere from
-//! Pulumi's documentation lose their target, and names in code become alternatives, one per language.
+//! Rewrites Markdown descriptions as the Go bridge does. Notes become block quotes, links that would break in Pulumi's
+//! documentation become plain text, and identifiers get a spelling for each language.
 
 use super::references::References;
 
@@ -18,7 +18,7 @@ pub(super) fn clean(text: &str, references: &References) -> String {
     out.trim().to_owned()
 }
 
-/// A description as the schema has it inside object types: every line ended, without a blank last line.
+/// Formats a description for an object type: each line ends in a newline, with no trailing blank line.
 pub(super) fn lines(text: &str) -> String {
     if text.is_empty() {
         return String::new();
@@ -41,7 +41,7 @@ fn clean_prose(text: &str, references: &References) -> String {
     references.rewrite(&links(&footers(text)))
 }
 
-/// The first fenced code block: its start and its end. Its fence has to be the last thing on its line.
+/// The range of the first fenced code block. The closing fence must end its line.
 fn code_block(text: &str) -> Option<(usize, usize)> {
     const FENCE: &str = "```";
     let mut from = 0;
@@ -61,7 +61,7 @@ fn code_block(text: &str) -> Option<(usize, usize)> {
     None
 }
 
-/// The last end of a line that only blanks separate from `from`.
+/// The last line ending that is separated from `from` only by whitespace.
 fn blank_line_end(text: &str, from: usize) -> Option<usize> {
     let rest = text.get(from..)?;
     let blank = rest.len() - rest.trim_start_matches([' ', '\t', '\n', '\r', '\x0c']).len();
@@ -71,7 +71,7 @@ fn blank_line_end(text: &str, from: usize) -> Option<usize> {
     rest.get(..blank)?.rfind('\n').map(|at| from + at)
 }
 
-/// `[1]: /docs/providers/aws/index.html` leads to Terraform's site.
+/// Resolves link definitions such as `[1]: /docs/providers/aws/index.html` against Terraform's site.
 fn footers(text: &str) -> String {
     const PATH: &str = "]: /docs/providers/";
     let mut parts = text.split(PATH);
@@ -89,7 +89,7 @@ fn footers(text: &str) -> String {
     out
 }
 
-/// `[text](target)`: absolute targets stay, those from the root lead to Terraform's site, others are dropped.
+/// Keeps absolute link targets, resolves root-relative ones against Terraform's site, and drops the rest.
 fn links(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut rest = text;
@@ -117,7 +117,7 @@ fn links(text: &str) -> String {
     out
 }
 
-/// The label and the target of the link that the text starts with, and what comes after it.
+/// Parses a leading link into its label, its target and the remaining text.
 fn link(text: &str) -> Option<(&str, &str, &str)> {
     let (label, rest) = text.strip_prefix('[')?.split_once(']')?;
     let (target, after) = rest.strip_prefix('(')?.split_once(')')?;

@@ -1,4 +1,4 @@
-//! What the components of a provider are called in Pulumi.
+//! Assigns Pulumi names to a provider's components.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,17 +10,17 @@ use super::{BridgedOptions, Repair};
 use crate::error::SchemaError;
 use crate::native::ComponentKind;
 
-/// The Pulumi names of the components that the package offers, by Terraform name: the last parts of their tokens.
+/// The last token segment of each included component, by Terraform name.
 #[derive(Debug, Default)]
 pub(super) struct Tokens {
-    /// What the names of resources and data sources begin with.
+    /// The common prefix of resource and data source names.
     pub(super) prefix: String,
     pub(super) resources: BTreeMap<Arc<str>, String>,
     pub(super) data_sources: BTreeMap<Arc<str>, String>,
     pub(super) functions: BTreeMap<Arc<str>, String>,
 }
 
-/// Names everything.
+/// Names all included components.
 pub(super) fn compute(schema: &ProviderSchema, options: &BridgedOptions) -> Result<Tokens, SchemaError> {
     let prefix = prefix(schema, options);
     let offered = |name: &&Arc<str>| options.offers(name);
@@ -40,8 +40,8 @@ pub(super) fn compute(schema: &ProviderSchema, options: &BridgedOptions) -> Resu
     Ok(Tokens { prefix, resources, data_sources, functions })
 }
 
-/// The first word of the names of all resources, if it is one word; otherwise the name of the package. Names of one word
-/// do not count, and what the package leaves out does.
+/// The first word shared by all resource names, or the package name if they differ. Ignores single-word names, but
+/// considers excluded resources.
 fn prefix(schema: &ProviderSchema, options: &BridgedOptions) -> String {
     let common = common_word(schema.resources.keys());
     // Without resources the Go bridge takes the name of the package, although that may have been chosen by the user.
@@ -52,7 +52,7 @@ fn prefix(schema: &ProviderSchema, options: &BridgedOptions) -> String {
     common.unwrap_or_else(|| options.package_name().to_owned())
 }
 
-/// The first word of names that have several, if it is one for all.
+/// The first word shared by all multi-word names, if any.
 pub(super) fn common_word<'n>(names: impl Iterator<Item = &'n Arc<str>>) -> Option<String> {
     let words: BTreeSet<&str> = names.filter_map(|name| name.split_once('_')).map(|(word, _)| word).collect();
     match words.len() {
@@ -71,7 +71,7 @@ fn name_of(type_name: &str, prefix: &str, options: &BridgedOptions) -> Result<St
     }
 }
 
-/// Names in the order of Terraform's; where two differ in the case of letters at most, later ones get `V2`, `V3`, ….
+/// Assigns names in Terraform name order. Case-insensitive collisions get the suffixes `V2`, `V3` and so on.
 fn distinct<'n>(
     type_names: impl Iterator<Item = &'n Arc<str>>,
     kind: ComponentKind,
@@ -98,7 +98,7 @@ fn distinct<'n>(
     Ok(names)
 }
 
-/// The provider itself is the resource `Provider`, so a resource of that name gets another.
+/// Renames a resource called `Provider`, which collides with the provider resource.
 fn rename_provider(
     schema: &ProviderSchema,
     options: &BridgedOptions,
@@ -151,7 +151,7 @@ mod tests {
     fn tokens_of_the_test_provider() {
         assert_eq!(resources(&["test_index", "test_my-token"]), ["Index", "MyToken"]);
         assert_eq!(resources(&["test", "test_3des"]), ["Test", "ThreeDes"]);
-        // The word that all share counts, not the name of the package.
+        // The shared prefix takes precedence over the package name.
         assert_eq!(resources(&["other_a", "other_b"]), ["A", "B"]);
     }
 

@@ -1,7 +1,7 @@
-//! The named types of one component: what objects it has, what each is called, and what of it is required.
+//! Collects a component's object types, with their names and required properties.
 //!
-//! One type serves arguments, results and state. They are visited in that order, and the last visit decides what is
-//! required; TypeScript alone is told where the others differ.
+//! Inputs, outputs and state share each type and are visited in that order. The last visit determines the required
+//! properties. Only TypeScript gets overrides for the other uses.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use super::naming::type_name;
 use crate::names::{Field, ObjectNames, Shape};
 use crate::package::docs::Docs;
 
-/// Whether something is seen as an argument (or as state to look up) or as a result.
+/// Whether a property is an input (including lookup state) or an output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Side {
     Input,
@@ -22,7 +22,7 @@ pub(super) enum Side {
 /// The objects of a component, by the names of their types.
 pub(super) struct Objects<'s> {
     named: BTreeMap<String, Vec<Object<'s>>>,
-    /// Objects of one name and different shapes are told apart.
+    /// Whether objects with the same name but different shapes get separate types.
     distinct: bool,
 }
 
@@ -42,7 +42,7 @@ impl<'s> Objects<'s> {
         Self { named: BTreeMap::new(), distinct }
     }
 
-    /// Visits properties. `parent` is the name of what they are properties of.
+    /// Visits the properties of the type named `parent`.
     pub(super) fn visit<'f>(
         &mut self,
         parent: &str,
@@ -56,7 +56,7 @@ impl<'s> Objects<'s> {
         }
     }
 
-    /// Visits what a property holds, which is called `name` if it is an object.
+    /// Visits a property's shape. An object gets the type name `name`.
     pub(super) fn visit_shape(&mut self, name: &str, shape: &Shape, docs: Docs<'s>, side: Side) {
         match shape {
             Shape::List(element) | Shape::Set(element) | Shape::Map(element) => {
@@ -85,15 +85,14 @@ impl<'s> Objects<'s> {
         object.see(table, docs, side);
     }
 
-    /// The name of the type of an object that would be called `name`: where several are, the last keeps the name and the
-    /// others are numbered.
+    /// Resolves an object's type name. In a collision, the last object keeps `name` and the others are numbered.
     pub(super) fn name(&self, name: &str, table: &Arc<ObjectNames>) -> String {
         let objects = self.named.get(name).map_or(&[][..], |objects| objects.as_slice());
         let position = objects.iter().rev().position(|object| object.is(table));
         numbered(name, position.unwrap_or_default())
     }
 
-    /// All types with the names of their objects, without and with the number.
+    /// All types, each with its base name and its numbered name.
     pub(super) fn types(&self) -> impl Iterator<Item = (&String, String, &Object<'s>)> {
         self.named.iter().flat_map(|(name, objects)| {
             let with_names = objects.iter().rev().enumerate();
@@ -102,7 +101,7 @@ impl<'s> Objects<'s> {
     }
 }
 
-/// The first is called by the name alone, the second has `V2` behind it, as components have.
+/// Adds the same suffix as for components: none for the first, then `V2` and so on.
 fn numbered(name: &str, index: usize) -> String {
     if index == 0 { name.to_owned() } else { format!("{name}V{}", index + 1) }
 }
@@ -137,7 +136,7 @@ impl<'s> Object<'s> {
         }
     }
 
-    /// What TypeScript is told of the side that did not decide.
+    /// The TypeScript override for the side whose required properties differ.
     pub(super) fn language(&self) -> Option<Value> {
         let mut node = Map::new();
         for (key, required) in [("requiredInputs", &self.in_inputs), ("requiredOutputs", &self.in_outputs)] {
@@ -166,7 +165,7 @@ pub(super) fn is_optional(field: &Field, side: Side) -> bool {
     }
 }
 
-/// What a property holds in Pulumi: of a list of one element, that element.
+/// A property's shape in Pulumi. For a flattened list, this is the element's shape.
 pub(super) fn visible(field: &Field) -> &Shape {
     match field.shape.element() {
         Some(element) if field.flattened => element,

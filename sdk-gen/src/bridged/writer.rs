@@ -14,7 +14,7 @@ use crate::names::{Field, ObjectNames, Shape};
 use crate::package::docs::{Docs, Entry};
 use crate::package::spec::{ObjectTypeSpec, Properties, PropertySpec, TypeSpec};
 
-/// What is the same for the whole package.
+/// Settings shared by the whole package.
 #[derive(Clone, Copy)]
 pub(super) struct Context<'c> {
     pub(super) package: &'c str,
@@ -22,14 +22,14 @@ pub(super) struct Context<'c> {
     pub(super) repairs: &'c Repairs,
 }
 
-/// How a property is described depends on where it stands.
+/// The location of a property, which determines how its description is formatted.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Place {
-    /// Of a resource or the configuration.
+    /// A property of a resource or of the configuration.
     TopLevel,
-    /// An argument or a result of a data source, which the Go bridge describes not at all.
+    /// A data source input or output. The Go bridge omits these descriptions.
     DataSource,
-    /// Inside an object, where descriptions end their last line.
+    /// A nested property, whose description ends in a newline.
     Nested,
 }
 
@@ -42,12 +42,12 @@ pub(super) struct Writer<'c, 's> {
 }
 
 impl Context<'_> {
-    /// A description, cleaned.
+    /// Cleans up a description.
     pub(super) fn describe(self, text: &str) -> String {
         text::clean(text, self.references)
     }
 
-    /// What is said of something deprecated.
+    /// Formats a deprecation message.
     pub(super) fn deprecation(self, text: Option<&str>) -> Option<String> {
         let own_words = text.filter(|text| !text.is_empty() && self.repairs.contains(Repair::Deprecations));
         text.map(|_| own_words.map_or_else(|| "Deprecated".to_owned(), |text| self.describe(text)))
@@ -78,7 +78,7 @@ impl<'c, 's> Writer<'c, 's> {
         Self { context, module, objects }
     }
 
-    /// The properties of something called `parent`, of those fields that `keep` picks.
+    /// The properties of `parent`, filtered by `keep`.
     pub(super) fn properties(
         &self,
         parent: &str,
@@ -134,13 +134,13 @@ impl<'c, 's> Writer<'c, 's> {
     }
 }
 
-/// The names of the properties that cannot be missing, in the order of Terraform's names.
+/// The required properties, sorted by Terraform name.
 pub(super) fn required(fields: &ObjectNames, side: Side, keep: impl Fn(&Field) -> bool) -> Vec<String> {
     let kept = fields.fields().filter(|field| keep(field) && !is_optional(field, side));
     kept.map(|field| field.pulumi.to_string()).collect()
 }
 
-/// The types of a function, which are named by other rules than those of resources: arrays keep the plural.
+/// The types of a function. Unlike resource types, array element types keep the plural name.
 pub(super) struct FunctionTypes<'c> {
     pub(super) package: &'c str,
     pub(super) types: BTreeMap<String, ObjectTypeSpec>,
@@ -173,7 +173,7 @@ impl FunctionTypes<'_> {
         }
     }
 
-    /// An object that is called `name` and whose type has no token of its own.
+    /// An inline object type named `name`, which has no token.
     pub(super) fn object(&mut self, name: &str, table: &ObjectNames) -> Result<ObjectTypeSpec, SchemaError> {
         let mut object = ObjectTypeSpec::default();
         for field in table.fields() {

@@ -1,8 +1,7 @@
-//! What .NET allows no member to be called: the name of its class (compiler error CS0542) and the name of another member
-//! (CS0102). Its generator looks for neither, and takes another name from the schema, so the property stays what it is
-//! everywhere else.
+//! Renames .NET members that collide with their class (CS0542) or another member (CS0102). The generator checks
+//! neither, but accepts a name override in the schema, so other languages are unaffected.
 //!
-//! Which classes there are: `genResource`, `genFunction`, `typeName` and `plainType.genInputType` in
+//! The generated classes are defined by `genResource`, `genFunction`, `typeName` and `plainType.genInputType` in
 //! `pulumi-language-dotnet/codegen/gen.go`.
 
 use std::collections::BTreeSet;
@@ -12,13 +11,13 @@ use serde_json::json;
 use super::{last_part, title};
 use crate::package::spec::{ComplexTypeSpec, PackageSpec, Properties, ReturnSpec};
 
-/// The method of every resource class that looks one up.
+/// The lookup method of every resource class.
 const GET: &str = "Get";
 
-/// The member of every class of arguments that is one without any.
+/// The empty instance of every arguments class.
 const EMPTY: &str = "Empty";
 
-/// Gives every property a name of its own in .NET that could not have its name there.
+/// Adds a .NET name override to each property that would collide.
 pub(crate) fn rename_members(spec: &mut PackageSpec) {
     rename(&mut spec.config.variables, &["Config".to_owned()]);
     rename(&mut spec.provider.properties, &["Provider".to_owned()]);
@@ -42,7 +41,7 @@ pub(crate) fn rename_members(spec: &mut PackageSpec) {
     }
     for (token, ty) in &mut spec.types {
         let ComplexTypeSpec::Object(object) = ty else { continue };
-        // One type is several classes: what is given, what is looked up by, what comes back, from a function too.
+        // One type generates several classes: inputs, lookup state, outputs and function results.
         let name = title(last_part(token));
         let mut taken: Vec<String> =
             ["Args", "GetArgs", "InputArgs", "Result"].map(|end| format!("{name}{end}")).into();
@@ -51,7 +50,7 @@ pub(crate) fn rename_members(spec: &mut PackageSpec) {
     }
 }
 
-/// Properties of one class whose own members are `taken`.
+/// Renames the properties of a class whose built-in members are `taken`.
 fn rename(properties: &mut Properties, taken: &[String]) {
     let members: BTreeSet<String> = properties.keys().map(|name| member(name)).collect();
     for (name, property) in properties.iter_mut() {
@@ -67,7 +66,7 @@ fn rename(properties: &mut Properties, taken: &[String]) {
     }
 }
 
-/// What the generator calls a member of its own accord: `computePropertyNames`.
+/// The generator's default member name; see its `computePropertyNames`.
 fn member(name: &str) -> String {
     name.split('-').map(title).collect()
 }

@@ -1,25 +1,25 @@
-//! Classes that SDKs have beside those that are called like a component.
+//! Detects collisions between the helper classes that SDKs generate for components.
 
 use std::collections::BTreeMap;
 
 use super::title;
 use crate::error::SchemaError;
 
-/// Who has which class, in any language. Case does not count, since classes are in files of their names.
+/// The owner of each class in any language. Names are case-insensitive because they are also file names.
 #[derive(Default)]
 pub(crate) struct Helpers(BTreeMap<String, String>);
 
-/// Beside a resource `X`: arguments in every language, state in Go. (Go's generator looks itself for what is called like the
-/// rest of what it makes, such as `XOutput` and `GetX`, and renames that.)
+/// Class suffixes for a resource: arguments in all languages, and state in Go. The Go generator resolves other
+/// collisions, such as `XOutput` and `GetX`, itself.
 const OF_RESOURCES: [&str; 3] = ["", "Args", "State"];
 
-/// Beside a function `x`: arguments and result in every language, `XOutput` in TypeScript and Go, `XInvokeArgs` in .NET,
-/// `XPlainArgs` in Java, and outputs of arguments and results.
+/// Class suffixes for a function: arguments and result in all languages, `XOutput` in TypeScript and Go, `XInvokeArgs`
+/// in .NET, `XPlainArgs` in Java, and the output variants of arguments and results.
 const OF_FUNCTIONS: [&str; 8] =
     ["", "Args", "Result", "Output", "OutputArgs", "ResultOutput", "InvokeArgs", "PlainArgs"];
 
 impl Helpers {
-    /// Takes the classes of a component that is called `name` in Pulumi and `what` in messages.
+    /// Reserves the classes of the component `name`. `what` describes the component in errors.
     pub(crate) fn take(&mut self, name: &str, is_resource: bool, what: &str) -> Result<(), SchemaError> {
         let ends: &[&str] = if is_resource { &OF_RESOURCES } else { &OF_FUNCTIONS };
         for end in ends {

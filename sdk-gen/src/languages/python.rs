@@ -1,19 +1,18 @@
-//! What Python allows no member and no function to be called. Its generator repairs keywords (`class_`), and looks for
-//! nothing else: what it writes uses builtins by their plain names, beside parameters and members that are called as a schema
-//! says. Some of it is only a type checker's complaint; the rest fails when the SDK is imported, or used.
+//! Names that break generated Python SDKs. The generator only escapes keywords (`class_`), so schema names can shadow
+//! the builtins that generated code uses. Some cases only fail type checking; the others fail on import or at run time.
 //!
-//! | where | names | what breaks |
+//! | Scope | Names | Conflict |
 //! |---|---|---|
-//! | everywhere | `str` | annotations such as `Mapping[str, …]`, which then are of the member |
-//! | everywhere | `_builtins`, `_utilities` | the modules that classes and constructors use under these names |
-//! | functions | `opts` | a parameter of every function: `SyntaxError` for the whole SDK |
-//! | functions | `dict`, `isinstance`, `bool`, `float`, `int`, `list` | called by the function, and by the class of what it returns, where a parameter has the name |
-//! | resources, actions, the provider | `opts`, `resource_name` | parameters of `__init__`, to which a class of arguments adds its members by name |
+//! | everywhere | `str` | annotations such as `Mapping[str, …]` resolve to the member |
+//! | everywhere | `_builtins`, `_utilities` | modules that classes and constructors use |
+//! | functions | `opts` | duplicate parameter: `SyntaxError` for the whole SDK |
+//! | functions | `dict`, `isinstance`, `bool`, `float`, `int`, `list` | called by the function and its result class |
+//! | resources, actions, the provider | `opts`, `resource_name` | parameters of `__init__`, which also takes properties by name |
 //! | resources, actions, the provider | `isinstance`, `super` | called by `__init__` |
-//! | resources, actions, the provider | members of `CustomResource` and `ProviderResource` | the library calls them when a resource is registered |
-//! | all but functions | `warnings` | the module that classes of arguments warn with where a deprecated property is given: `AttributeError` |
+//! | resources, actions, the provider | members of `CustomResource` and `ProviderResource` | called during resource registration |
+//! | all but functions | `warnings` | `AttributeError` when a deprecated property is set |
 //! | resources, actions | `exists` | a method of every resource |
-//! | nested objects | members of `dict` | what comes back is a `dict` |
+//! | nested objects | members of `dict` | output types inherit from `dict` |
 //!
 //! Source: `genResource`, `genFunction`, `genAwaitableType`, `genType` in `pkg/codegen/python/gen.go`.
 
@@ -23,17 +22,17 @@ use crate::native::Level;
 const DICT: [&str; 11] =
     ["clear", "copy", "fromkeys", "get", "items", "keys", "pop", "popitem", "setdefault", "update", "values"];
 
-/// What functions and the classes of their results call.
+/// Builtins that functions and their result classes call.
 const USED_BY_FUNCTIONS: [&str; 7] = ["bool", "dict", "float", "int", "isinstance", "list", "str"];
 
 /// Modules that all classes use, as the generator imports them.
 const MODULES: [&str; 2] = ["_builtins", "_utilities"];
 
-/// The module that constructors of arguments and nested objects warn with. The name is taken whether they have something to
-/// warn of or not, so that nothing gets another name because something else has become deprecated.
+/// The module that constructors use for deprecation warnings. It is always reserved, so that deprecating one property
+/// never renames another.
 const WARNINGS: &str = "warnings";
 
-/// The members of `CustomResource` and `ProviderResource` in `pulumi/resource.py`, but for `id` and `urn`.
+/// The members of `CustomResource` and `ProviderResource` in `pulumi/resource.py`, except `id` and `urn`.
 const OF_RESOURCES: [&str; 5] = [
     "get_provider",
     "pulumi_resource_name",
@@ -42,10 +41,10 @@ const OF_RESOURCES: [&str; 5] = [
     "translate_output_property",
 ];
 
-/// What constructors of resources have as parameters, or call.
+/// Parameters and builtins that resource constructors use.
 const USED_BY_CONSTRUCTORS: [&str; 4] = ["isinstance", "opts", "resource_name", "super"];
 
-/// Whether a property cannot have the name at that level.
+/// Whether the property name is reserved at this level.
 pub(crate) fn is_taken(level: Level, name: &str) -> bool {
     let name = self::name(name);
     let is_in = |names: &[&str]| names.contains(&name.as_str());
@@ -60,13 +59,13 @@ pub(crate) fn is_taken(level: Level, name: &str) -> bool {
         }
 }
 
-/// Whether a function cannot have the name: it would be called in place of the builtin.
+/// Whether a function with this name would shadow a builtin that it calls.
 pub(crate) fn is_used_by_functions(name: &str) -> bool {
     USED_BY_FUNCTIONS.contains(&self::name(name).as_str())
 }
 
-/// What a property or a function is called in Python, but for keywords (`PyName` in `pkg/codegen/python/python.go`): words of
-/// small letters that underscores join. What follows an acronym belongs to it if it is a digit or an `s`.
+/// Converts a name to snake case like `PyName` in `pkg/codegen/python/python.go`, without escaping keywords. A digit or
+/// `s` after an acronym belongs to the acronym.
 pub(crate) fn name(name: &str) -> String {
     #[derive(PartialEq)]
     enum Last {

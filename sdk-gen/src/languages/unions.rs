@@ -1,39 +1,39 @@
-//! Where a type that is one of several is told to SDKs as such, and where it is any type, because Python could not use it.
+//! Widens unions to `any` where the Python SDK cannot handle them.
 //!
-//! Every language but Python takes and returns what the schema says (or any type: Go knows no unions). Pulumi's library for
-//! Python (`pulumi` 3.272) reduces what the annotations say to one type, by which it then takes values apart:
+//! Other languages follow the schema, except that Go always uses `any`. Pulumi's Python runtime (`pulumi` 3.272)
+//! reduces each annotation to one type and converts values according to that type:
 //!
-//! | annotation | is reduced to | a text or a number | an object | a list |
+//! | Annotation | Reduced to | String or number | Object | List |
 //! |---|---|---|---|---|
-//! | `Union[str, float]` | itself | is passed | – | – |
-//! | `Union[str, Mapping[str, Any]]` | `str`: taken for an input and its dictionary | is passed | given: is passed; coming back: `AssertionError` | – |
-//! | `Union[str, Sequence[str]]` | itself | is passed | – | either way: `AssertionError`, "Expected 'list'" |
-//! | `Any` | nothing | is passed | is passed | is passed |
+//! | `Union[str, float]` | itself | works | – | – |
+//! | `Union[str, Mapping[str, Any]]` | `str` (mistaken for an input type and its dict) | works | input: works; output: `AssertionError` | – |
+//! | `Union[str, Sequence[str]]` | itself | works | – | `AssertionError`, "Expected 'list'" |
+//! | `Any` | nothing | works | works | works |
 //!
-//! So what is given is one of several types unless one of them is a list, and what comes back unless one of them is a list or
-//! an object. Nothing is lost that is not checked: values are validated before anything runs, whoever wrote them.
+//! An input union is therefore widened if it contains a list, and an output union if it contains a list or an object.
+//! Values are still validated before any operation runs.
 //!
-//! There is one type for what is given and for what comes back of an object, which is two where only the latter has to
-//! change. Arguments of functions are passed as they are at the top, where nothing has to change.
+//! Inputs and outputs share object types, so a type is split when only its output needs widening. Top-level function
+//! arguments are not converted and need no widening.
 //!
-//! Source: `unwrap_type` in `_types.py`, `translate_output_properties`, `serialize_property` and `_get_list_element_type` in
-//! `runtime/rpc.py`. What comes of it is shown by `tests/languages/programs/infra.py`.
+//! Source: `unwrap_type` in `_types.py`; `translate_output_properties`, `serialize_property` and
+//! `_get_list_element_type` in `runtime/rpc.py`. Tested by `tests/languages/programs/infra.py`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::package::spec::{ComplexTypeSpec, ObjectTypeSpec, PackageSpec, PropertySpec, ReturnSpec, TypeSpec};
 
-/// Behind the name of a type that comes back otherwise than it is given. No class that generators make by themselves ends so.
+/// The suffix of a type's output variant. No generated helper class uses it.
 const RETURNED: &str = "Returned";
 
-/// Which way values go.
+/// Whether values are inputs or outputs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Way {
     Given,
     Returned,
 }
 
-/// Makes any type of what is one of several where Python could not use it.
+/// Widens the unions that Python cannot handle.
 pub(crate) fn widen(spec: &mut PackageSpec) {
     let types = std::mem::take(&mut spec.types);
     let mut widening = Widening { types: &types, twins: BTreeMap::new() };
@@ -62,7 +62,7 @@ pub(crate) fn widen(spec: &mut PackageSpec) {
     }
 }
 
-/// The types of everything that is given, or that comes back.
+/// The types of all inputs or all outputs.
 fn types_of(spec: &PackageSpec, way: Way) -> Vec<&TypeSpec> {
     let mut properties: Vec<&PropertySpec> = Vec::new();
     let mut values = Vec::new();
@@ -92,9 +92,9 @@ fn types_of(spec: &PackageSpec, way: Way) -> Vec<&TypeSpec> {
 }
 
 struct Widening<'t> {
-    /// The types of the package as they were.
+    /// The package's original types.
     types: &'t BTreeMap<String, ComplexTypeSpec>,
-    /// Types that are given, with the ones that come back in their place.
+    /// Maps input types to their output variants.
     twins: BTreeMap<String, String>,
 }
 
@@ -106,7 +106,7 @@ impl Widening<'_> {
         }
     }
 
-    /// The tokens of all that the types refer to.
+    /// The tokens reachable from these types.
     fn reached(&self, types: Vec<&TypeSpec>) -> BTreeSet<String> {
         let (mut reached, mut left) = (BTreeSet::new(), types);
         while let Some(ty) = left.pop() {
@@ -122,7 +122,7 @@ impl Widening<'_> {
         reached
     }
 
-    /// Of types that go both ways, those that have to be two, with a free token for what comes back.
+    /// Finds the shared types that must be split, and assigns a token to each output variant.
     fn twins<'a>(&self, both: impl Iterator<Item = &'a String>) -> BTreeMap<String, String> {
         let mut taken: BTreeSet<String> = self.types.keys().map(|token| token.to_lowercase()).collect();
         let differs = |token: &&String| {
@@ -141,7 +141,7 @@ impl Widening<'_> {
         both.filter(differs).map(twin).collect()
     }
 
-    /// Whether Python could not use all values of a type, apart from what it refers to.
+    /// Whether Python fails on some values of this type, ignoring referenced types.
     fn is_lost(&self, ty: &TypeSpec, way: Way) -> bool {
         let is_object = |ty: &TypeSpec| ty.is_map() || self.object(ty).is_some();
         ty.alternatives().iter().any(|one| one.is_array() || (way == Way::Returned && is_object(one)))

@@ -1,4 +1,4 @@
-//! Building the tables from a schema, and refusing schemas whose names would clash.
+//! Builds name tables from a schema and rejects name collisions.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ pub(crate) fn build_provider(schema: &Schema) -> Result<Arc<ObjectNames>, Schema
     block(&schema.block, &place)
 }
 
-/// The tables of a component with a schema. `all` is the schema of the provider that has it.
+/// The tables of a component with a schema. `all` is the full provider schema.
 pub(crate) fn build_component(
     kind: ComponentKind,
     type_name: &Arc<str>,
@@ -71,7 +71,7 @@ pub(crate) fn build_function(
     Ok(Arc::new(ComponentNames { kind, token, type_name, fields, own, parameters, returns, id }))
 }
 
-/// What a component takes in Pulumi beside what its schema has.
+/// A component's Pulumi-only inputs.
 pub(crate) fn own_inputs(kind: ComponentKind) -> Arc<ObjectNames> {
     let input = |terraform: &str, pulumi: &str, shape: Shape| Field {
         optional: true,
@@ -87,8 +87,8 @@ pub(crate) fn own_inputs(kind: ComponentKind) -> Arc<ObjectNames> {
     }))
 }
 
-/// What a list finds: objects with what people call them, their identity if such objects have one, and, if it was asked
-/// for, all there is to know about them.
+/// The result of a list resource. Each item has a display name, an identity if the resource has one, and optionally the
+/// full object.
 fn list_result(type_name: &str, all: &ProviderSchema, place: &Place) -> Result<Arc<ObjectNames>, SchemaError> {
     let place = Place { level: Level::Nested, ..place.inside("results")? };
     let found = |terraform: &str, pulumi: &str, shape: Shape| Field {
@@ -101,7 +101,7 @@ fn list_result(type_name: &str, all: &ProviderSchema, place: &Place) -> Result<A
     }
     if let Some(resource) = all.resources.get(type_name) {
         let object = Shape::Object(block(&resource.block, &place.inside("resource")?)?);
-        // Only there if it was asked for.
+        // Only present with `includeResource`.
         fields.push(Field { computed: false, optional: true, ..found("resource", "resource", object) });
     }
     let results = Shape::List(Arc::new(Shape::Object(Arc::new(ObjectNames::new(fields)))));
@@ -111,13 +111,13 @@ fn list_result(type_name: &str, all: &ProviderSchema, place: &Place) -> Result<A
 fn resource_id(fields: &ObjectNames) -> ResourceId {
     match fields.by_terraform("id") {
         Some(field) if field.is_id => ResourceId::Computed,
-        // Pulumi shows and stores ids in clear, so a sensitive attribute cannot be one.
+        // Pulumi displays and stores IDs in plaintext, so a sensitive attribute cannot be the ID.
         Some(field) if field.ty == Type::String && !field.sensitive && !field.write_only => ResourceId::Property,
         _ => ResourceId::Absent,
     }
 }
 
-/// Where in the schema the walk is.
+/// The current position in the schema.
 struct Place {
     /// For messages.
     text: String,
@@ -179,7 +179,7 @@ fn attribute(attribute: &Attribute, place: &Place) -> Result<Field, SchemaError>
         required: attribute.required,
         optional: attribute.optional,
         computed: attribute.computed,
-        // Write-only values are kept nowhere in clear: under Pulumi, inputs are stored.
+        // Pulumi stores inputs, so write-only values must be encrypted.
         sensitive: attribute.sensitive || attribute.write_only,
         write_only: attribute.write_only,
         is_id,
@@ -232,7 +232,7 @@ fn shape(ty: &Type, place: &Place) -> Result<Shape, SchemaError> {
     })
 }
 
-/// What holds objects in that nesting.
+/// Wraps an object shape according to its nesting mode.
 pub(crate) fn wrap(nesting: Nesting, object: Shape) -> Shape {
     match nesting {
         Nesting::Single | Nesting::Group => object,
@@ -275,11 +275,11 @@ fn names(
     Ok(Field { script, ..Field::new(Arc::clone(terraform), pulumi, Type::Dynamic, Shape::Dynamic) })
 }
 
-/// Sorts fields into a table; refuses names that stand for two of them.
+/// Sorts fields into a table and rejects duplicate names.
 fn table(mut fields: Vec<Field>, place: &Place) -> Result<Arc<ObjectNames>, SchemaError> {
     fields.sort_by(|left, right| left.terraform.cmp(&right.terraform));
     unique(fields.iter(), "Terraform", place, |field| field.terraform.to_string())?;
-    // Generators for some languages drop what is no letter or digit and do not tell upper from lower case.
+    // Some SDK generators ignore case and non-alphanumeric characters.
     unique(fields.iter(), "Pulumi programs", place, |field| {
         field
             .pulumi
@@ -288,7 +288,7 @@ fn table(mut fields: Vec<Field>, place: &Place) -> Result<Arc<ObjectNames>, Sche
             .map(|character| character.to_ascii_lowercase())
             .collect()
     })?;
-    // What has no name of its own in scripts is no script's: `id` may stand beside a script's `id` that is called otherwise.
+    // Only explicit script names can collide: the built-in `id` can coexist with a script's renamed `id`.
     let is_scripts = |field: &&Field| field.annotations.as_ref().is_some_and(|given| given.script_name.is_some());
     unique(fields.iter().filter(is_scripts), "scripts", place, |field| field.script.to_string())?;
     Ok(Arc::new(ObjectNames::new(fields)))

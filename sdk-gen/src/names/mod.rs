@@ -1,8 +1,7 @@
-//! The tables that translate names at run time: Terraform's, Pulumi's and the scripts' names of everything in a package.
+//! Run-time tables that translate between Terraform, Pulumi and script names.
 //!
-//! A table exists for every object level that the schema describes: the root block, nested blocks, nested attributes and
-//! object types inside attribute types. Keys of maps and whatever is inside dynamic values have no table and are never
-//! renamed.
+//! Each object in the schema has a table: the root block, nested blocks, nested attributes and object types. Map keys
+//! and the contents of dynamic values are never renamed.
 
 mod build;
 
@@ -30,50 +29,50 @@ pub struct PackageNames {
 /// The names of one component.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ComponentNames {
-    /// What it is.
+    /// The component kind.
     pub kind: ComponentKind,
     /// Its Pulumi token, such as `denobridge:index:Script`.
     pub token: Arc<str>,
-    /// Its Terraform type name, such as `denobridge_resource`; of a function, its name.
+    /// The Terraform type name, such as `denobridge_resource`, or the function name.
     pub type_name: Arc<str>,
-    /// Its root block; of a function, its parameters.
+    /// The root block, or a function's parameters.
     pub fields: Arc<ObjectNames>,
-    /// Inputs that it has in Pulumi only and that the provider does not get: [`TRIGGERS`](crate::native::TRIGGERS) of an action,
-    /// [`INCLUDE_RESOURCE`](crate::native::INCLUDE_RESOURCE) and [`LIMIT`](crate::native::LIMIT) of a list.
+    /// Pulumi-only inputs, which are not sent to the provider: [`TRIGGERS`](crate::native::TRIGGERS) for actions,
+    /// [`INCLUDE_RESOURCE`](crate::native::INCLUDE_RESOURCE) and [`LIMIT`](crate::native::LIMIT) for lists.
     pub own: Arc<ObjectNames>,
-    /// The fields of a function's parameters in their order, by Terraform name; the one for the rest of them is the last.
-    /// A foreign provider's parameters may share a name or have none, so the signature does not name the fields.
+    /// The Terraform field names of a function's parameters in order, with the variadic one last. They can differ from
+    /// the signature, because a bridged provider's parameter names can be missing or duplicated.
     pub parameters: Arc<[Arc<str>]>,
-    /// What it gives back.
+    /// The return type.
     pub returns: Returns,
     /// Where its Pulumi id comes from.
     pub id: ResourceId,
 }
 
-/// What a component gives back under Pulumi.
+/// A component's return type in Pulumi.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Returns {
-    /// The outputs among its fields.
+    /// The component's output fields.
     Fields,
-    /// An object of its own.
+    /// A separate object type.
     Object(Arc<ObjectNames>),
-    /// A value that is no object, and on the wire the only entry of one; the field has the entry's name.
+    /// A non-object value, sent as a single-entry object whose key is the field name.
     Value(Box<Field>),
 }
 
 /// Where the Pulumi id of a resource comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResourceId {
-    /// The computed string attribute `id`, which is then no property: its [`Field::is_id`] is set.
+    /// The computed string attribute `id`, which is not exposed as a property; see [`Field::is_id`].
     Computed,
-    /// The attribute `id`, which is also a property under another name, since the configuration may set it or it is no
-    /// string. In foreign providers it may be a number or a bool: its text is the id.
+    /// The attribute `id`, which is also exposed under another name because it is configurable or is not a string. A
+    /// bridged provider's numeric or boolean ID is converted to a string.
     Property,
-    /// The schema has no attribute `id` that could be one: the door has to make an id up.
+    /// The schema has no suitable `id` attribute, so the protocol server supplies an ID.
     Absent,
 }
 
-/// The names at one object level. Every name belongs to exactly one field, in each of the three languages.
+/// The field names of one object. Terraform, Pulumi and script names are each unique.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ObjectNames {
     /// Sorted by Terraform name.
@@ -86,18 +85,18 @@ pub struct ObjectNames {
     renamed: BTreeMap<Arc<str>, Arc<str>>,
 }
 
-/// One attribute or nested block: its names and what there is to know for translating its value.
+/// An attribute or nested block, with the names and metadata needed to translate its value.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Field {
-    /// Its name in Terraform, which is its name in values and paths on our side of the seam.
+    /// The Terraform name, which the `Provider` trait uses in values and paths.
     pub terraform: Arc<str>,
     /// Its name in Pulumi programs and in property values.
     pub pulumi: Arc<str>,
     /// Its name in scripts.
     pub script: Arc<str>,
-    /// The type of its values on our side of the seam, as the schema implies it.
+    /// The Terraform type implied by the schema.
     pub ty: Type,
-    /// Where further names are inside its value.
+    /// The structure of the value, including nested name tables.
     pub shape: Shape,
     /// Which part of a schema it comes from.
     pub source: Source,
@@ -111,30 +110,30 @@ pub struct Field {
     pub sensitive: bool,
     /// It is an input that never reappears in outputs.
     pub write_only: bool,
-    /// It is a list or set of at most one element, and under Pulumi that element by itself.
+    /// The field is a list or set with at most one element, which Pulumi represents as the element itself.
     pub flattened: bool,
-    /// It is a nested block of which none is an empty output, rather than no output.
+    /// The field is a nested block that appears in outputs even when empty.
     pub kept_empty: bool,
     /// It is the Pulumi id of the resource and not a property.
     pub is_id: bool,
-    /// What else the schema says of it.
+    /// Additional schema metadata.
     pub annotations: Option<Arc<Annotations>>,
 }
 
 /// Which part of a schema a field comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// An attribute of a plain type, or a member of an object type.
+    /// An attribute of a plain type, or a field of an object type.
     Attribute,
-    /// An attribute with attributes of its own.
+    /// An attribute with nested attributes.
     NestedAttribute(Nesting),
     /// A nested block. Absent list, set and map blocks are empty rather than null, and a group block is an object of
     /// nulls.
     Block(Nesting),
 }
 
-/// The structure of a value as far as names go. It mirrors the type, except that a list or map of nested blocks with
-/// dynamic content, whose type is dynamic, still shows its structure here.
+/// The structure of a value, for name translation. It mirrors the type, except that collections of nested blocks keep
+/// their structure even when dynamic content makes their type dynamic.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Shape {
     /// A string.
@@ -143,7 +142,7 @@ pub enum Shape {
     Number,
     /// A bool.
     Bool,
-    /// Anything. Nothing inside is renamed.
+    /// A dynamic value, whose contents are never renamed.
     Dynamic,
     /// A list, in Pulumi an array.
     List(Arc<Shape>),
@@ -172,19 +171,19 @@ impl PackageNames {
         Self { package, provider, components, tokens }
     }
 
-    /// What the token names.
+    /// Looks up a component by token.
     #[must_use]
     pub fn component(&self, token: &str) -> Option<&Arc<ComponentNames>> {
         self.components.get(token)
     }
 
-    /// The resource in Pulumi's sense (a resource or an action) that the token names.
+    /// Looks up a Pulumi resource (a managed resource or an action) by token.
     #[must_use]
     pub fn resource(&self, token: &str) -> Option<&Arc<ComponentNames>> {
         self.component(token).filter(|component| component.kind.is_resource())
     }
 
-    /// The function in Pulumi's sense that the token names.
+    /// Looks up a Pulumi function by token.
     #[must_use]
     pub fn function(&self, token: &str) -> Option<&Arc<ComponentNames>> {
         self.component(token).filter(|component| !component.kind.is_resource())
@@ -196,14 +195,14 @@ impl PackageNames {
         self.tokens.get(&kind)?.get(type_name)
     }
 
-    /// Everything in the package, by token.
+    /// All components, sorted by token.
     pub fn components(&self) -> impl ExactSizeIterator<Item = &Arc<ComponentNames>> {
         self.components.values()
     }
 }
 
 impl ObjectNames {
-    /// A table. The caller guarantees that no name stands for two fields.
+    /// Creates a table. The caller guarantees that names are unique.
     pub(crate) fn new(mut fields: Vec<Field>) -> Self {
         fields.sort_by(|left, right| left.terraform.cmp(&right.terraform));
         let order = |name: fn(&Field) -> &Arc<str>| {
@@ -269,7 +268,7 @@ impl ObjectNames {
 }
 
 impl Field {
-    /// A field with these names in Terraform and Pulumi (and Pulumi's in scripts), and nothing else set.
+    /// Creates a field with default flags. The script name equals the Pulumi name.
     pub(crate) fn new(terraform: Arc<str>, pulumi: Arc<str>, ty: Type, shape: Shape) -> Self {
         Self {
             terraform,
@@ -302,19 +301,19 @@ impl Field {
         !self.write_only && !self.is_id
     }
 
-    /// Whether a change of it is said to replace the resource.
+    /// Whether the schema declares that a change forces replacement.
     #[must_use]
     pub fn replaces(&self) -> bool {
         self.annotations.as_ref().is_some_and(|annotations| annotations.replaces)
     }
 
-    /// Whether its numbers have no fraction.
+    /// Whether the field holds integers.
     #[must_use]
     pub fn is_whole(&self) -> bool {
         self.annotations.as_ref().is_some_and(|annotations| annotations.whole_number)
     }
 
-    /// Whether a name is made up for it when the program gives none.
+    /// Whether the field is auto-named when unset.
     #[must_use]
     pub fn is_autonamed(&self) -> bool {
         self.annotations.as_ref().is_some_and(|annotations| annotations.autonamed)

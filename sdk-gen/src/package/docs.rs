@@ -1,5 +1,4 @@
-//! Descriptions and deprecations, which the name tables do not carry: they are found by walking the schema beside the
-//! tables.
+//! Looks up descriptions and deprecations in the schema, because the name tables do not store them.
 
 use std::borrow::Cow;
 
@@ -16,16 +15,16 @@ pub(crate) enum Docs<'s> {
     None,
 }
 
-/// What is said of one attribute or nested block, and where the documentation of what is inside it is.
+/// The documentation of an attribute or block and of its children.
 pub(crate) struct Entry<'s> {
     pub(crate) description: Cow<'s, Description>,
-    /// The provider's words on what is deprecated; they may be empty.
+    /// The provider's deprecation message, which can be empty.
     pub(crate) deprecation: Option<&'s str>,
     pub(crate) inside: Docs<'s>,
 }
 
 impl<'s> Docs<'s> {
-    /// What is said of the attribute or block of that Terraform name.
+    /// Looks up the documentation of an attribute or block by Terraform name.
     pub(crate) fn find(self, name: &str) -> Entry<'s> {
         let attributes = match self {
             Self::Block(block) => &block.attributes,

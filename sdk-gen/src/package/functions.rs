@@ -1,4 +1,4 @@
-//! What is a function in Pulumi: data sources, ephemeral resources, list resources and functions.
+//! Generates Pulumi functions for data sources, ephemeral resources, list resources and provider functions.
 
 use denobridge_core::schema::{Description, FunctionParameter, FunctionSignature, Schema};
 
@@ -29,7 +29,7 @@ pub(super) fn of_schema(
         Returns::Fields => {
             let mut properties = select(fields, &all, Field::is_output);
             if names.kind == ComponentKind::EphemeralResource {
-                // What was opened is a secret, whatever the schema says of it, apart from what the program has said.
+                // Ephemeral results are secret regardless of the schema, except for the program's own inputs.
                 fields.properties().filter(|field| !field.is_input()).for_each(|field| {
                     properties.entry(field.pulumi.to_string()).and_modify(|property| property.secret = true);
                 });
@@ -72,7 +72,7 @@ pub(super) fn of_signature(
     })
 }
 
-/// See [`crate::PackageOptions::primitive_results_in_objects`]. The answer to a call has that form anyway.
+/// See [`crate::PackageOptions::primitive_results_in_objects`]. The Invoke response already has this shape.
 pub(super) fn put_primitive_result_in_object(function: &mut FunctionSpec) {
     let primitives = [TypeSpec::string(), TypeSpec::number(), TypeSpec::integer(), TypeSpec::boolean()];
     if let Some(ReturnSpec::Value(ty)) = &function.outputs
@@ -98,9 +98,8 @@ fn parameters(signature: &FunctionSignature) -> impl Iterator<Item = &FunctionPa
     signature.parameters.iter().chain(&signature.variadic)
 }
 
-/// The inputs in the order of the parameters, so that SDKs take arguments by position; what takes all further arguments
-/// is an array at the end. None where an argument that may be left out comes before one that may not, or is called by a
-/// word that a language keeps for itself: then SDKs take one object, in which both are fine.
+/// Lists the inputs for positional calls, with variadic arguments as a final array. The list is empty if an optional
+/// parameter precedes a required one or a name is a keyword. SDKs then take a single object.
 fn positions(signature: &FunctionSignature, fields: &ObjectNames) -> Vec<String> {
     let in_order: Vec<&Field> =
         parameters(signature).filter_map(|parameter| fields.by_terraform(&parameter.name)).collect();
@@ -111,7 +110,7 @@ fn positions(signature: &FunctionSignature, fields: &ObjectNames) -> Vec<String>
     in_order.iter().map(|field| field.pulumi.to_string()).collect()
 }
 
-/// The summary, and the description where that is more than the summary again.
+/// The summary, followed by the description unless that only repeats it.
 fn described(signature: &FunctionSignature) -> String {
     let summary = signature.summary.trim();
     let details = docs::description(&signature.description);
@@ -128,7 +127,7 @@ fn returned(
     returns: &Returns,
     types: &mut TypeWriter<'_>,
 ) -> Result<ReturnSpec, SchemaError> {
-    // A function's parameters and its result may have types of one name; what a list finds is called so already.
+    // The suffix separates result types from parameter types. List result types already have it.
     let suffix = if names.kind == ComponentKind::Function { "Result" } else { "" };
     let (name, place) = (format!("{name}{suffix}"), format!("the result of the {}", place_of(names)));
     let fields = match returns {

@@ -31,7 +31,7 @@ use crate::options::{BasePlugin, PackageOptions, Refinements};
 pub use self::elements::{Collection, ElementStyle, ElementType};
 pub use self::text::PackageSchema;
 
-/// A Pulumi package: its schema and the names that the door translates with.
+/// A Pulumi package: its schema and the name tables for the protocol server.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Package {
     /// The package schema.
@@ -40,10 +40,10 @@ pub struct Package {
     pub names: Arc<PackageNames>,
 }
 
-/// Makes the package of a provider.
+/// Generates the package for a provider.
 ///
 /// # Errors
-/// The schema has names that clash or that Pulumi does not allow, or the options are not usable.
+/// The options are invalid, or the schema has colliding or invalid names.
 pub fn generate(schema: &ProviderSchema, options: &PackageOptions) -> Result<Package, SchemaError> {
     generate_refined(schema, options, &Refinements::default())
 }
@@ -84,7 +84,7 @@ pub fn generate_refined(
     Ok(Package { schema, names: Arc::new(names) })
 }
 
-/// Adds everything that the package offers to its specification. What comes back are the names.
+/// Adds all included components to the specification and returns their names.
 fn components(
     schema: &ProviderSchema,
     options: &PackageOptions,
@@ -165,7 +165,7 @@ fn package_spec(options: &PackageOptions) -> PackageSpec {
     }
 }
 
-/// What generators are told. SDKs carry the version of the package rather than that of the generator.
+/// Options for SDK generators. SDKs use the package's version instead of the generator's.
 fn language_options(package: &str) -> Value {
     let mut options = json!({
         "csharp": {"respectSchemaVersion": true},
@@ -196,7 +196,7 @@ fn provider_spec(
 ) -> Result<ResourceSpec, SchemaError> {
     let inputs = types.root("Provider", "provider configuration", names, Docs::Block(&schema.block), Side::Input)?;
     let required_inputs = pulumi_names(names, |field| field.required);
-    // Providers can show strings only.
+    // Provider resources only support string outputs.
     let properties: Properties =
         inputs.iter().filter(|(_, property)| property.ty.is_string()).map(|(k, v)| (k.clone(), v.clone())).collect();
     Ok(ResourceSpec {
@@ -236,37 +236,44 @@ fn resource_spec(
     })
 }
 
-/// What a component is called in messages.
+/// Describes a component in messages.
 fn place_of(names: &ComponentNames) -> String {
     format!("{} {}", names.kind, names.type_name)
 }
 
-/// Of all properties, those whose field `keep` picks.
+/// Filters properties by their field.
 fn select(fields: &ObjectNames, all: &Properties, keep: fn(&Field) -> bool) -> Properties {
     let kept = fields.properties().filter(|field| keep(field));
     kept.filter_map(|field| all.get_key_value(&*field.pulumi)).map(|(k, v)| (k.clone(), v.clone())).collect()
 }
 
-/// The inputs that a component has in Pulumi only.
+/// A component's Pulumi-only inputs.
 fn own_properties(names: &ComponentNames, types: &mut TypeWriter<'_>) -> Result<Properties, SchemaError> {
-    let mut own = types.root("", &place_of(names), &names.own, Docs::None, Side::Input)?;
+    types.root("", &place_of(names), &names.own, Docs::None, Side::Input).map(describe_own)
+}
+
+/// Adds descriptions and exact types to Pulumi-only inputs.
+pub(crate) fn describe_own(mut own: Properties) -> Properties {
     for (name, property) in &mut own {
         property.description = own_description(name);
         if name == native::LIMIT {
             property.ty = TypeSpec::integer();
         }
     }
-    Ok(own)
+    own
 }
 
-/// What an input is for that a component has in Pulumi only.
-pub(crate) fn own_description(name: &str) -> String {
+/// The description of a Pulumi-only input.
+fn own_description(name: &str) -> String {
     match name {
         native::TRIGGERS => {
-            "Any value. The action runs when the resource is created, and again when this has changed.".to_owned()
+            "An arbitrary value. The action runs when the resource is created and whenever this value changes."
+                .to_owned()
         }
-        native::INCLUDE_RESOURCE => "Whether to return whole objects, and not only their identities.".to_owned(),
-        native::LIMIT => format!("How many objects to return at most. Default: {}.", native::DEFAULT_LIMIT),
+        native::INCLUDE_RESOURCE => {
+            "Whether to return full resource objects in addition to their identities.".to_owned()
+        }
+        native::LIMIT => format!("The maximum number of results. Defaults to {}.", native::DEFAULT_LIMIT),
         _ => String::new(),
     }
 }
@@ -293,8 +300,7 @@ fn component_name(kind: ComponentKind, type_name: &str, options: &PackageOptions
     }
 }
 
-/// Resources and functions share one space of tokens, in which case does not count. (Types have their own, which
-/// [`TypeWriter`] guards.)
+/// Checks that resource and function tokens are unique, ignoring case. [`TypeWriter`] checks type tokens separately.
 fn unique_tokens(components: &[Arc<ComponentNames>]) -> Result<(), SchemaError> {
     let describe = |names: &ComponentNames| format!("the {}", place_of(names));
     let mut seen: BTreeMap<String, &ComponentNames> = BTreeMap::new();
@@ -307,7 +313,7 @@ fn unique_tokens(components: &[Arc<ComponentNames>]) -> Result<(), SchemaError> 
     Ok(())
 }
 
-/// No component is called like a class that SDKs have for another one.
+/// Checks that no two components generate the same SDK class.
 fn unique_classes(components: &[Arc<ComponentNames>]) -> Result<(), SchemaError> {
     let mut helpers = Helpers::default();
     for names in components {

@@ -1,5 +1,4 @@
-//! The parts of Pulumi's package schema that we write, in the order in which they appear. Maps are sorted by name, so
-//! the same package is always the same text.
+//! The generated subset of Pulumi's package schema, in serialization order. Maps are sorted for deterministic output.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -35,7 +34,7 @@ pub(crate) struct PackageSpec {
     pub(crate) plugin_download_url: String,
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) publisher: String,
-    /// Whose work the package is based on.
+    /// Credits the upstream project.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) attribution: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -61,18 +60,17 @@ pub(crate) struct MetadataSpec {
     /// A regular expression whose first group is the module that SDKs see.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) module_format: Option<&'static str>,
-    /// Whether SDKs are complete packages of their language: for Go, whether they are modules. Of parameterized packages they
-    /// are in any case.
+    /// Whether SDKs are complete packages, such as Go modules. Parameterized SDKs always are.
     #[serde(skip_serializing_if = "is_false")]
     pub(crate) support_pack: bool,
 }
 
-/// The configuration of the provider that programs use without naming one.
+/// The default provider's configuration.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct ConfigSpec {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) variables: Properties,
-    /// The required ones, whatever the name says.
+    /// The required settings, despite the JSON key's name.
     #[serde(rename = "defaults", skip_serializing_if = "Vec::is_empty")]
     pub(crate) required: Vec<String>,
 }
@@ -91,7 +89,7 @@ pub(crate) struct ResourceSpec {
     pub(crate) input_properties: Properties,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) required_inputs: Vec<String>,
-    /// What an existing resource may be looked up by.
+    /// The properties accepted when looking up an existing resource.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) state_inputs: Option<ObjectTypeSpec>,
     /// Tokens of functions that are methods, by their name.
@@ -118,17 +116,17 @@ pub(crate) struct FunctionSpec {
     pub(crate) deprecation_message: Option<String>,
 }
 
-/// What a function returns.
+/// A function's return type.
 #[derive(Clone, Debug, Serialize)]
 #[serde(untagged)]
 pub(crate) enum ReturnSpec {
     /// An object.
     Object(ObjectTypeSpec),
-    /// Something else.
+    /// A non-object value.
     Value(TypeSpec),
 }
 
-/// A property of a resource or of an object type. A large provider has tens of thousands of them, so what few have is boxed.
+/// A property of a resource or object type. Large providers have tens of thousands, so rarely used fields are boxed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct PropertySpec {
@@ -142,15 +140,15 @@ pub(crate) struct PropertySpec {
     pub(crate) secret: bool,
     #[serde(skip_serializing_if = "is_false")]
     pub(crate) will_replace_on_changes: bool,
-    /// What SDKs send where the program gives nothing.
+    /// The value that SDKs send if the property is unset.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) default: Option<Box<serde_json::Value>>,
-    /// What languages are told about it.
+    /// Language-specific overrides.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) language: Option<Box<serde_json::Value>>,
 }
 
-/// A reference to a type. Exactly one constructor below made it, since not all combinations are legal.
+/// A type reference. Use the constructors, because not all field combinations are valid.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct TypeSpec {
@@ -205,7 +203,7 @@ impl TypeSpec {
         Self { reference: Some(format!("#/types/{token}")), ..Self::default() }
     }
 
-    /// One of several types; anything at all where one of them is anything or there are none.
+    /// A union, or `any` if the alternatives are empty or include `any`.
     pub(crate) fn one_of(types: impl IntoIterator<Item = Self>) -> Self {
         let mut distinct: Vec<Self> = Vec::new();
         for ty in types {
@@ -233,22 +231,22 @@ impl TypeSpec {
         self.additional_properties.is_some()
     }
 
-    /// The types that this is one of; none where it is a single one.
+    /// The alternatives of a union. Empty for other types.
     pub(crate) fn alternatives(&self) -> &[Self] {
         &self.one_of
     }
 
-    /// The token of the type of this package that this refers to.
+    /// The token of the referenced package type.
     pub(crate) fn token(&self) -> Option<&str> {
         self.reference.as_deref()?.strip_prefix("#/types/")
     }
 
-    /// The types that this is made of.
+    /// The directly nested types.
     pub(crate) fn parts(&self) -> impl Iterator<Item = &Self> {
         self.items.as_deref().into_iter().chain(self.additional_properties.as_deref()).chain(&self.one_of)
     }
 
-    /// The same, to be changed.
+    /// Mutable access to the directly nested types.
     pub(crate) fn parts_mut(&mut self) -> impl Iterator<Item = &mut Self> {
         let inside = self.items.as_deref_mut().into_iter().chain(self.additional_properties.as_deref_mut());
         inside.chain(&mut self.one_of)
@@ -299,7 +297,7 @@ pub(crate) struct EnumValueSpec {
     pub(crate) value: serde_json::Value,
 }
 
-/// The plugin behind the package.
+/// The base plugin of a parameterized package.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ParameterizationSpec {
@@ -333,7 +331,7 @@ impl Default for ObjectTypeSpec {
 }
 
 impl TypeSpec {
-    /// Replaces a type wherever it stands in this one.
+    /// Replaces every occurrence of a type inside this one.
     pub(crate) fn replace(&mut self, from: &Self, to: &Self) {
         if self == from {
             self.clone_from(to);
@@ -343,7 +341,7 @@ impl TypeSpec {
 }
 
 impl ObjectTypeSpec {
-    /// Whether the other type is the same apart from what is said of it.
+    /// Whether the types are equal apart from documentation.
     pub(crate) fn has_shape_of(&self, other: &Self) -> bool {
         self.required == other.required
             && self.properties.len() == other.properties.len()

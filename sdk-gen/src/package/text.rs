@@ -1,4 +1,4 @@
-//! The package schema as it is answered: text.
+//! The serialized package schema.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,15 +8,15 @@ use serde_json::Value;
 
 use crate::error::SchemaError;
 
-/// A package schema: JSON text, in the order of Pulumi's specification, without white space.
+/// A package schema as compact JSON, with fields in the order of Pulumi's specification.
 ///
-/// It is kept as text, which is how it is answered: for a provider with a thousand resources a tree of the same takes many
-/// times the memory, for as long as the process lives.
+/// GetSchema returns this string directly. For a large provider, a parsed tree would hold many times the memory for the
+/// life of the process.
 #[derive(Clone, PartialEq, Eq)]
 pub struct PackageSchema(Arc<str>);
 
 impl PackageSchema {
-    /// The schema of the package of that name.
+    /// Serializes the schema of the named package.
     pub(crate) fn of(package: &str, specification: &impl Serialize) -> Result<Self, SchemaError> {
         let text = serde_json::to_string(specification);
         let text =
@@ -24,16 +24,16 @@ impl PackageSchema {
         Ok(Self(text.into()))
     }
 
-    /// The text, which GetSchema answers.
+    /// The JSON that GetSchema returns.
     #[must_use]
     pub fn text(&self) -> &str {
         &self.0
     }
 
-    /// What the text says, to look things up; it is read anew each time.
+    /// Parses the JSON. The result is not cached.
     #[must_use]
     pub fn to_value(&self) -> Value {
-        // It has been written by the same library, which reads what it writes: no package nests types 100 levels deep.
+        // Parsing cannot fail: serde_json wrote the text, and no package nests types 100 levels deep.
         serde_json::from_str(&self.0).unwrap_or_default()
     }
 }

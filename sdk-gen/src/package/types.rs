@@ -16,7 +16,7 @@ use crate::native;
 pub(super) struct TypeWriter<'p> {
     package: &'p str,
     types: BTreeMap<String, ComplexTypeSpec>,
-    /// What each type is for, by token in lower case.
+    /// The owner of each type, by lowercase token.
     owners: BTreeMap<String, String>,
 }
 
@@ -27,10 +27,10 @@ pub(super) enum Side {
     OutputOnly,
 }
 
-/// An object type or attribute on the way down.
+/// The current object type or attribute in the traversal.
 #[derive(Clone)]
 struct Place<'s> {
-    /// The name a type for this place gets.
+    /// The name for a type declared here.
     type_name: String,
     /// For messages.
     path: String,
@@ -56,7 +56,7 @@ impl<'p> TypeWriter<'p> {
         docs: Docs<'_>,
         side: Side,
     ) -> Result<Properties, SchemaError> {
-        // Functions begin with a small letter, types do not.
+        // Function names start in lowercase, but type names do not.
         let parent = Place { type_name: pascal_case(name), path: format!("{path}, "), docs, side };
         fields.properties().map(|field| Ok((field.pulumi.to_string(), self.property(field, &parent)?))).collect()
     }
@@ -124,7 +124,7 @@ impl<'p> TypeWriter<'p> {
         let inside = Place { path: format!("{}.", place.path), ..place.clone() };
         let mut properties = Properties::new();
         let (mut for_inputs, mut for_outputs) = (Vec::new(), Vec::new());
-        // What is only given back has no write-only parts.
+        // Output-only types omit write-only fields.
         let kept = |field: &&Field| !(field.write_only && place.side == Side::OutputOnly);
         for field in names.properties().filter(kept) {
             properties.insert(field.pulumi.to_string(), self.property(field, &inside)?);
@@ -139,8 +139,8 @@ impl<'p> TypeWriter<'p> {
         for_outputs.sort();
         let spec = match place.side {
             Side::OutputOnly => ObjectTypeSpec { properties, required: for_outputs, ..ObjectTypeSpec::default() },
-            // There is one list for both directions. What inputs need decides, except that a write-only property is
-            // never in outputs; TypeScript alone can tell the directions apart.
+            // Inputs and outputs share one required list. It follows the inputs, minus write-only properties. Only
+            // TypeScript supports separate lists.
             Side::Input => {
                 let required: Vec<_> = for_inputs.iter().filter(|name| for_outputs.contains(name)).cloned().collect();
                 let language = (for_inputs != for_outputs)
@@ -163,13 +163,14 @@ impl<'p> TypeWriter<'p> {
                 ValueKind::String(text) => json!(&**text),
                 ValueKind::Bool(value) => json!(value),
                 // The number keeps all its digits: serde_json is built with arbitrary precision.
-                ValueKind::Number(number) => {
-                    number.to_string().parse().map_err(|_| error(format!("value {} has no JSON form", index + 1)))?
-                }
+                ValueKind::Number(number) => number
+                    .to_string()
+                    .parse()
+                    .map_err(|_| error(format!("value {} cannot be represented in JSON", index + 1)))?,
                 _ => return Err(error(format!("value {} is null or unknown", index + 1))),
             };
             if specs.iter().any(|spec| spec.value == value) {
-                return Err(error(format!("value {} is given twice", index + 1)));
+                return Err(error(format!("value {} is a duplicate", index + 1)));
             }
             let nameless = value.as_str().is_some_and(|text| !text.contains(|c: char| c.is_ascii_alphanumeric()));
             specs.push(EnumValueSpec { name: nameless.then(|| format!("Value{}", index + 1)), value });
@@ -188,8 +189,8 @@ impl<'p> TypeWriter<'p> {
     }
 }
 
-/// The type of one member of a union. The wire carries unions as dynamic values, in which nothing is renamed, so the
-/// attributes of objects get no named type: its names would promise a translation that does not happen.
+/// The type of a union alternative. Unions are sent as dynamic values without name translation, so objects get no named
+/// type.
 pub(super) fn verbatim(ty: &Type) -> TypeSpec {
     match ty {
         Type::String => TypeSpec::string(),

@@ -1,4 +1,4 @@
-//! How a call waits for its answer, and what becomes of one that ends without.
+//! Waits for provider responses and converts transport failures to errors.
 
 use std::time::Duration;
 
@@ -8,14 +8,14 @@ use tonic::{Code, Status};
 use super::ForeignProvider;
 use crate::launch::Process;
 
-/// How long a process may take to be gone after its connection broke. Longer waits would only delay the message.
+/// How long to wait for the process to exit after a connection failure. A longer wait would only delay the error.
 const EXIT_WAIT: Duration = Duration::from_millis(500);
 
 impl ForeignProvider {
-    /// Waits for an answer.
+    /// Waits for a response.
     ///
-    /// Cancellation does not abandon the call: a provider that is asked to stop answers with what exists, and dropping that
-    /// answer would lose it. Only when the time to stop is over nothing is waited for any more.
+    /// A cancelled call is still awaited, because the provider returns partial state that must not be lost. The call is
+    /// only abandoned when the grace period expires.
     pub(super) async fn ask<R>(
         &self,
         call: &Call,
@@ -24,7 +24,7 @@ impl ForeignProvider {
     ) -> Result<R, CallError> {
         if let Some(end) = self.process.as_ref().and_then(Process::end_so_far) {
             let message = format!(
-                "{} had ended before it was asked for {procedure}, and is only started again by the next run: {end}",
+                "{} exited before the {procedure} call and will not restart until the next run: {end}",
                 self.name
             );
             return Err(CallError::Unavailable { message });
@@ -34,7 +34,7 @@ impl ForeignProvider {
             answered = &mut work => answered,
             () = passed(call) => return Err(self.too_late()),
             () = call.cancellation().cancelled() => {
-                // Whether it could be told to stop does not matter: the answer is waited for either way.
+                // Wait for the response even if Stop fails.
                 let _ = self.stop().await;
                 tokio::select! {
                     answered = &mut work => answered,
@@ -50,41 +50,39 @@ impl ForeignProvider {
     }
 
     fn too_late(&self) -> CallError {
-        CallError::DeadlineExceeded { whom: self.name.clone(), limit: "the time limit of the operation".to_owned() }
+        CallError::DeadlineExceeded { whom: self.name.clone(), limit: "the operation timeout".to_owned() }
     }
 
-    /// What a status means. A process that is gone is the reason for whatever the connection says.
+    /// Converts a status to an error. A process exit takes precedence over the connection error.
     pub(crate) async fn failure(&self, procedure: &'static str, status: Status) -> CallError {
         let broken = matches!(status.code(), Code::Unavailable | Code::Unknown | Code::Internal | Code::Cancelled);
         if let Some(process) = self.process.as_ref().filter(|_| broken) {
             let wait = if status.code() == Code::Unavailable { EXIT_WAIT } else { Duration::from_millis(20) };
             if let Some(end) = process.ended_within(wait).await {
-                return CallError::Unavailable {
-                    message: format!("{} ended while it worked on {procedure}: {end}", self.name),
-                };
+                return CallError::Unavailable { message: format!("{} exited during {procedure}: {end}", self.name) };
             }
         }
         self.without_process(procedure, &status)
     }
 
-    /// The same without a look at the process.
+    /// Converts a status without checking the process.
     pub(super) fn without_process(&self, procedure: &'static str, status: &Status) -> CallError {
         let said = status.message();
         match status.code() {
             Code::Unimplemented => CallError::Unimplemented { procedure },
             Code::Cancelled => CallError::Cancelled,
             Code::DeadlineExceeded => self.too_late(),
-            Code::Unavailable => {
-                CallError::Unavailable { message: format!("{} cannot be reached for {procedure}: {said}", self.name) }
-            }
-            code => {
-                CallError::Internal { message: format!("{} answered {procedure} with {code:?}: {said}", self.name) }
-            }
+            Code::Unavailable => CallError::Unavailable {
+                message: format!("failed to connect to {} for {procedure}: {said}", self.name),
+            },
+            code => CallError::Internal {
+                message: format!("{} returned gRPC status {code:?} for {procedure}: {said}", self.name),
+            },
         }
     }
 }
 
-/// Until the call's deadline; for ever if there is none.
+/// Sleeps until the call's deadline, or forever if it has none.
 async fn passed(call: &Call) {
     match call.deadline() {
         Some(deadline) => tokio::time::sleep_until(deadline.into()).await,

@@ -1,8 +1,8 @@
-//! A provider that somebody else wrote, as the seam's [`Provider`](denobridge_core::Provider): every method becomes one call
-//! of protocol 5 or 6.
+//! Implements [`Provider`](denobridge_core::Provider) for a third-party plugin, with one protocol 5 or 6 RPC per
+//! method.
 //!
-//! Behind this module nothing knows which protocol it is. Values are encoded by the provider's own schema, which is asked for
-//! once; answers stay encoded until somebody reads them.
+//! The protocol version is hidden from callers. Requests are encoded using the provider's cached schema. Response
+//! values are decoded lazily.
 
 mod calls;
 mod overheard;
@@ -26,24 +26,24 @@ use crate::wire6::{Component, ComponentKind, Components};
 pub(crate) use overheard::Overheard;
 pub(crate) use transport::Transport;
 
-/// How long a provider may go on after it was asked to stop, if nothing else is said.
+/// The default grace period after Stop.
 pub const DEFAULT_STOP_GRACE: Duration = Duration::from_secs(120);
 
 /// A provider in another process.
 pub struct ForeignProvider {
-    /// What people call it, for messages: `hashicorp/random 3.6.3`.
+    /// The display name in messages, such as `hashicorp/random 3.6.3`.
     name: String,
     transport: Transport,
-    /// The process, when we started it. A provider that we were told about belongs to somebody else.
+    /// The child process, or `None` for a reattached provider.
     process: Option<Process>,
     stop_grace: Duration,
     schema: OnceCell<Arc<Loaded>>,
-    /// What it has told somebody else of its schema.
+    /// Schema responses captured by the gRPC proxy.
     overheard: Arc<Overheard>,
     stopped: OnceCell<()>,
 }
 
-/// The schema with what is made of it.
+/// The schema and the types derived from it.
 struct Loaded {
     answer: GetProviderSchemaResponse,
     components: Components,
@@ -86,38 +86,38 @@ impl ForeignProvider {
         self
     }
 
-    /// What is put here of its schema is not asked for any more.
+    /// The cache of proxied schema responses, which avoids requesting them again.
     pub(crate) fn overheard(&self) -> &Arc<Overheard> {
         &self.overheard
     }
 
-    /// Which protocol it speaks: 5 or 6.
+    /// The protocol version: 5 or 6.
     #[must_use]
     pub fn protocol(&self) -> u32 {
         self.transport.protocol()
     }
 
-    /// The number of its process, when we started it.
+    /// The process ID, or `None` for a reattached provider.
     #[must_use]
     pub fn process_id(&self) -> Option<u32> {
         self.process.as_ref().map(Process::id)
     }
 
-    /// Ends it: asked first, killed when it takes longer than it should. One that we did not start goes on.
+    /// Requests shutdown and kills the process after a timeout. A reattached provider keeps running.
     pub async fn shutdown(&self) {
         if let Some(process) = &self.process {
             process.end().await;
         }
     }
 
-    /// The schema. One with errors is handed out, but asked for again the next time.
+    /// Returns the schema, which is cached unless it has errors.
     async fn loaded(&self, call: &Call) -> Result<Arc<Loaded>, CallError> {
         if let Some(known) = self.schema.get() {
             return Ok(Arc::clone(known));
         }
         let loaded = Arc::new(Loaded::new(self.ask_for_schema(call).await?));
         if !loaded.answer.diagnostics.has_errors() {
-            // Two calls may have asked at once; either answer will do.
+            // Concurrent requests can both load the schema. Either result is valid.
             let _ = self.schema.set(Arc::clone(&loaded));
         }
         Ok(loaded)
@@ -128,7 +128,7 @@ impl ForeignProvider {
             Some(response) => response,
             None => self.ask(call, "GetProviderSchema", self.transport.get_provider_schema()).await?,
         };
-        // Identities came with protocol 6.9; older providers do not know the question.
+        // Providers older than protocol 6.9 do not implement this RPC.
         let question = self.transport.get_resource_identity_schemas(pb::get_resource_identity_schemas::Request {});
         let asked = match self.overheard.identities() {
             Some(answer) => Ok(answer),
@@ -144,7 +144,7 @@ impl ForeignProvider {
         Ok(answer)
     }
 
-    /// The types of what is said about one component.
+    /// The value types of one component.
     pub(crate) async fn types(&self, call: &Call, kind: ComponentKind, type_name: &str) -> Result<Types, CallError> {
         let loaded = self.loaded(call).await?;
         let component = self.component(&loaded, kind, type_name)?;
@@ -153,7 +153,7 @@ impl ForeignProvider {
 
     fn component(&self, loaded: &Loaded, kind: ComponentKind, type_name: &str) -> Result<Arc<Component>, CallError> {
         loaded.components.find(loaded.schema(), kind, type_name).ok_or_else(|| {
-            // If the schema is incomplete, the reason for it is the reason for this.
+            // Schema errors may explain why the component is missing.
             let reasons =
                 loaded.answer.diagnostics.errors().map(|error| format!(" {}: {}", error.summary, error.detail));
             CallError::Internal {
@@ -167,7 +167,7 @@ impl ForeignProvider {
         })
     }
 
-    /// Asks the provider to end what it does, once: the Go SDKs take it for all that is still to come, too.
+    /// Sends Stop at most once, because the Go SDKs also apply it to all later calls.
     async fn stop(&self) -> Result<StopProviderResponse, CallError> {
         let mut answer = Ok(StopProviderResponse::default());
         self.stopped

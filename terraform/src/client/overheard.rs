@@ -1,6 +1,6 @@
-//! What a provider has told of its schema to a host between which and the provider we stand, as it stood on the wire.
+//! Caches the encoded schema responses that pass through the gRPC proxy.
 //!
-//! It is decoded only if somebody wants to know: a schema may have megabytes.
+//! They are decoded on demand, because a schema can take megabytes.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -10,7 +10,7 @@ use prost::Message as _;
 use crate::proto::{tfplugin5 as pb5, tfplugin6 as pb};
 use crate::wire5;
 
-/// The last answers, until they are decoded.
+/// The latest responses that have not been decoded yet.
 #[derive(Default)]
 pub(crate) struct Overheard {
     schema: Mutex<Option<Bytes>>,
@@ -18,17 +18,17 @@ pub(crate) struct Overheard {
 }
 
 impl Overheard {
-    /// The answer to GetProviderSchema, or GetSchema in protocol 5.
+    /// Stores the response to GetProviderSchema, or GetSchema in protocol 5.
     pub(crate) fn put_schema(&self, answer: Bytes) {
         *lock(&self.schema) = Some(answer);
     }
 
-    /// The answer to GetResourceIdentitySchemas.
+    /// Stores the response to GetResourceIdentitySchemas.
     pub(crate) fn put_identities(&self, answer: Bytes) {
         *lock(&self.identities) = Some(answer);
     }
 
-    /// The schema, if it was told and is one.
+    /// Returns the schema if a valid one was captured.
     pub(super) fn schema(&self, protocol: u32) -> Option<pb::get_provider_schema::Response> {
         let answer = lock(&self.schema).take()?;
         if protocol == 5 {
@@ -38,13 +38,13 @@ impl Overheard {
         }
     }
 
-    /// The identities, if they were told.
+    /// Returns the identity schemas if they were captured.
     pub(super) fn identities(&self) -> Option<pb::get_resource_identity_schemas::Response> {
         pb::get_resource_identity_schemas::Response::decode(lock(&self.identities).take()?).ok()
     }
 }
 
 fn lock(answer: &Mutex<Option<Bytes>>) -> MutexGuard<'_, Option<Bytes>> {
-    // Whatever has panicked, an answer is there or not.
+    // A panic cannot leave the value partly updated.
     answer.lock().unwrap_or_else(PoisonError::into_inner)
 }

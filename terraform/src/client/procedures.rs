@@ -1,4 +1,4 @@
-//! The seam's procedures, each one question to the provider.
+//! The `Provider` methods, each implemented as one RPC.
 
 use async_trait::async_trait;
 use denobridge_core::provider::{
@@ -30,7 +30,7 @@ use super::ForeignProvider;
 use crate::streams::up_to_completion;
 use crate::wire6::{ComponentKind, host};
 
-/// A question about a component whose values need its types.
+/// An RPC whose values are encoded using a component's types.
 macro_rules! about {
     ($self:ident, $call:ident, $request:ident, $kind:ident, $procedure:ident, $name:literal) => {{
         let types = $self.types($call, ComponentKind::$kind, &$request.type_name).await?;
@@ -39,7 +39,7 @@ macro_rules! about {
     }};
 }
 
-/// A question that holds no values.
+/// An RPC without schema-typed values.
 macro_rules! plain {
     ($self:ident, $call:ident, $request:ident, $procedure:ident, $name:literal) => {
         Ok($self.ask($call, $name, $self.transport.$procedure(host::$procedure($request))).await?.into())
@@ -286,7 +286,7 @@ impl Provider for ForeignProvider {
         let events = events.map(|event| match event {
             Ok(event) => host::list_resource_event(event),
             Err(status) => {
-                let diagnostics = broken_off("The list", &status);
+                let diagnostics = broken_off("List", &status);
                 ListResourceEvent { diagnostics, ..ListResourceEvent::default() }
             }
         });
@@ -304,12 +304,12 @@ impl Provider for ForeignProvider {
         let events = events.filter_map(|event| {
             std::future::ready(match event {
                 Ok(event) => host::invoke_action_event(event),
-                Err(status) => Some(InvokeActionEvent::Completed(broken_off("The action", &status))),
+                Err(status) => Some(InvokeActionEvent::Completed(broken_off("Action", &status))),
             })
         });
         let unfinished = Diagnostic::error(
             "Action ended without a result",
-            "The provider's stream of events ended before it said whether the action succeeded.",
+            "The provider closed the event stream without reporting whether the action succeeded.",
         );
         Ok(InvokeActionResponse { events: up_to_completion(events, unfinished) })
     }
@@ -323,7 +323,7 @@ impl Provider for ForeignProvider {
         let chunks = self.ask(call, "ReadStateBytes", self.transport.read_state_bytes(request)).await?;
         let chunks = chunks.map(|chunk| match chunk {
             Ok(chunk) => host::read_state_chunk(chunk),
-            Err(status) => Err(broken_off("The state", &status)),
+            Err(status) => Err(broken_off("State", &status)),
         });
         Ok(ReadStateBytesResponse { chunks: chunks.boxed() })
     }
@@ -338,8 +338,9 @@ impl Provider for ForeignProvider {
     }
 }
 
-/// What to say when a stream ends with a status instead of a last event.
+/// The diagnostic for a stream that ends with an error status.
 fn broken_off(what: &str, status: &Status) -> Diagnostics {
-    let detail = format!("The connection to the provider ended with {:?}: {}", status.code(), status.message());
-    Diagnostic::error(format!("{what} broke off"), detail).into()
+    let detail =
+        format!("The connection to the provider closed with gRPC status {:?}: {}", status.code(), status.message());
+    Diagnostic::error(format!("{what} stream interrupted"), detail).into()
 }

@@ -1,4 +1,4 @@
-//! The procedures of both protocols under protocol 6's names.
+//! The RPCs of both protocols, under their protocol 6 names.
 
 use tonic::transport::Channel;
 use tonic::{Status, Streaming};
@@ -7,13 +7,13 @@ use crate::proto::tfplugin5::{self as pb5, provider_client::ProviderClient as Cl
 use crate::proto::tfplugin6::{self as pb, provider_client::ProviderClient as Client6};
 use crate::wire5;
 
-/// A connection that speaks one of the protocols. Cloning a client is how several calls share it.
+/// A protocol 5 or 6 connection. Concurrent calls share it by cloning the client.
 pub(crate) enum Transport {
     Five(Client5<Channel>),
     Six(Client6<Channel>),
 }
 
-/// Procedures whose messages are the same type in both protocols: their names in 6 and in 5.
+/// Defines RPCs that have the same messages in both protocols, given their names in 6 and 5.
 macro_rules! shared {
     ($($six:ident / $five:ident;)*) => {
         impl Transport {
@@ -55,7 +55,7 @@ shared! {
     stop_provider / stop;
 }
 
-/// Procedures that protocol 5 does not have.
+/// Defines RPCs that protocol 5 does not have.
 macro_rules! only_in_6 {
     ($($six:ident;)*) => {
         impl Transport {
@@ -78,8 +78,7 @@ only_in_6! {
 }
 
 impl Transport {
-    /// A connection of that protocol. Messages have no limit of ours: schemas of large providers pass 64 MiB, and the
-    /// provider was chosen by the user.
+    /// Creates a client without a message size limit: large schemas exceed 64 MiB, and the user chose the provider.
     pub(super) fn new(protocol: u32, channel: Channel) -> Self {
         if protocol == 5 {
             Self::Five(Client5::new(channel).max_decoding_message_size(usize::MAX))
@@ -98,7 +97,7 @@ impl Transport {
     fn six(&self, procedure: &str) -> Result<Client6<Channel>, Status> {
         match self {
             Self::Six(client) => Ok(client.clone()),
-            Self::Five(_) => Err(Status::unimplemented(format!("protocol 5 has no {procedure}"))),
+            Self::Five(_) => Err(Status::unimplemented(format!("protocol 5 does not support {procedure}"))),
         }
     }
 
@@ -125,7 +124,7 @@ impl Transport {
         Ok(match self {
             Self::Six(client) => client.clone().validate_provider_config(request).await?.into_inner(),
             Self::Five(client) => {
-                // What the provider made of the configuration is not used, as in Terraform since 0.13.
+                // Ignore the prepared configuration, as Terraform has since 0.13.
                 let pb5::prepare_provider_config::Response { diagnostics, .. } =
                     client.clone().prepare_provider_config(request).await?.into_inner();
                 pb::validate_provider_config::Response { diagnostics }

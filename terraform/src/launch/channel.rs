@@ -14,7 +14,7 @@ use tonic::transport::{Channel, Endpoint};
 
 use crate::tls;
 
-/// Room for what is under way: a schema of a large provider takes fewer round trips.
+/// A large flow control window reduces round trips for large schemas.
 const STREAM_WINDOW_BYTES: u32 = 4 << 20;
 const CONNECTION_WINDOW_BYTES: u32 = 16 << 20;
 
@@ -32,9 +32,9 @@ trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
-/// Connects. The error is for people.
+/// Connects to the plugin. The error is a user-facing message.
 pub(super) async fn connect(address: Address, tls: Option<Arc<ClientConfig>>) -> Result<Channel, String> {
-    // The name goes into the `:authority` of requests and is looked up nowhere.
+    // The name is only used as the `:authority` header and is never resolved.
     let endpoint = Endpoint::from_static("http://localhost")
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
@@ -51,7 +51,8 @@ async fn open(address: &Address, tls: Option<Arc<ClientConfig>>) -> io::Result<B
         Address::Unix(path) => Box::new(tokio::net::UnixStream::connect(path).await?),
         #[cfg(not(unix))]
         Address::Unix(path) => {
-            let message = format!("there are no Unix sockets here, and it listens on {}", path.display());
+            let message =
+                format!("cannot connect to {}: Unix sockets are not supported on this platform", path.display());
             return Err(io::Error::new(io::ErrorKind::Unsupported, message));
         }
         Address::Tcp(address) => {
@@ -65,7 +66,7 @@ async fn open(address: &Address, tls: Option<Arc<ClientConfig>>) -> io::Result<B
     Ok(Box::new(TlsConnector::from(config).connect(name, stream).await?))
 }
 
-/// An error with all that lies behind it: the outermost says no more than that there was one.
+/// Formats the full source chain, because the outermost error has no detail.
 fn causes(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();

@@ -1,4 +1,4 @@
-//! The one line by which a plugin says where it listens: `1|6|unix|/tmp/plugin123|grpc|<certificate>`.
+//! Parses a plugin's handshake line: `1|6|unix|/tmp/plugin123|grpc|<certificate>`.
 
 use std::path::PathBuf;
 
@@ -11,38 +11,39 @@ use super::Address;
 /// Version of the handshake itself.
 const CORE_PROTOCOL_VERSION: &str = "1";
 
-/// go-plugin takes shorter text in the certificate's field for none.
+/// go-plugin treats a shorter certificate field as absent.
 const SHORTEST_CERTIFICATE: usize = 50;
 
-/// How much of a line that makes no sense is shown.
+/// The maximum length of an invalid line in error messages.
 const SHOWN_CHARACTERS: usize = 200;
 
-/// What a plugin said.
+/// A parsed handshake line.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Handshake {
     /// 5 or 6.
     pub protocol: u32,
-    /// Where it listens.
+    /// The plugin's address.
     pub address: Address,
-    /// The certificate that it will show; without one there is no TLS.
+    /// The server certificate. TLS is disabled without one.
     pub certificate: Option<CertificateDer<'static>>,
 }
 
 impl Handshake {
-    /// Reads the line. The error is for people and holds the line.
+    /// Parses the line. The error is a user-facing message that quotes the invalid input.
     pub(super) fn parse(line: &str) -> Result<Self, String> {
         let fields: Vec<&str> = line.trim().split('|').collect();
         let &[core, protocol, network, address, ref rest @ ..] = fields.as_slice() else {
-            return Err(format!("its first line is {:?}, not where it listens", shown(line)));
+            return Err(format!("expected a handshake line, found {:?}", shown(line)));
         };
         if core != CORE_PROTOCOL_VERSION {
-            return Err(format!(
-                "it speaks version {core:?} of the plugin handshake, and we speak {CORE_PROTOCOL_VERSION}"
-            ));
+            return Err(format!("unsupported handshake version {core:?}, expected {CORE_PROTOCOL_VERSION}"));
         }
         let kind = rest.first().copied().unwrap_or("netrpc");
         if kind != "grpc" {
-            return Err(format!("it speaks {kind}, as providers for Terraform before 0.12 do, and not gRPC"));
+            return Err(format!(
+                "unsupported RPC protocol {kind}, expected gRPC (providers built for Terraform 0.11 or earlier are \
+                 not supported)"
+            ));
         }
         Ok(Self {
             protocol: protocol_version(protocol)?,
@@ -55,16 +56,16 @@ impl Handshake {
         match network {
             "unix" => Ok(Address::Unix(PathBuf::from(address))),
             "tcp" => Ok(Address::Tcp(address.to_owned())),
-            _ => Err(format!("it listens on a network {:?} that we do not know", shown(network))),
+            _ => Err(format!("unsupported network type {:?}", shown(network))),
         }
     }
 }
 
-/// The version of the provider protocol, if it is one of ours.
+/// Parses a supported provider protocol version.
 pub(super) fn protocol_version(version: &str) -> Result<u32, String> {
     match version.parse() {
         Ok(version @ (5 | 6)) => Ok(version),
-        _ => Err(format!("it speaks version {:?} of the provider protocol, and we speak 5 and 6", shown(version))),
+        _ => Err(format!("unsupported provider protocol version {:?}, expected 5 or 6", shown(version))),
     }
 }
 
@@ -74,7 +75,7 @@ fn certificate(text: &str) -> Result<Option<CertificateDer<'static>>, String> {
     }
     match STANDARD_NO_PAD.decode(text.trim_end_matches('=')) {
         Ok(der) => Ok(Some(der.into())),
-        Err(error) => Err(format!("its certificate cannot be read: {error}")),
+        Err(error) => Err(format!("invalid server certificate: {error}")),
     }
 }
 
@@ -100,15 +101,19 @@ mod tests {
     #[test]
     fn says_what_is_wrong_with_a_line() {
         for (line, reason) in [
-            ("usage: terraform-provider-x", "its first line is \"usage: terraform-provider-x\", not where it listens"),
-            ("2|6|unix|/x|grpc|", "it speaks version \"2\" of the plugin handshake, and we speak 1"),
-            ("1|4|unix|/x", "it speaks netrpc, as providers for Terraform before 0.12 do, and not gRPC"),
-            ("1|4|unix|/x|grpc|", "it speaks version \"4\" of the provider protocol, and we speak 5 and 6"),
-            ("1|6|pipe|/x|grpc|", "it listens on a network \"pipe\" that we do not know"),
+            ("usage: terraform-provider-x", "expected a handshake line, found \"usage: terraform-provider-x\""),
+            ("2|6|unix|/x|grpc|", "unsupported handshake version \"2\", expected 1"),
+            (
+                "1|4|unix|/x",
+                "unsupported RPC protocol netrpc, expected gRPC (providers built for Terraform 0.11 or \
+                             earlier are not supported)",
+            ),
+            ("1|4|unix|/x|grpc|", "unsupported provider protocol version \"4\", expected 5 or 6"),
+            ("1|6|pipe|/x|grpc|", "unsupported network type \"pipe\""),
         ] {
             assert_eq!(Handshake::parse(line).unwrap_err(), reason, "{line}");
         }
         let odd = format!("1|6|unix|/x|grpc|{}", "!".repeat(60));
-        assert!(Handshake::parse(&odd).unwrap_err().starts_with("its certificate cannot be read"));
+        assert!(Handshake::parse(&odd).unwrap_err().starts_with("invalid server certificate"));
     }
 }

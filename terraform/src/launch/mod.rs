@@ -1,7 +1,7 @@
-//! Starts a provider as Terraform does, or finds one that runs already, and connects to it.
+//! Launches a provider as Terraform does, or attaches to a running one.
 //!
-//! The plugin's side of the same conversation is in `serve`. The result is a [`ForeignProvider`]; it ends its process with
-//! [`ForeignProvider::shutdown`], or kills it when dropped.
+//! The result is a [`ForeignProvider`], which stops its process in [`ForeignProvider::shutdown`] or kills it on drop.
+//! The plugin side of the handshake is in `serve`.
 
 mod channel;
 mod handshake;
@@ -18,6 +18,7 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
+use backon::Retryable as _;
 use denobridge_core::call::LogSink;
 use futures::future::BoxFuture;
 use thiserror::Error;
@@ -32,22 +33,22 @@ use output::Output;
 pub(crate) use process::Process;
 pub use reattach::{Reattach, ReattachError, parse_reattach};
 
-/// Whether a line is one by which a plugin says where it listens; the error says what is wrong with it. For fuzzing.
+/// Validates a handshake line. Exposed for fuzzing.
 #[doc(hidden)]
 pub fn check_handshake(line: &str) -> Result<(), String> {
     Handshake::parse(line).map(drop)
 }
 
-/// How long a provider may take until it says where it listens, if nothing else is said. Terraform waits as long.
+/// The default handshake timeout, which matches Terraform's.
 pub const DEFAULT_START_LIMIT: Duration = Duration::from_secs(60);
 
-/// Waits between attempts to start a program that is still being written.
+/// The retry delays for an executable that is still open for writing.
 const BUSY_WAITS: [Duration; 3] = [Duration::from_millis(50), Duration::from_millis(100), Duration::from_millis(200)];
 
-/// Protocol versions that we speak.
+/// The supported protocol versions.
 const PROTOCOL_VERSIONS: &str = "5,6";
 
-/// Starts processes in a way that does not leave them behind.
+/// Spawns processes and ensures that they are cleaned up.
 pub trait Spawner: Send + Sync {
     /// Starts the command, whose output is piped.
     fn spawn(&self, command: Command) -> BoxFuture<'static, io::Result<Started>>;
@@ -57,11 +58,11 @@ pub trait Spawner: Send + Sync {
 pub struct Started {
     /// The process.
     pub child: Child,
-    /// What ends everything that it started in turn, when dropped.
+    /// A guard that terminates the process's descendants on drop.
     pub group: Box<dyn Send + Sync>,
 }
 
-/// Starts processes as they are: each is killed with its handle, and what it started is its own business.
+/// A spawner that kills each process on drop, but not its descendants.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PlainSpawner;
 
@@ -75,41 +76,40 @@ impl Spawner for PlainSpawner {
 
 /// How to start a provider.
 pub struct LaunchOptions {
-    /// What people call it, for messages: `hashicorp/random 3.6.3`.
+    /// The display name in messages, such as `hashicorp/random 3.6.3`.
     pub name: String,
     /// The executable.
     pub program: PathBuf,
-    /// Its arguments; dev overrides of other tools have some, providers from a registry none.
+    /// Command-line arguments. Some tools' dev overrides need them; registry providers do not.
     pub arguments: Vec<OsString>,
-    /// Variables beside the whole environment of this process.
+    /// Variables to add to the inherited environment.
     pub environment: Vec<(OsString, OsString)>,
-    /// Where it works; where this process works if nothing is said.
+    /// The working directory. Defaults to the current directory.
     pub directory: Option<PathBuf>,
-    /// How long it may take until it says where it listens.
+    /// The handshake timeout.
     pub start_limit: Duration,
-    /// How long it may go on after it was asked to stop.
+    /// The grace period after Stop.
     pub stop_grace: Duration,
-    /// Where its log goes.
+    /// Receives the provider's log.
     pub log: Arc<dyn LogSink>,
-    /// Who starts the process.
+    /// Spawns the process.
     pub spawner: Arc<dyn Spawner>,
-    /// Who reads what it writes beside the protocol.
+    /// The consumer of the provider's stdout and stderr.
     pub listener: Listener,
 }
 
-/// Who reads what a provider writes beside the protocol.
+/// The consumer of the provider's stdout and stderr.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Listener {
-    /// We do: its log goes to ours, it is told which lines of it are wanted, and its last words explain its end.
+    /// denobridge sets the provider's log level, forwards its log and includes recent output in crash errors.
     #[default]
     Us,
-    /// The host that started us: it writes to our standard error, as much as it wants, and what it prints over the
-    /// connection is left to be asked for.
+    /// The provider inherits stderr without log filtering, and the host can read its gRPC stdio stream.
     Host,
 }
 
 impl LaunchOptions {
-    /// A provider under `name` with every limit as it is by default.
+    /// Creates options with the default timeouts.
     #[must_use]
     pub fn new(
         name: impl Into<String>,
@@ -136,51 +136,51 @@ impl LaunchOptions {
 #[derive(Debug, Error)]
 pub enum LaunchError {
     /// The program could not be started.
-    #[error("cannot start the provider {name} ({}): {reason}", program.display())]
+    #[error("failed to start provider {name} ({}): {reason}", program.display())]
     NotStarted {
-        /// What people call the provider.
+        /// The provider's display name.
         name: String,
         /// Its executable.
         program: PathBuf,
-        /// What the system said.
+        /// The underlying IO error.
         reason: io::Error,
     },
-    /// It ended before it said where it listens.
-    #[error("the provider {name} ended before it said where it listens: {end}")]
+    /// The process exited before the handshake.
+    #[error("provider {name} exited before completing the plugin handshake: {end}")]
     Ended {
-        /// What people call the provider.
+        /// The provider's display name.
         name: String,
-        /// How it ended, with what it last said.
+        /// The exit status and recent output.
         end: String,
     },
-    /// It said nothing in time.
-    #[error("the provider {name} did not say within {} s where it listens{said}", limit.as_secs_f64())]
+    /// The handshake timed out.
+    #[error("provider {name} did not complete the plugin handshake within {}s{said}", limit.as_secs_f64())]
     Silent {
-        /// What people call the provider.
+        /// The provider's display name.
         name: String,
-        /// How long it had.
+        /// The handshake timeout.
         limit: Duration,
-        /// What it said instead.
+        /// The provider's recent output.
         said: String,
     },
-    /// What it said makes no sense.
-    #[error("the provider {name} is no plugin that we can talk to: {reason}{said}")]
+    /// The handshake is invalid or unsupported.
+    #[error("provider {name} is not a compatible plugin: {reason}{said}")]
     NoPlugin {
-        /// What people call the provider.
+        /// The provider's display name.
         name: String,
-        /// What is wrong.
+        /// The underlying error.
         reason: String,
-        /// What it said besides.
+        /// The provider's recent output.
         said: String,
     },
-    /// It cannot be connected to.
-    #[error("cannot connect to the provider {name}: {reason}{said}")]
+    /// The connection failed.
+    #[error("failed to connect to provider {name}: {reason}{said}")]
     NotConnected {
-        /// What people call the provider.
+        /// The provider's display name.
         name: String,
-        /// What is wrong.
+        /// The underlying error.
         reason: String,
-        /// What it said.
+        /// The provider's recent output.
         said: String,
     },
 }
@@ -188,7 +188,7 @@ pub enum LaunchError {
 /// Starts a provider and connects to it.
 ///
 /// # Errors
-/// The program does not start, ends at once, says nothing in time, or is no plugin.
+/// The program fails to start, exits early, times out or is not a compatible plugin.
 pub async fn launch(options: LaunchOptions) -> Result<ForeignProvider, LaunchError> {
     let Connected { protocol, channel, process } = connect(&options).await?;
     Ok(ForeignProvider::new(options.name, protocol, channel, Some(process), options.stop_grace))
@@ -201,11 +201,11 @@ pub(crate) struct Connected {
     pub(crate) process: Process,
 }
 
-/// Starts a provider and connects to it, without asking it anything.
+/// Starts a provider and connects to it without sending any requests.
 pub(crate) async fn connect(options: &LaunchOptions) -> Result<Connected, LaunchError> {
     let certificate = tls::ClientCertificate::new().map_err(|reason| LaunchError::NotConnected {
         name: options.name.clone(),
-        reason: format!("no certificate could be made: {reason}"),
+        reason: format!("failed to generate a client certificate: {reason}"),
         said: String::new(),
     })?;
     let mut started = start(options, &certificate.pem).await?;
@@ -224,10 +224,10 @@ pub(crate) async fn connect(options: &LaunchOptions) -> Result<Connected, Launch
     Ok(Connected { protocol: handshake.protocol, channel, process })
 }
 
-/// Connects to a provider that runs already. It is never ended.
+/// Connects to a running provider, which is never terminated.
 ///
 /// # Errors
-/// Nobody listens where it should be.
+/// The connection fails.
 pub async fn attach(name: &str, reattach: &Reattach) -> Result<ForeignProvider, LaunchError> {
     let channel = channel::connect(reattach.address.clone(), None)
         .await
@@ -236,19 +236,12 @@ pub async fn attach(name: &str, reattach: &Reattach) -> Result<ForeignProvider, 
 }
 
 async fn start(options: &LaunchOptions, client_certificate: &str) -> Result<Started, LaunchError> {
-    let mut waits = BUSY_WAITS.iter();
-    loop {
-        match options.spawner.spawn(command(options, client_certificate)).await {
-            Ok(started) => return Ok(started),
-            // Another process holds a copy of the descriptor through which the file was written, for the moment between
-            // its fork and its exec.
-            Err(error) if error.kind() == io::ErrorKind::ExecutableFileBusy => match waits.next() {
-                Some(wait) => tokio::time::sleep(*wait).await,
-                None => return Err(not_started(options, error)),
-            },
-            Err(error) => return Err(not_started(options, error)),
-        }
-    }
+    (|| options.spawner.spawn(command(options, client_certificate)))
+        .retry(BUSY_WAITS.into_iter())
+        // Between its fork and exec, another process can hold a copy of the descriptor that wrote the executable.
+        .when(|error| error.kind() == io::ErrorKind::ExecutableFileBusy)
+        .await
+        .map_err(|error| not_started(options, error))
 }
 
 fn not_started(options: &LaunchOptions, reason: io::Error) -> LaunchError {
@@ -269,7 +262,7 @@ fn command(options: &LaunchOptions, client_certificate: &str) -> Command {
         .env("PLUGIN_MIN_PORT", "10000")
         .env("PLUGIN_MAX_PORT", "25000")
         .env("PLUGIN_CLIENT_CERT", client_certificate)
-        // What the tool that started us asked of us is not for the provider.
+        // These variables are for this plugin's own handshake, not the child's.
         .env_remove("PLUGIN_UNIX_SOCKET_DIR")
         .env_remove("PLUGIN_UNIX_SOCKET_GROUP")
         .env_remove("PLUGIN_MULTIPLEX_GRPC")
@@ -284,20 +277,20 @@ fn command(options: &LaunchOptions, client_certificate: &str) -> Command {
     command
 }
 
-/// Waits for the line that says where the provider listens.
+/// Waits for the handshake line.
 async fn handshake(
     options: &LaunchOptions,
     started: &mut Started,
     output: &Arc<Output>,
 ) -> Result<Handshake, LaunchError> {
     let Some(stdout) = started.child.stdout.take() else {
-        return Err(not_started(options, io::Error::other("its output is not piped")));
+        return Err(not_started(options, io::Error::other("stdout is not piped")));
     };
     let line = match tokio::time::timeout(options.start_limit, output.first_line(stdout)).await {
         Ok(Some(line)) => line,
         Ok(None) => {
             let status = tokio::time::timeout(Duration::from_secs(1), started.child.wait()).await;
-            let status = status.map_or_else(|_| "it closed its output".to_owned(), process::describe);
+            let status = status.map_or_else(|_| "stdout was closed".to_owned(), process::describe);
             output.settle().await;
             return Err(LaunchError::Ended {
                 name: options.name.clone(),

@@ -1,5 +1,4 @@
-//! What a provider writes beside the protocol: its log goes to ours, and the end of the rest is kept, since it tells why a
-//! provider crashed.
+//! Forwards a provider's log and stores its recent output for crash errors.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -15,7 +14,7 @@ use tonic::transport::Channel;
 
 use crate::proto::plugin::grpc_stdio_client::GrpcStdioClient;
 
-/// Lines kept of the end. A Go panic of one goroutine has about as many.
+/// The number of recent lines to store, which is about one goroutine's panic trace.
 const KEPT_LINES: usize = 60;
 
 /// Longer lines are split. The log redacts each piece separately, so the limit must exceed any ordinary line.
@@ -24,7 +23,7 @@ const LONGEST_LINE: usize = 1 << 20;
 /// Longer lines are omitted from errors. Truncating one before it is redacted could expose the start of a secret.
 const LONGEST_KEPT_LINE: usize = 16 << 10;
 
-/// How long output may still come after the process ended. What it started may hold the pipe open for ever.
+/// How long to wait for output after exit. A descendant can hold the pipe open indefinitely.
 const SETTLE_LIMIT: Duration = Duration::from_millis(200);
 
 /// A provider's output.
@@ -39,7 +38,7 @@ pub(crate) struct Output {
 #[derive(Default)]
 struct Kept {
     lines: VecDeque<String>,
-    /// The lines since a panic began are all there is to say.
+    /// After a panic starts, only its trace is stored.
     panicked: bool,
 }
 
@@ -55,8 +54,7 @@ impl Output {
         }
     }
 
-    /// The first line of standard output, if there is one. What comes after it is read to its end as well, so that the
-    /// provider never waits for a full pipe.
+    /// Returns the first line of stdout, if any. The rest is drained so that the provider never blocks on a full pipe.
     pub(super) async fn first_line(self: &Arc<Self>, stdout: ChildStdout) -> Option<String> {
         let mut stdout = BufReader::new(stdout);
         let line = next_line(&mut stdout).await?;
@@ -75,11 +73,11 @@ impl Output {
         });
     }
 
-    /// Reads what go-plugin sends over the connection instead of the pipes: all that a Go provider prints once it serves.
+    /// Reads go-plugin's stdio stream, which carries everything that a Go provider prints after the handshake.
     pub(super) fn follow_stdio(self: &Arc<Self>, channel: Channel) {
         let output = Arc::clone(self);
         tokio::spawn(async move {
-            // Plugins that do not know the service are as good.
+            // The stdio service is optional.
             let Ok(stream) = GrpcStdioClient::new(channel).stream_stdio(()).await else { return };
             let mut stream = stream.into_inner();
             // Decoded by line, because a chunk can end inside a character.
@@ -99,7 +97,7 @@ impl Output {
         });
     }
 
-    /// Waits for output that is still under way, but not long.
+    /// Waits briefly for pending output.
     pub(super) async fn settle(&self) {
         let settled = async {
             while self.open.load(Ordering::Relaxed) > 0 {
@@ -109,24 +107,24 @@ impl Output {
         let _ = tokio::time::timeout(SETTLE_LIMIT, settled).await;
     }
 
-    /// The end of what it said, to be put behind a message; empty when it said nothing.
+    /// Formats the recent output as an error suffix, which is empty if there was none.
     pub(crate) fn last_words(&self) -> String {
         let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         if kept.lines.is_empty() {
             return String::new();
         }
         let lines: Vec<&str> = kept.lines.iter().map(String::as_str).collect();
-        format!("\nIt last said:\n  {}", lines.join("\n  "))
+        format!("\nRecent output:\n  {}", lines.join("\n  "))
     }
 
     fn line(&self, line: &str) {
         let level = level(line);
-        // Most lines, of a provider that cannot be told to be quiet.
+        // Fast path for providers that ignore the log level.
         if level.is_some_and(|level| level < LogLevel::Error && !self.log.enabled(level)) {
             return;
         }
         if let Some((level, entry)) = level.zip(entry(line)) {
-            // A provider's own log is for the log; only what it calls an error explains an end.
+            // Only error entries help to explain an exit.
             if level == LogLevel::Error {
                 self.keep(&entry.message);
             }
@@ -146,7 +144,7 @@ impl Output {
             kept.lines.clear();
         }
         if kept.lines.len() == KEPT_LINES {
-            // Of a panic the beginning matters, of anything else the end.
+            // Store the start of a panic, but the end of other output.
             if kept.panicked {
                 return;
             }
@@ -159,20 +157,20 @@ impl Output {
 
 async fn next_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<String> {
     let mut line = Vec::new();
-    // A pipe that cannot be read has ended.
+    // Treat a read error as the end of the output.
     let read = pipe.take(LONGEST_LINE as u64).read_until(b'\n', &mut line).await.ok()?;
     (read > 0).then(|| String::from_utf8_lossy(&line).trim_end().to_owned())
 }
 
-/// One entry of a provider's log, as hclog writes it, but for its level.
+/// An hclog entry, without its level.
 struct Entry {
     message: String,
     fields: Vec<(String, String)>,
 }
 
-/// The level of an entry, without the rest of it being made anything of.
+/// Parses only the level of an entry.
 fn level(line: &str) -> Option<LogLevel> {
-    /// Of an entry only the level.
+    /// The level field of an entry.
     #[derive(Deserialize)]
     struct Leveled<'line> {
         #[serde(rename = "@level")]
@@ -238,7 +236,7 @@ mod tests {
 
     #[test]
     fn what_the_log_does_not_want_is_not_written_to_it_and_errors_are_kept() {
-        /// Wants warnings, and fails when it gets anything less.
+        /// A sink that panics on entries below the warning level.
         struct Warnings;
 
         impl LogSink for Warnings {
@@ -255,7 +253,7 @@ mod tests {
         for level in ["trace", "debug", "info", "warn", "error"] {
             output.line(&format!(r#"{{"@caller":"a.go:1","@level":"{level}","@message":"of {level}","n":{{}}}}"#));
         }
-        assert_eq!(output.last_words(), "\nIt last said:\n  of error");
+        assert_eq!(output.last_words(), "\nRecent output:\n  of error");
     }
 
     #[test]
@@ -264,13 +262,13 @@ mod tests {
         for number in 0..100 {
             output.line(&format!("line {number}"));
         }
-        assert!(output.last_words().starts_with("\nIt last said:\n  line 40\n"), "{}", output.last_words());
+        assert!(output.last_words().starts_with("\nRecent output:\n  line 40\n"), "{}", output.last_words());
         output.line("panic: nil map");
         for number in 0..100 {
             output.line(&format!("frame {number}"));
         }
         let words = output.last_words();
-        assert!(words.starts_with("\nIt last said:\n  panic: nil map\n  frame 0\n"), "{words}");
+        assert!(words.starts_with("\nRecent output:\n  panic: nil map\n  frame 0\n"), "{words}");
         assert!(words.ends_with("frame 58"), "{words}");
     }
 }

@@ -1,4 +1,4 @@
-//! The process of a provider that we started: how it ended, and how to end it.
+//! Monitors and terminates a provider process.
 
 use std::io;
 use std::process::ExitStatus;
@@ -12,10 +12,10 @@ use super::Started;
 use super::output::Output;
 use crate::proto::plugin::{Empty, grpc_controller_client::GrpcControllerClient};
 
-/// How long a provider has to end after it was asked to, as in go-plugin's own host.
+/// The shutdown grace period, which matches go-plugin's.
 const END_GRACE: Duration = Duration::from_secs(2);
 
-/// A running provider. Dropping it kills it and all that it started.
+/// A running provider. Dropping it kills the process and its descendants.
 pub(crate) struct Process {
     id: u32,
     channel: Channel,
@@ -37,7 +37,7 @@ impl Process {
                 status = child.wait() => status,
                 () = killed.notified() => {
                     drop(group);
-                    // It may have ended by itself just now.
+                    // The process may have just exited.
                     let _ = child.start_kill();
                     child.wait().await
                 }
@@ -48,28 +48,28 @@ impl Process {
         Self { id, channel, output, ended, kill }
     }
 
-    /// Its number.
+    /// The process ID.
     pub(crate) fn id(&self) -> u32 {
         self.id
     }
 
-    /// How it ended, with what it last said, if it ends within `wait`.
+    /// Returns the exit status and recent output if the process exits within `wait`.
     pub(crate) async fn ended_within(&self, wait: Duration) -> Option<String> {
         let mut ended = self.ended.clone();
         tokio::time::timeout(wait, ended.wait_for(Option::is_some)).await.ok()?.ok()?;
         self.end_so_far()
     }
 
-    /// How it ended, with what it last said, if it has.
+    /// Returns the exit status and recent output if the process has exited.
     pub(crate) fn end_so_far(&self) -> Option<String> {
         let end = self.ended.borrow().clone()?;
         Some(format!("{end}{}", self.output.last_words()))
     }
 
-    /// Asks it to end, and kills it when it does not.
+    /// Requests shutdown and kills the process after the grace period.
     pub(crate) async fn end(&self) {
         let mut controller = GrpcControllerClient::new(self.channel.clone());
-        // Whatever it answers, and whether it does: what counts is that it ends.
+        // Only the exit matters, not the response.
         let _ = tokio::time::timeout(END_GRACE, controller.shutdown(Empty {})).await;
         if self.ended_within(END_GRACE).await.is_none() {
             self.kill.notify_one();
@@ -84,10 +84,10 @@ impl Drop for Process {
     }
 }
 
-/// How a process ended, in words.
+/// Formats an exit status.
 pub(super) fn describe(status: io::Result<ExitStatus>) -> String {
     match status {
         Ok(status) => status.to_string(),
-        Err(error) => format!("its end could not be seen: {error}"),
+        Err(error) => format!("failed to get the exit status: {error}"),
     }
 }

@@ -1,4 +1,4 @@
-//! Providers that run already, as their debug mode prints them: `TF_REATTACH_PROVIDERS`.
+//! Parses `TF_REATTACH_PROVIDERS`, which lists providers running in debug mode.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -9,7 +9,7 @@ use thiserror::Error;
 use super::channel::Address;
 use super::handshake::protocol_version;
 
-/// Where a running provider is.
+/// The connection details of a running provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reattach {
     /// 5 or 6.
@@ -17,21 +17,20 @@ pub struct Reattach {
     pub(crate) address: Address,
 }
 
-/// Why the variable makes no sense.
+/// An error parsing `TF_REATTACH_PROVIDERS`.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{message}")]
 pub struct ReattachError {
     message: String,
 }
 
-/// Reads the variable's text: each provider's source address with where it is.
+/// Parses the variable into connection details by source address.
 ///
 /// # Errors
-/// The text is not JSON of that form. One wrong entry is an error for all, since the one that is missing would be started
-/// anew without a word.
+/// The JSON or any entry is invalid. Skipping an entry would silently launch a second copy of that provider.
 pub fn parse_reattach(text: &str) -> Result<BTreeMap<String, Reattach>, ReattachError> {
-    let entries: BTreeMap<String, Value> = serde_json::from_str(text)
-        .map_err(|error| ReattachError { message: format!("it is not valid JSON: {error}") })?;
+    let entries: BTreeMap<String, Value> =
+        serde_json::from_str(text).map_err(|error| ReattachError { message: format!("invalid JSON: {error}") })?;
     let entries = entries.into_iter().map(|(source, entry)| {
         let reattach = reattach(&entry).map_err(|reason| ReattachError { message: format!("{source:?}: {reason}") })?;
         Ok((source, reattach))
@@ -43,9 +42,9 @@ fn reattach(entry: &Value) -> Result<Reattach, String> {
     let text = |value: &Value, name: &str| value[name].as_str().map(str::to_owned).unwrap_or_default();
     let kind = text(entry, "Protocol");
     if kind != "grpc" {
-        return Err(format!("its Protocol is {kind:?} and must be \"grpc\""));
+        return Err(format!("invalid Protocol: expected \"grpc\", found {kind:?}"));
     }
-    // The Go SDK of early protocol 5 does not say which it speaks; Terraform takes that for 5.
+    // Early Go SDKs omit the version. Terraform assumes protocol 5.
     let protocol = match entry["ProtocolVersion"].as_u64().unwrap_or(0) {
         0 => 5,
         version => protocol_version(&version.to_string())?,
@@ -53,12 +52,12 @@ fn reattach(entry: &Value) -> Result<Reattach, String> {
     let address = &entry["Addr"];
     let place = text(address, "String");
     if place.is_empty() {
-        return Err("its Addr has no String".to_owned());
+        return Err("missing field Addr.String".to_owned());
     }
     let address = match text(address, "Network").as_str() {
         "unix" => Address::Unix(PathBuf::from(place)),
         "tcp" => Address::Tcp(place),
-        network => return Err(format!("its Network is {network:?} and must be \"unix\" or \"tcp\"")),
+        network => return Err(format!("invalid Addr.Network: expected \"unix\" or \"tcp\", found {network:?}")),
     };
     Ok(Reattach { protocol, address })
 }
@@ -86,18 +85,21 @@ mod tests {
     #[test]
     fn says_which_entry_is_wrong_and_why() {
         for (text, reason) in [
-            (entry("netrpc", 5, "unix"), r#""registry.terraform.io/x/y": its Protocol is "netrpc" and must be "grpc""#),
+            (
+                entry("netrpc", 5, "unix"),
+                r#""registry.terraform.io/x/y": invalid Protocol: expected "grpc", found "netrpc""#,
+            ),
             (
                 entry("grpc", 7, "unix"),
-                r#""registry.terraform.io/x/y": it speaks version "7" of the provider protocol, and we speak 5 and 6"#,
+                r#""registry.terraform.io/x/y": unsupported provider protocol version "7", expected 5 or 6"#,
             ),
             (
                 entry("grpc", 6, "pipe"),
-                r#""registry.terraform.io/x/y": its Network is "pipe" and must be "unix" or "tcp""#,
+                r#""registry.terraform.io/x/y": invalid Addr.Network: expected "unix" or "tcp", found "pipe""#,
             ),
         ] {
             assert_eq!(parse_reattach(&text).unwrap_err().to_string(), reason);
         }
-        assert!(parse_reattach("[").unwrap_err().to_string().starts_with("it is not valid JSON"));
+        assert!(parse_reattach("[").unwrap_err().to_string().starts_with("invalid JSON"));
     }
 }

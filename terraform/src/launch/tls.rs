@@ -1,4 +1,4 @@
-//! The host's side of AutoMTLS: a throw-away certificate of ours, and trust in exactly the one that the plugin named.
+//! The host side of AutoMTLS: generates a temporary certificate and pins the plugin's certificate.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
 use crate::tls::{Exactly, crypto, throw_away_certificate};
 
-/// What we show a plugin.
+/// The certificate presented to a plugin.
 pub(super) struct ClientCertificate {
     /// For the plugin's environment.
     pub pem: String,
@@ -17,7 +17,7 @@ pub(super) struct ClientCertificate {
 }
 
 impl ClientCertificate {
-    /// One that is its own authority: Go's verifier looks for it among those that it trusts.
+    /// Generates a self-signed CA certificate, because Go verifies it against its trusted roots.
     pub(super) fn new() -> Result<Self, rcgen::Error> {
         let (certificate, key) = throw_away_certificate(|params| {
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -26,7 +26,7 @@ impl ClientCertificate {
         Ok(Self { pem: certificate.pem(), certificate: certificate.der().clone(), key: key.serialize_der() })
     }
 
-    /// A client that shows this certificate and talks to nobody but the holder of `server`.
+    /// A client configuration that presents this certificate and only trusts `server`.
     pub(super) fn trusting(&self, server: CertificateDer<'static>) -> Result<Arc<ClientConfig>, String> {
         let crypto = crypto();
         let verifier = Exactly::new(server, Arc::clone(&crypto));

@@ -1,8 +1,7 @@
-//! Which log lines a provider need not write, because nobody would be shown them.
+//! Sets a provider's log level so that it skips lines that would be discarded.
 //!
-//! A provider that is told nothing writes its whole trace (in `terraform-plugin-log` a logger without a level is at trace), and
-//! the host throws away what was not asked for. That is two hundred lines and more for a call, which cost the provider and us
-//! several times what the call itself does. So it is told at once what will be thrown away.
+//! `terraform-plugin-log` defaults to the trace level and leaves filtering to the host. That produces 200 or more lines
+//! per call, which cost several times as much as the call itself.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -11,14 +10,14 @@ use denobridge_core::call::{LogLevel, LogSink};
 
 use crate::log_variable;
 
-/// For what the SDKs of providers write; each part of them may have a variable of its own, which then counts.
+/// The log level of provider SDKs. Subsystem variables override it.
 const OF_SDKS: &str = "TF_LOG_SDK";
 
-/// What the name of every provider's program begins with.
+/// The prefix of every provider executable.
 const PROGRAM_PREFIX: &str = "terraform-provider-";
 
-/// The variables that keep a provider from writing what `log` does not want, but for those that `is_set` already: who has set
-/// one has asked for a level by themselves.
+/// Returns the variables that limit a provider to the level of `log`. Variables that the user has set are not
+/// overridden.
 pub(super) fn variables(
     program: &Path,
     log: &dyn LogSink,
@@ -29,14 +28,14 @@ pub(super) fn variables(
     names.into_iter().flatten().filter(|name| !is_set(name)).map(|name| (name.into(), level)).collect()
 }
 
-/// The least severe level that is wanted. Errors always are: they tell why a provider has ended.
+/// The lowest enabled level. Errors are always enabled, because they explain crashes.
 fn least(log: &dyn LogSink) -> &'static str {
     use LogLevel::{Debug, Info, Trace, Warn};
     let levels = [(Trace, "TRACE"), (Debug, "DEBUG"), (Info, "INFO"), (Warn, "WARN")];
     levels.into_iter().find(|(level, _)| log.enabled(*level)).map_or("ERROR", |(_, name)| name)
 }
 
-/// What a provider is called: `my-cloud` for `terraform-provider-my-cloud_v1.2.3_x5`.
+/// The provider name: `my-cloud` for `terraform-provider-my-cloud_v1.2.3_x5`.
 fn name_of(program: &Path) -> Option<&str> {
     let name = program.file_name()?.to_str()?.strip_prefix(PROGRAM_PREFIX)?;
     name.split(['_', '.']).next().filter(|name| !name.is_empty())
@@ -82,7 +81,7 @@ mod tests {
         let warn = Some(LogLevel::Warn);
         assert_eq!(told("terraform-provider-time.exe", warn, &["TF_LOG_SDK"]), ["TF_LOG_PROVIDER_TIME=WARN"]);
         assert_eq!(told("terraform-provider-time", warn, &["TF_LOG_PROVIDER_TIME"]), ["TF_LOG_SDK=WARN"]);
-        // A program that is called something else does not tell the provider's name.
+        // The provider name cannot be derived from a non-standard executable name.
         assert_eq!(told("/p/provider", warn, &[]), ["TF_LOG_SDK=WARN"]);
     }
 }

@@ -1,10 +1,9 @@
-//! Which messages of protocol 5 are one Rust type with a message of protocol 6.
+//! The protocol 5 messages that share a Rust type with protocol 6.
 //!
-//! Read by the build script, which does not generate them twice, and by the protocol tests, which prove that each pair has
-//! the same fields.
+//! The build script generates each pair once, and the protocol tests verify that their fields match.
 
-/// Messages of `tfplugin5` with their namesakes in `tfplugin6`, and all that is nested in them. A message of protocol 6 may
-/// have fields that protocol 5 lacks: [`ONLY_IN_6`].
+/// Pairs of equivalent `tfplugin5` and `tfplugin6` messages, including their nested messages. [`ONLY_IN_6`] lists the
+/// fields that protocol 5 lacks.
 pub const SHARED_MESSAGES: &[(&str, &str)] = &[
     ("ApplyResourceChange", "ApplyResourceChange"),
     ("AttributePath", "AttributePath"),
@@ -54,8 +53,8 @@ pub const SHARED_MESSAGES: &[(&str, &str)] = &[
     ("ValidateResourceTypeConfig", "ValidateResourceConfig"),
 ];
 
-/// Fields of shared messages that hosts of protocol 5 never set. All of them are in requests, so that nothing unknown to
-/// such hosts is ever sent.
+/// Fields of shared messages that protocol 5 lacks. All are in requests, so protocol 5 hosts never receive unknown
+/// fields.
 // Only the protocol tests read it.
 #[allow(dead_code)]
 pub const ONLY_IN_6: &[&str] = &[

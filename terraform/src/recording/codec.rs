@@ -1,4 +1,4 @@
-//! Messages on their way through gRPC as they are: whoever sends or gets them knows what they are.
+//! A gRPC codec that passes encoded messages through unchanged.
 
 use bytes::{Buf as _, BufMut as _, Bytes};
 use tonic::Status;

@@ -1,6 +1,5 @@
-//! The logs of the Go bridge, as `PULUMI_TF_DEBUG_GRPC` makes it write them: entries of `name`, `request` in protobuf's text
-//! form and `response` as Go's `encoding/json` has the generated structs, each with `,` and a line end behind it; by hand
-//! they become an array, which is read too.
+//! Parses the Go bridge's `PULUMI_TF_DEBUG_GRPC` logs. Each entry has a `name`, a `request` in protobuf text format and
+//! a `response` from Go's `encoding/json`, followed by a comma and a newline. A JSON array of entries is also accepted.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -12,30 +11,29 @@ use super::messages::method;
 /// One call of a log.
 #[derive(Clone, Debug)]
 pub struct Entry {
-    /// The protocol's name of the procedure.
+    /// The RPC name.
     pub procedure: String,
-    /// What was asked, encoded.
+    /// The encoded request.
     pub request: Bytes,
-    /// What was answered, encoded; or the error that there was instead.
+    /// The encoded response, or the error.
     pub answer: Result<Bytes, String>,
 }
 
 /// A whole log.
 #[derive(Clone, Debug)]
 pub struct Log {
-    /// Which protocol the provider speaks: 5 or 6.
+    /// The protocol version: 5 or 6.
     pub protocol: u32,
     /// The calls in order.
     pub entries: Vec<Entry>,
 }
 
-/// Procedures that have these names in protocol 5 only.
+/// RPC names that are specific to protocol 5.
 const ONLY_IN_5: [&str; 5] =
     ["GetSchema", "PrepareProviderConfig", "Configure", "ValidateResourceTypeConfig", "ValidateDataSourceConfig"];
 
-/// What is asked by which function of the Go bridge. A log names the function above the one that sends the request: for a
-/// provider of protocol 5, which the Go bridge converts, that is called like the procedure; for one of protocol 6 it is the
-/// one that needs the answer.
+/// Maps Go bridge functions to RPCs. A log entry names the caller of the function that sent the request. For protocol
+/// 5, that is an adapter named after the RPC. For protocol 6, it is the function that uses the response.
 const ASKED_BY: [(&str, &str); 12] = [
     ("validateProviderConfig", "ValidateProviderConfig"),
     ("ConfigureWithContext", "ConfigureProvider"),
@@ -51,10 +49,10 @@ const ASKED_BY: [(&str, &str); 12] = [
     ("readDataSource", "ReadDataSource"),
 ];
 
-/// The procedure that a function of the Go bridge asks for, by the function's whole name.
+/// Returns the RPC for a fully qualified Go bridge function name.
 fn procedure(name: &str) -> &str {
     let function = name.rsplit('.').next().unwrap_or(name);
-    // Functions without a name are `func1`, `func2`; only the schema is asked for by one, which keeps it.
+    // Closures are named `func1`, `func2` and so on. Only the schema cache makes a call from a closure.
     let number = function.strip_prefix("func");
     if number.is_some_and(|number| !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit())) {
         return "GetProviderSchema";
@@ -62,17 +60,17 @@ fn procedure(name: &str) -> &str {
     ASKED_BY.iter().find(|(asks, _)| *asks == function).map_or(function, |(_, procedure)| procedure)
 }
 
-/// Reads a log.
+/// Parses a log.
 ///
 /// # Errors
-/// It is none; says which entry is not understood, and why.
+/// The log is invalid. The message identifies the entry and the cause.
 pub fn read(text: &str) -> Result<Log, String> {
     let text = text.trim().trim_end_matches(',');
     let array = if text.starts_with('[') { text.to_owned() } else { format!("[{text}]") };
-    let raw: Vec<Json> = serde_json::from_str(&array).map_err(|error| format!("this is no log: {error}"))?;
+    let raw: Vec<Json> = serde_json::from_str(&array).map_err(|error| format!("invalid Go bridge log: {error}"))?;
     let named = |entry: &Json| entry["name"].as_str().map(|name| procedure(name).to_owned());
     let names: Option<Vec<String>> = raw.iter().map(named).collect();
-    let names = names.ok_or("this is no log of the Go bridge: an entry has no `name`")?;
+    let names = names.ok_or("invalid Go bridge log: an entry is missing the `name` field")?;
     let protocol = if names.iter().any(|name| ONLY_IN_5.contains(&name.as_str())) { 5 } else { 6 };
     let entries = raw.iter().zip(names).enumerate().map(|(index, (json, name))| {
         entry(protocol, &name, json).map_err(|error| format!("entry {} ({name}): {error}", index + 1))
@@ -82,9 +80,9 @@ pub fn read(text: &str) -> Result<Log, String> {
 
 fn entry(protocol: u32, procedure: &str, json: &Json) -> Result<Entry, String> {
     let method = method(protocol, procedure)?;
-    let request = json["request"].as_str().ok_or("it has no `request`")?;
+    let request = json["request"].as_str().ok_or("missing field `request`")?;
     let request = DynamicMessage::parse_text_format(method.input(), request)
-        .map_err(|error| format!("its request is not protobuf text: {error}"))?;
+        .map_err(|error| format!("failed to parse the request as protobuf text format: {error}"))?;
     let errors: Vec<&str> = json["error"].as_array().into_iter().flatten().filter_map(Json::as_str).collect();
     let answer = match json.get("response") {
         Some(response) if errors.is_empty() && !response.is_null() => Ok(response_message(response, &method.output())?),
@@ -94,23 +92,23 @@ fn entry(protocol: u32, procedure: &str, json: &Json) -> Result<Entry, String> {
 }
 
 fn response_message(response: &Json, descriptor: &MessageDescriptor) -> Result<Bytes, String> {
-    // Older logs have the JSON as text.
+    // Older logs encode the JSON as a string.
     let response = match response {
         Json::String(text) => {
-            serde_json::from_str(text).map_err(|error| format!("its response is not JSON: {error}"))?
+            serde_json::from_str(text).map_err(|error| format!("failed to parse the response as JSON: {error}"))?
         }
         other => other.clone(),
     };
-    // What the protocol does not have any more is of no use to anybody.
+    // Ignore fields that have been removed from the protocol.
     let options = DeserializeOptions::new().deny_unknown_fields(false);
     let json = of_go(response, descriptor);
     let message = DynamicMessage::deserialize_with_options(descriptor.clone(), json, &options);
-    let message = message.map_err(|error| format!("its response is not understood: {error}"))?;
+    let message = message.map_err(|error| format!("failed to decode the response: {error}"))?;
     Ok(message.encode_to_vec().into())
 }
 
-/// Protobuf's JSON of what Go's `encoding/json` wrote. They only differ in alternatives: Go has a member for the choice, by
-/// its name in capitals, and in it one for what was chosen.
+/// Converts Go's `encoding/json` output to protobuf JSON. They differ only in `oneof` fields, which Go wraps in an
+/// object under the capitalized `oneof` name.
 fn of_go(json: Json, descriptor: &MessageDescriptor) -> Json {
     let Json::Object(members) = json else { return json };
     let mut plain = Map::new();

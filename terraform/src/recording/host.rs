@@ -1,5 +1,4 @@
-//! Plays a recording to Terraform's door: what a provider was asked is asked again as Terraform asks it, and the recorded
-//! answers have to come back through the door as they were.
+//! Replays recorded requests through the Terraform protocol server and verifies that the responses match the recording.
 
 use std::sync::Arc;
 
@@ -19,18 +18,18 @@ use super::replay::connection;
 use super::tape::{Answer, RecordedCall, Tape};
 use crate::serve;
 
-/// What the door answers itself, without the provider.
-const OF_THE_DOOR: [&str; 5] = ["GetMetadata", "GetFunctions", "GetResourceIdentitySchemas", "StopProvider", "Stop"];
+/// RPCs that the protocol server handles without the provider.
+const HANDLED_BY_SERVER: [&str; 5] =
+    ["GetMetadata", "GetFunctions", "GetResourceIdentitySchemas", "StopProvider", "Stop"];
 
-/// Terraform's end of a connection to our door.
+/// A simulated Terraform client connected to the protocol server.
 pub struct Host {
     tape: Arc<Tape>,
     grpc: Grpc<Channel>,
 }
 
 impl Host {
-    /// A host that asks this provider, whose answers are those of the tape, in the protocol of the tape. Must be called inside
-    /// a tokio runtime.
+    /// Connects to a provider that replays the tape, using the tape's protocol version. Requires a Tokio runtime.
     #[must_use]
     pub fn new(tape: Arc<Tape>, provider: Arc<dyn Provider>) -> Self {
         let (channel, theirs) = connection();
@@ -38,12 +37,13 @@ impl Host {
         Self { tape, grpc: Grpc::new(channel).max_decoding_message_size(usize::MAX) }
     }
 
-    /// Asks what was recorded; where the answer is another one now. `None`: the call is one that the provider is not asked.
+    /// Replays a request and returns the differences from the recorded response. Returns `None` for RPCs that do not
+    /// reach the provider.
     ///
     /// # Errors
-    /// The recorded question cannot be asked; says why.
+    /// The recorded request cannot be sent.
     pub async fn ask(&self, call: &RecordedCall) -> Result<Option<Vec<Difference>>, String> {
-        if OF_THE_DOOR.contains(&call.procedure.as_str()) {
+        if HANDLED_BY_SERVER.contains(&call.procedure.as_str()) {
             return Ok(None);
         }
         let asked = self.encoded_answers(call).await?;
@@ -69,8 +69,8 @@ impl Host {
         let path = format!("/tfplugin{}.Provider/{}", self.tape.protocol(), call.procedure);
         let path = PathAndQuery::try_from(path).map_err(|error| error.to_string())?;
         let mut grpc = self.grpc.clone();
-        grpc.ready().await.map_err(|error| format!("the door cannot be reached: {error}"))?;
-        // One answer is a stream of one.
+        grpc.ready().await.map_err(|error| format!("failed to connect to the protocol server: {error}"))?;
+        // A unary response is a stream of one message.
         Ok(match grpc.server_streaming(Request::new(question), path, Encoded).await {
             Ok(answers) => answers.into_inner().try_collect().await,
             Err(status) => Err(status),
@@ -85,7 +85,7 @@ impl Host {
         self.tape.readable(call, answers.first().map(AsRef::as_ref).unwrap_or_default())
     }
 
-    /// The door tells an error as a diagnostic, so that Terraform shows what it says.
+    /// The protocol server converts errors to diagnostics so that Terraform displays them.
     fn same_error(
         &self,
         call: &RecordedCall,
@@ -97,7 +97,7 @@ impl Host {
             Ok(answers) => Json::Array(self.all(call, &answers)?),
             Err(status) => status.message().into(),
         };
-        // A provider need not check anything: the door then finds nothing wrong.
+        // Validation is optional. The server reports success if it is unimplemented.
         let is_unchecked = error["kind"] == "unimplemented" && call.procedure.starts_with("Validate");
         if is_unchecked || says(&now, &text) {
             return Ok(Vec::new());
@@ -106,7 +106,7 @@ impl Host {
     }
 }
 
-/// The Go bridge asks for no schemas of identities, so that nobody can read one in its logs, and none gets through our door.
+/// Go bridge logs have no identity schemas, so their identities cannot be decoded or returned by the protocol server.
 fn drop_unreadable_identities(json: &mut Json) {
     match json {
         Json::Object(members) => {
@@ -118,7 +118,7 @@ fn drop_unreadable_identities(json: &mut Json) {
     }
 }
 
-/// What was not sent is null.
+/// Treats null and absent fields as equal.
 fn without_nulls(mut found: Vec<Difference>) -> Vec<Difference> {
     let is_something = |json: &Option<Json>| json.as_ref().is_some_and(|json| !json.is_null());
     found.retain(|difference| is_something(&difference.recorded) || is_something(&difference.now));

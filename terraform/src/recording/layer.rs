@@ -1,8 +1,7 @@
-//! The layer that records: what it knows of the provider, and how a call that has ended is written down. Which procedures
-//! there are, and how each becomes messages, is in `procedures`.
+//! A `Provider` layer that records each finished call. `procedures` converts the calls to messages.
 //!
-//! It sees requests and answers as they cross the seam, marks and all, so that it knows every secret that the door or the
-//! provider's schema knows. States that a state store keeps are not recorded: they are not of this provider.
+//! Values still carry their marks at the `Provider` trait, so the layer sees every secret known to the protocol server
+//! or the schema. State store contents are not recorded, because they do not belong to this provider.
 
 use std::sync::Arc;
 
@@ -22,20 +21,20 @@ use crate::proto::tfplugin6 as pb;
 use crate::wire6::host::Types;
 use crate::wire6::{self, Component, ComponentKind, Components};
 
-/// A provider all of whose calls are recorded.
+/// A provider wrapper that records all calls.
 pub struct Recording {
     pub(super) inner: Arc<dyn Provider>,
     pub(super) recorder: Arc<Recorder>,
     pub(super) schema: OnceCell<Arc<Known>>,
 }
 
-/// What is known of the provider.
+/// The provider's cached schema information.
 pub(super) struct Known {
     pub answer: GetProviderSchemaResponse,
     pub components: Components,
 }
 
-/// What a call is about.
+/// The target of a call.
 pub(super) struct Of<'a> {
     pub known: &'a Known,
     pub types: Types,
@@ -54,21 +53,21 @@ pub(super) struct Running {
     name: Option<String>,
     subject: Option<String>,
     pub request: Option<Vec<u8>>,
-    /// Values of the request in which parts are marked.
+    /// The request values that contain marks.
     pub marked: Vec<Value>,
 }
 
 impl Recording {
-    /// Puts the layer around a provider.
+    /// Wraps a provider.
     #[must_use]
     pub fn new(inner: Arc<dyn Provider>, recorder: Arc<Recorder>) -> Self {
         Self { inner, recorder, schema: OnceCell::new() }
     }
 
-    /// The provider's schema, recorded when it is first known. Nothing can be said without.
+    /// Loads and records the schema on first use. Recording any other call requires it.
     pub(super) async fn known(&self, call: &Call) -> Option<&Arc<Known>> {
         let ask = async || {
-            // The question itself must not be cancelled half-way by a caller that only wants its own answer sooner.
+            // One caller's cancellation must not abort the shared schema request.
             let call = call.clone().with_cancellation(CancellationToken::new());
             let answer = self.inner.get_provider_schema(&call, GetProviderSchemaRequest {}).await?;
             Ok::<_, CallError>(self.learn(answer))
@@ -111,7 +110,7 @@ impl Recording {
         }
     }
 
-    /// Writes down a call that has ended. `responses` are the encoded messages of the answer, several of a stream.
+    /// Records a finished call. `responses` holds the encoded messages, of which a stream can have several.
     pub(super) fn end(
         &self,
         known: Option<&Arc<Known>>,
@@ -143,7 +142,7 @@ impl Recording {
     }
 }
 
-/// Adds a value whose marks other values of the call are to have too.
+/// Adds a value whose marks also apply to the call's other values.
 pub(super) fn keep_marked(value: &DynamicValue, marked: &mut Vec<Value>) {
     if let DynamicValue::Value(value) = value
         && !value.marks_deep().is_empty()
@@ -152,15 +151,15 @@ pub(super) fn keep_marked(value: &DynamicValue, marked: &mut Vec<Value>) {
     }
 }
 
-/// Arguments and results of functions have no schema that says what is secret: only what is marked is.
+/// Function signatures cannot declare sensitive values, so only marks identify secrets.
 pub(super) fn keep_secret(value: &DynamicValue, recorder: &Recorder) {
     if let DynamicValue::Value(value) = value {
-        // Only for what it tells the placeholders.
+        // Called only to register the secrets.
         let _ = denobridge_core::recording::to_json(value, &value.ty(), recorder.placeholders());
     }
 }
 
-/// A stream whose events are written down when it ends, however it does.
+/// A stream whose events are recorded when it finishes or is dropped.
 struct Watched {
     recording: Recording,
     known: Option<Arc<Known>>,

@@ -1,7 +1,7 @@
-//! Messages of the protocols as the JSON of recordings, and back.
+//! Converts protocol messages to and from recording JSON.
 //!
-//! The JSON is protobuf's own, by the names in the protocol files, but for what nobody could read in it: values are as
-//! [`denobridge_core::recording::to_json`] has them, stored state and types are JSON, and private data is text.
+//! The format is protobuf JSON with the original field names and with binary fields decoded: values use
+//! [`denobridge_core::recording::to_json`], stored state and types are JSON, and private data is a string.
 
 use std::sync::LazyLock;
 
@@ -25,35 +25,35 @@ static POOL: LazyLock<Result<DescriptorPool, String>> = LazyLock::new(|| {
     DescriptorPool::decode(descriptors).map_err(|error| error.to_string())
 });
 
-/// The procedure of that name, of protocol 5 or 6.
+/// Looks up an RPC in protocol 5 or 6.
 ///
 /// # Errors
-/// There is none.
+/// The RPC does not exist.
 pub(super) fn method(protocol: u32, procedure: &str) -> Result<MethodDescriptor, String> {
     let service = format!("tfplugin{protocol}.Provider");
     let service = POOL.as_ref().map_err(Clone::clone)?.get_service_by_name(&service);
     let method = service.and_then(|service| service.methods().find(|method| method.name() == procedure));
-    method.ok_or_else(|| format!("protocol {protocol} has no procedure {procedure}"))
+    method.ok_or_else(|| format!("unknown RPC {procedure} in protocol {protocol}"))
 }
 
-/// What to do about secrets.
+/// The context for redacting secrets.
 pub(super) struct Secrets<'a> {
     pub placeholders: &'a Placeholders,
-    /// Values of the same component in which parts are marked.
+    /// Values of the same component that contain marks.
     pub marked: &'a [Value],
 }
 
 impl Secrets<'_> {
-    /// The value with marks on whatever is secret in it, by its schema or by other values of the component.
+    /// Marks the parts of a value that are secret according to the schema or the component's other values.
     pub(super) fn marked(&self, shape: &Shape<'_>, value: Value) -> Value {
         self.marked.iter().fold(shape.marked(value), |value, from| recording::carry_marks(from, value))
     }
 }
 
-/// A message as it is recorded. Without `secrets` it is shown as it is, which is for what holds placeholders already.
+/// Converts a message to recording JSON. Omit `secrets` if it already contains placeholders.
 ///
 /// # Errors
-/// The bytes are no such message.
+/// The message cannot be decoded.
 pub(super) fn to_json(
     bytes: &[u8],
     descriptor: &MessageDescriptor,
@@ -74,7 +74,7 @@ fn plain_json(message: &DynamicMessage) -> Result<Json, String> {
     message.serialize_with_options(serde_json::value::Serializer, &options).map_err(|error| error.to_string())
 }
 
-/// Fields that say who asks and what the asker can do, which is another when we ask what the Go bridge asked.
+/// Fields for the client's version and capabilities, which differ between denobridge and the Go bridge.
 pub(super) const ASKER: [&str; 2] = ["terraform_version", "client_capabilities"];
 
 /// An encoded message without the fields of [`ASKER`].
@@ -84,10 +84,10 @@ pub(super) fn without_asker(bytes: &[u8], descriptor: MessageDescriptor) -> Opti
     Some(message.encode_to_vec())
 }
 
-/// The bytes of a recorded message.
+/// Encodes a recorded message.
 ///
 /// # Errors
-/// The JSON is no such message; says where.
+/// The JSON does not match the message type. The error includes the location.
 pub(super) fn from_json(mut json: Json, descriptor: &MessageDescriptor, about: About<'_>) -> Result<Bytes, String> {
     walk(descriptor, &mut json, about, &mut |leaf, json| {
         *json = encoded(&leaf, std::mem::take(json)).map_err(|error| format!("{}: {error}", leaf.field))?;
@@ -97,7 +97,7 @@ pub(super) fn from_json(mut json: Json, descriptor: &MessageDescriptor, about: A
     Ok(message.encode_to_vec().into())
 }
 
-/// What is not left as protobuf's JSON has it.
+/// A field whose recording format differs from protobuf JSON.
 struct Leaf<'a> {
     field: &'a str,
     kind: LeafKind,
@@ -114,7 +114,7 @@ type Visit<'v> = &'v mut dyn FnMut(Leaf<'_>, &mut Json) -> Result<(), String>;
 
 fn walk(descriptor: &MessageDescriptor, json: &mut Json, about: About<'_>, visit: Visit<'_>) -> Result<(), String> {
     let Json::Object(members) = json else { return Ok(()) };
-    // Imported resources say their own.
+    // Imported resources specify their own type.
     let own = ["type_name", "target_type_name", "action_type"].iter().find_map(|field| members.get(*field)?.as_str());
     let own = own.unwrap_or(about.name).to_owned();
     let about = About { name: &own, ..about };
@@ -180,7 +180,7 @@ fn readable(leaf: Leaf<'_>, json: Json, secrets: Option<&Secrets<'_>>) -> Json {
     }
 }
 
-/// What stands where a value cannot be read: what it holds is not known to be no secret.
+/// The placeholder for an undecodable value, which might contain secrets.
 pub(super) fn unreadable() -> Json {
     json!({"$unreadable": true})
 }
@@ -202,7 +202,7 @@ fn readable_value(shape: Option<Shape<'_>>, json: &Json, secrets: Option<&Secret
 fn encoded(leaf: &Leaf<'_>, json: Json) -> Result<Json, String> {
     match leaf.kind {
         LeafKind::Value => {
-            let shape = leaf.shape.as_ref().ok_or("the schema has no type for it")?;
+            let shape = leaf.shape.as_ref().ok_or("the schema does not define a type for this value")?;
             let ty = shape.ty();
             let value = recording::from_json(&json, &ty)?;
             let bytes = msgpack::encode(&value, &ty).map_err(|error| error.to_string())?;

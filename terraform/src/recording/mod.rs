@@ -1,9 +1,8 @@
-//! Recording what passes the seam, and playing it: [`Recording`] is a layer around any provider, [`replay`] a provider whose
-//! answers come from a recording, and [`Host`] asks our door what a recording says that Terraform asked.
+//! Records and replays `Provider` calls. [`Recording`] wraps any provider, [`replay`] serves responses from a
+//! recording, and [`Host`] sends recorded requests to the protocol server.
 //!
-//! All go through the messages of protocol 6, which have a conversion in either direction already; [`messages`] brings
-//! those into the JSON of [`denobridge_core::recording`]. The logs of the Go bridge hold the same messages in other forms,
-//! which [`go_log`] reads.
+//! All three reuse the protocol 6 conversions and store messages in the JSON format of [`denobridge_core::recording`].
+//! [`go_log`] reads the same messages from Go bridge logs.
 
 mod codec;
 pub mod go_log;

@@ -1,5 +1,5 @@
-//! Every procedure of the seam as the recording layer forwards it: how request and answer become messages of protocol 6, and
-//! which values in them tell what is secret.
+//! The recording layer's `Provider` methods. Each converts its request and response to protocol 6 and collects secret
+//! marks.
 
 use async_trait::async_trait;
 use denobridge_core::provider::*;
@@ -10,20 +10,19 @@ use super::layer::{Known, Of, Recording, keep_marked, keep_secret};
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::{self, ComponentKind, host};
 
-/// The encoded form of what converts without a doubt, or did.
+/// Encodes a message if its conversion succeeded.
 fn bytes<M: prost::Message>(message: Result<M, CallError>) -> Option<Vec<u8>> {
     message.ok().map(|message| message.encode_to_vec())
 }
 
-/// An answer of nothing but diagnostics.
+/// A response that only contains diagnostics.
 macro_rules! diagnostics {
     ($method:ident) => {
         |response, _| pb::$method::Response { diagnostics: wire6::diagnostics(response.diagnostics) }
     };
 }
 
-/// Methods that record: the kind of component, the member of the request that names it, its values, and how request and
-/// answer become messages.
+/// Defines recording methods from a component kind, the request's name field, its values and the message conversions.
 macro_rules! record {
     (
         components { $($method:ident $procedure:literal ($request:ident) -> $response:ident,

@@ -1,7 +1,7 @@
-//! A provider whose answers come from a recording.
+//! A provider that returns recorded responses.
 //!
-//! It is a [`ForeignProvider`] whose connection ends in this process: what is asked arrives as it would at a provider, and is
-//! looked up on the [`Tape`] by what it says.
+//! It is a [`ForeignProvider`] with an in-process connection. Each request is encoded as usual and looked up in the
+//! [`Tape`].
 
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -24,10 +24,10 @@ use super::codec::Encoded;
 use super::tape::{RECORDED_ERROR, Tape};
 use crate::client::{DEFAULT_STOP_GRACE, ForeignProvider};
 
-/// How much is on its way at a time, in bytes.
+/// The buffer size of the in-process connection.
 const BUFFER_BYTES: usize = 1 << 20;
 
-/// Both ends of a connection inside of this process: the client's, which is used when something is asked, and the server's.
+/// Creates an in-process connection: a lazy client channel and the server's stream.
 pub(super) fn connection() -> (Channel, DuplexStream) {
     let (ours, theirs) = tokio::io::duplex(BUFFER_BYTES);
     let ours = Arc::new(Mutex::new(Some(ours)));
@@ -39,8 +39,8 @@ pub(super) fn connection() -> (Channel, DuplexStream) {
     (Endpoint::from_static("http://recording").connect_with_connector_lazy(connect), theirs)
 }
 
-/// A provider with the answers of a tape. `schema` has what a recording does not tell of a schema, where somebody knows it.
-/// Must be called inside a tokio runtime.
+/// Creates a provider that replays a tape. `schema` optionally supplies schema details that recordings omit. Requires a
+/// Tokio runtime.
 #[must_use]
 pub fn provider(title: &str, tape: Arc<Tape>, schema: Option<GetProviderSchemaResponse>) -> Arc<dyn Provider> {
     let (channel, theirs) = connection();
@@ -56,7 +56,7 @@ pub fn provider(title: &str, tape: Arc<Tape>, schema: Option<GetProviderSchemaRe
     }
 }
 
-/// Gives errors back as they were recorded, without what a connection adds.
+/// Restores recorded errors without the transport's added context.
 struct RecordedErrors(Arc<dyn Provider>);
 
 impl Around for RecordedErrors {
@@ -98,7 +98,7 @@ impl Layer for WithSchema {
     }
 }
 
-/// The provider's end of the connection. One answer is a stream of one, so both kinds of procedures are the same here.
+/// The server side of the connection. Unary responses are handled as streams of one message.
 async fn played(tape: Arc<Tape>, request: http::Request<Body>) -> Result<http::Response<Body>, Infallible> {
     let procedure = request.uri().path().rsplit('/').next().unwrap_or_default().to_owned();
     let answer = service_fn(|asked: Request<Bytes>| {

@@ -1,20 +1,20 @@
-//! Which type the values in a message have: the provider's schema tells it by what the message is about.
+//! Looks up the schema types of the values in a message.
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::mark_sensitive;
 use denobridge_core::schema::{Block, ProviderSchema, Schema};
 
-/// What a message is about.
+/// The RPC and component that a message belongs to.
 #[derive(Clone, Copy)]
 pub(super) struct About<'a> {
     pub schema: &'a ProviderSchema,
-    /// The protocol's name of the procedure, in either protocol.
+    /// The RPC name in either protocol.
     pub procedure: &'a str,
     /// The component's type name, or the function's name; empty for the provider.
     pub name: &'a str,
 }
 
-/// What the schema says of a value.
+/// The schema of a value.
 pub(super) enum Shape<'a> {
     Component(&'a Schema),
     Plain(Type),
@@ -35,14 +35,14 @@ impl Shape<'_> {
         }
     }
 
-    /// The value with what the schema calls secret marked.
+    /// Marks the parts of a value that the schema declares sensitive.
     pub fn marked(&self, value: Value) -> Value {
         self.block().map_or_else(|| value.clone(), |block| mark_sensitive(block, &value))
     }
 }
 
 impl<'a> About<'a> {
-    /// The shape of the value in that field; for fields with several, of the one at `index`.
+    /// The shape of a field's value. `index` selects an element of a repeated field.
     pub fn shape(&self, field: &str, index: usize) -> Option<Shape<'a>> {
         let plain = |ty: &Type| Some(Shape::Plain(ty.clone()));
         match field {

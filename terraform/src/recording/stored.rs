@@ -1,4 +1,4 @@
-//! Stored state, which may be of an older schema than the one that says what is secret.
+//! Redacts stored state, which may predate the schema that declares its sensitive attributes.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 use super::messages::{Secrets, bytes_of, unreadable};
 use super::shapes::Shape;
 
-/// A stored state as it is recorded: JSON, or what Terraform before 0.12 wrote.
+/// Converts stored state for a recording, from JSON or the pre-0.12 flatmap format.
 pub(super) fn readable(shape: Option<&Shape<'_>>, mut json: Json, secrets: Option<&Secrets<'_>>) -> Json {
     let bytes = json.get("json").map(bytes_of);
     if let (Some(bytes), Some(members)) = (&bytes, json.as_object_mut()) {
@@ -64,7 +64,7 @@ fn replace_marked(stored: &mut Json, value: &Value, ty: &Type, placeholders: &Pl
     }
 }
 
-/// The names of everything that is secret in a block, however deep.
+/// Collects the names of a block's secret attributes at any depth.
 fn collect<'a>(block: &'a Block, names: &mut BTreeSet<&'a str>) {
     collect_attributes(&block.attributes, names);
     block.blocks.iter().for_each(|nested| collect(&nested.block, names));
@@ -81,8 +81,7 @@ fn collect_attributes<'a>(attributes: &'a [Attribute], names: &mut BTreeSet<&'a 
     }
 }
 
-/// Replaces what has the name of something secret. Where in the state that is does not count: this is for states of which
-/// it is not known how they are built. The names of old states are paths with dots.
+/// Redacts by attribute name at any position, for states whose structure is unknown. Flatmap keys are dotted paths.
 fn replace_named(json: &mut Json, names: &BTreeSet<&str>, placeholders: &Placeholders) {
     match json {
         Json::Array(items) => items.iter_mut().for_each(|item| replace_named(item, names, placeholders)),
@@ -99,7 +98,7 @@ fn replace_named(json: &mut Json, names: &BTreeSet<&str>, placeholders: &Placeho
     }
 }
 
-/// Replaces what is stored of a secret, but for the types in it, which stand beside values of a type that only they tell.
+/// Redacts a stored secret, but preserves the type annotations of dynamic values.
 fn replace(stored: &mut Json, ty: &Type, placeholders: &Placeholders) {
     match (ty, stored) {
         (Type::Dynamic, Json::Object(members)) if members.contains_key("type") && members.contains_key("value") => {

@@ -1,7 +1,7 @@
-//! A recording on its way through a player: which answer belongs to which question.
+//! Matches requests to recorded responses during replay.
 //!
-//! Order does not matter, but where the same was asked several times the answers come in the order of the recording, and the
-//! last one again when there are no more.
+//! Requests can arrive in any order. Identical requests receive their responses in recorded order, and the last one
+//! repeats.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -19,64 +19,63 @@ use super::shapes::About;
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::{self, host};
 
-/// Stands before a recorded error in the message of a status, to tell it from others.
+/// The status message prefix that identifies a recorded error.
 pub(super) const RECORDED_ERROR: char = '\u{1e}';
 
-/// One recorded call of the seam.
+/// One recorded `Provider` call.
 #[derive(Clone, Debug)]
 pub struct RecordedCall {
-    /// The protocol's name of the procedure.
+    /// The RPC name.
     pub procedure: String,
-    /// The type of component that it is about.
+    /// The component's type name.
     pub resource: Option<String>,
-    /// What was asked.
+    /// The request.
     pub request: Json,
-    /// The same as it was on the wire, where that is known.
+    /// The encoded request, if available.
     pub encoded: Option<Bytes>,
-    /// What was answered.
+    /// The recorded response.
     pub answer: Answer,
 }
 
-/// What was answered.
+/// The recorded response.
 #[derive(Clone, Debug)]
 pub enum Answer {
-    /// A response as recordings have it.
+    /// A response in recording JSON.
     Readable(Json),
-    /// A response as it was on the wire.
+    /// An encoded response.
     Encoded(Bytes),
-    /// The error that there was instead, as recordings have it.
+    /// An error in recording JSON.
     Error(Json),
 }
 
-/// A question that was not asked when it was recorded.
+/// A request that is not in the recording.
 #[derive(Clone, Debug)]
 pub struct Unknown {
-    /// The protocol's name of the procedure.
+    /// The RPC name.
     pub procedure: String,
-    /// The type of component that it is about.
+    /// The component's type name.
     pub resource: Option<String>,
-    /// Where it differs from the recorded question that is most like it; `None`: the recording has none of that procedure
-    /// about that component.
+    /// The differences from the closest recorded request, or `None` if this RPC was never recorded for the component.
     pub differences: Option<Vec<Difference>>,
 }
 
 impl std::fmt::Display for Unknown {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let about = self.resource.as_deref().map(|resource| format!(" about {resource}")).unwrap_or_default();
+        let about = self.resource.as_deref().map(|resource| format!(" for {resource}")).unwrap_or_default();
         match &self.differences {
-            None => write!(f, "{}{about} was never asked when this was recorded", self.procedure),
+            None => write!(f, "no {} request{about} was recorded", self.procedure),
             Some(differences) => {
-                write!(f, "{}{about} was not asked like this when this was recorded:", self.procedure)?;
+                write!(f, "the {} request{about} differs from the recording:", self.procedure)?;
                 differences.iter().try_for_each(|difference| write!(f, "\n  {difference}"))
             }
         }
     }
 }
 
-/// A recording on its way through a player.
+/// A recording and its replay state.
 pub struct Tape {
     protocol: u32,
-    /// Whether the Go bridge has logged it.
+    /// Whether the recording is a Go bridge log.
     of_go: bool,
     schema: GetProviderSchemaResponse,
     calls: Vec<RecordedCall>,
@@ -98,15 +97,15 @@ impl Tape {
         Self { protocol: 6, of_go: false, schema, calls, state: Mutex::new(state) }
     }
 
-    /// What a log of the Go bridge holds.
+    /// Loads a Go bridge log.
     ///
     /// # Errors
-    /// There is no schema in it, or a request is not understood.
+    /// The log has no schema, or a request cannot be decoded.
     pub fn of_go_log(log: Log) -> Result<Self, String> {
         let is_schema = |procedure: &str| procedure == "GetProviderSchema" || procedure == "GetSchema";
         let schema = log.entries.iter().find(|entry| is_schema(&entry.procedure));
         let schema = schema.and_then(|entry| entry.answer.as_ref().ok());
-        let schema = schema.ok_or("the log has no schema, so that nothing else in it can be read")?;
+        let schema = schema.ok_or("cannot decode the log because it does not contain the provider schema")?;
         let schema = decoded_schema(log.protocol, schema)?;
         let mut calls = Vec::new();
         for entry in log.entries.into_iter().filter(|entry| !is_schema(&entry.procedure)) {
@@ -121,37 +120,37 @@ impl Tape {
         Ok(Self { protocol: log.protocol, of_go: true, ..Self::new(schema, calls) })
     }
 
-    /// The schema that the recording is of.
+    /// The recorded provider schema.
     #[must_use]
     pub fn schema(&self) -> &GetProviderSchemaResponse {
         &self.schema
     }
 
-    /// What was recorded, in the order in which it was asked.
+    /// The recorded calls, in request order.
     #[must_use]
     pub fn calls(&self) -> &[RecordedCall] {
         &self.calls
     }
 
-    /// Which protocol its messages are of: 5 or 6.
+    /// The protocol version: 5 or 6.
     pub(super) fn protocol(&self) -> u32 {
         self.protocol
     }
 
-    /// How many recorded calls nobody has asked for yet.
+    /// The number of calls that have not been replayed.
     #[must_use]
     pub fn unused(&self) -> usize {
         self.state().used.iter().filter(|used| !**used).count()
     }
 
-    /// How many questions were the recorded ones byte for byte, but for who asks. In recordings of ours, where secrets were
-    /// replaced, none is.
+    /// The number of requests that matched byte for byte, apart from client metadata. Always zero for denobridge
+    /// recordings, which are redacted.
     #[must_use]
     pub fn exact(&self) -> usize {
         self.state().exact
     }
 
-    /// The questions since the last time that the recording has no answer to.
+    /// Returns and clears the requests that had no recorded response.
     #[must_use]
     pub fn take_unknown(&self) -> Vec<Unknown> {
         std::mem::take(&mut self.state().unknown)
@@ -161,7 +160,7 @@ impl Tape {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The answers to an encoded question: one, or the events of a stream.
+    /// Returns the response or stream events for an encoded request.
     pub(super) fn answer(&self, procedure: &str, request: &[u8]) -> Result<Vec<Bytes>, Status> {
         let output = messages::method(self.protocol, procedure).map_err(Status::unimplemented)?.output();
         match procedure {
@@ -175,18 +174,18 @@ impl Tape {
                 let response = pb::get_resource_identity_schemas::Response { identity_schemas, ..Default::default() };
                 return Ok(vec![response.encode_to_vec().into()]);
             }
-            // Nothing runs that could be stopped.
+            // Replay has no running work to stop.
             "StopProvider" | "Stop" => return Ok(vec![Bytes::new()]),
-            // The Go bridge only asks for it when the version has changed; without it, stored state is current.
+            // The Go bridge only calls this RPC after a version change. Otherwise the stored state is current.
             "UpgradeResourceState" if self.of_go && !self.calls.iter().any(|call| call.procedure == procedure) => {
-                return Err(Status::unimplemented("the log has no UpgradeResourceState"));
+                return Err(Status::unimplemented("the log does not contain an UpgradeResourceState call"));
             }
             _ => {}
         }
         let (encoded, asked) = (request, asked(&self.schema.schema, self.protocol, procedure, request));
         let (resource, request) = asked.map_err(Status::invalid_argument)?;
         let answer = self.find(procedure, resource.as_deref(), &request, encoded).map_err(|unknown| {
-            let message = format!("the recording has no answer: {unknown}");
+            let message = format!("no recorded response: {unknown}");
             self.state().unknown.push(unknown);
             Status::failed_precondition(message)
         })?;
@@ -194,7 +193,7 @@ impl Tape {
         let message = |json: Json| {
             let message = messages::from_json(json, &output, about);
             message.map_err(|error| {
-                Status::data_loss(format!("the recorded answer to {procedure} cannot be read: {error}"))
+                Status::data_loss(format!("failed to decode the recorded {procedure} response: {error}"))
             })
         };
         match answer {
@@ -207,7 +206,7 @@ impl Tape {
         }
     }
 
-    /// The bytes of a recorded question.
+    /// Encodes a recorded request.
     pub(super) fn question(&self, call: &RecordedCall) -> Result<Bytes, String> {
         match &call.encoded {
             Some(bytes) => Ok(bytes.clone()),
@@ -218,7 +217,7 @@ impl Tape {
         }
     }
 
-    /// An encoded answer to a recorded question as it would be recorded.
+    /// Converts an encoded response to recording JSON.
     pub(super) fn readable(&self, call: &RecordedCall, answer: &[u8]) -> Result<Json, String> {
         let output = messages::method(self.protocol, &call.procedure)?.output();
         messages::to_json(answer, &output, self.about(call), None)
@@ -271,9 +270,9 @@ impl Tape {
     }
 }
 
-/// The schema in an answer of either protocol.
+/// Decodes a schema response from either protocol.
 fn decoded_schema(protocol: u32, answer: &[u8]) -> Result<GetProviderSchemaResponse, String> {
-    let unreadable = |error: prost::DecodeError| format!("the recorded schema cannot be read: {error}");
+    let unreadable = |error: prost::DecodeError| format!("failed to decode the recorded schema: {error}");
     let answer = match protocol {
         5 => {
             let narrow = crate::proto::tfplugin5::get_provider_schema::Response::decode(answer).map_err(unreadable)?;
@@ -284,10 +283,10 @@ fn decoded_schema(protocol: u32, answer: &[u8]) -> Result<GetProviderSchemaRespo
     Ok(host::provider_schema(answer, Default::default()))
 }
 
-/// The schema that a recording holds: the answers to GetProviderSchema and GetResourceIdentitySchemas.
+/// Decodes the recorded responses to GetProviderSchema and GetResourceIdentitySchemas.
 ///
 /// # Errors
-/// They are not.
+/// A response is invalid.
 pub fn recorded_schema(schema: &Json, identities: Option<&Json>) -> Result<GetProviderSchemaResponse, String> {
     let nothing = ProviderSchema::default();
     let encoded = |procedure: &str, json: &Json| {
@@ -302,7 +301,7 @@ pub fn recorded_schema(schema: &Json, identities: Option<&Json>) -> Result<GetPr
     Ok(host::provider_schema(schema, identities))
 }
 
-/// What a question is about, and what it says.
+/// Decodes a request into its component name and JSON.
 fn asked(
     schema: &ProviderSchema,
     protocol: u32,

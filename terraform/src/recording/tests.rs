@@ -16,7 +16,7 @@ use super::shapes::About;
 use super::{Answer, Host, RecordedCall, Recording, Tape, recorded_schema, replay};
 use crate::proto::tfplugin6 as pb;
 
-/// Keeps what it is told, quotes it, and is gone when asked about `gone`.
+/// Stores and echoes its inputs, and becomes unavailable for `gone`.
 struct Vault;
 
 fn schema() -> ProviderSchema {
@@ -96,7 +96,7 @@ impl Provider for Vault {
     }
 }
 
-/// Asks one question of every kind, with a secret that is none by the schema.
+/// Sends one request of each kind, with a secret that the schema does not declare.
 async fn ask(provider: &dyn Provider, secret: Value) {
     let call = Call::new();
     let state = entry(Value::string("a1"), "visible", secret);
@@ -117,7 +117,7 @@ async fn ask(provider: &dyn Provider, secret: Value) {
     assert_eq!(provider.invoke_action(&call, invoked).await.unwrap().events.count().await, 2);
 }
 
-/// The lines of a recording of it.
+/// Records those requests and returns the lines.
 async fn recorded() -> Vec<Json> {
     let lines = Arc::new(Mutex::new(Vec::new()));
     let kept = Arc::clone(&lines);
@@ -170,7 +170,7 @@ async fn a_recording_answers_as_the_provider_did() {
     let lines = recorded().await;
     let tape = tape(&lines);
     let provider = replay::provider("the vault", Arc::clone(&tape), None);
-    // Who plays only has the placeholders.
+    // Replay only has the placeholders.
     let config = &lines.iter().find(|line| line["procedure"] == "ConfigureProvider").unwrap()["request"]["config"];
     let call = Call::new();
     let config: DynamicValue = recording::from_json(config, &schema().provider.implied_type()).unwrap().into();
@@ -199,7 +199,7 @@ async fn what_terraform_asked_is_asked_again_through_our_door() {
     }
     assert_eq!((tape.unused(), tape.take_unknown().len()), (0, 0));
 
-    // A provider that answers otherwise is told from the one that was recorded.
+    // A response that differs from the recording is detected.
     let host = Host::new(Arc::clone(&tape), Arc::new(Vault));
     let mut told = Vec::new();
     for call in tape.calls() {
@@ -231,7 +231,7 @@ async fn what_was_never_asked_has_no_answer() {
     assert_eq!(told, ["current_state.name", "current_state.pin", "current_state.tags.note", "current_state.token"]);
 }
 
-/// Stored state says which type a value has where the schema does not, and what is secret in it has placeholders only.
+/// Redaction preserves the type annotations of dynamic values in stored state.
 #[test]
 fn stored_state_stays_one_without_its_secrets() {
     let mut schema = schema();
@@ -259,7 +259,7 @@ fn stored_state_stays_one_without_its_secrets() {
     let more = json!({"type": "string", "value": "denobridge-secret-1"});
     assert_eq!(stored, json!({"name": "visible", "token": "denobridge-secret-2", "more": more}));
 
-    // Nothing is known of how older states are built.
+    // The structure of older states is unknown.
     let older = of_json(json!({"name": ["visible"], "inner": [{"token": "canary", "pin": 4711, "kind": "visible"}]}));
     let inner = json!([{"token": "denobridge-secret-1", "pin": 900_000_001, "kind": "visible"}]);
     assert_eq!(older, json!({"name": ["visible"], "inner": inner}));

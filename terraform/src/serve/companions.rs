@@ -1,4 +1,4 @@
-//! The services that a go-plugin host expects beside the provider: health, controller, standard output and broker.
+//! go-plugin's auxiliary services: health, controller, stdio and broker.
 
 use std::pin::Pin;
 
@@ -13,22 +13,22 @@ use crate::proto::health::{
 };
 use crate::proto::plugin::{ConnInfo, Empty, StdioData, grpc_broker_server, grpc_controller_server, grpc_stdio_server};
 
-/// The name under which go-plugin hosts ask after a plugin's health.
+/// The service name in go-plugin health checks.
 const PLUGIN_SERVICE: &str = "plugin";
 
-/// All four services. They end with the server: streams that stay open would otherwise hold up an orderly end.
+/// Implements all four services. Their streams close at shutdown, which they would otherwise block.
 #[derive(Clone)]
 pub(super) struct Companions {
-    /// Cancelled by the host's `Shutdown` and by every other reason to end.
+    /// Cancelled by `Shutdown` and by every other shutdown trigger.
     pub ending: CancellationToken,
-    /// What is done before the host's `Shutdown` is answered.
+    /// Runs before the response to `Shutdown`.
     pub farewell: Option<Farewell>,
 }
 
 type BoxResult<T> = BoxStream<'static, Result<T, Status>>;
 
 impl Companions {
-    /// A stream that gives `first` and then stays open until the server ends.
+    /// A stream that yields `first`, then stays open until shutdown.
     fn open_until_end<T: Send + 'static>(&self, first: Option<T>) -> BoxResult<T> {
         let ending = self.ending.clone();
         let end = stream::once(async move { ending.cancelled_owned().await }).filter_map(|()| async { None });
@@ -75,7 +75,7 @@ impl health_server::Health for Companions {
 impl grpc_controller_server::GrpcController for Companions {
     async fn shutdown(&self, _: Request<Empty>) -> Result<Response<Empty>, Status> {
         if let Some(farewell) = &self.farewell {
-            // Whatever is left of it then is left undone.
+            // Unfinished work is abandoned after the timeout.
             let _ = tokio::time::timeout(FAREWELL_LIMIT, farewell()).await;
         }
         self.ending.cancel();
@@ -97,7 +97,7 @@ impl grpc_stdio_server::GrpcStdio for Companions {
 impl grpc_broker_server::GrpcBroker for Companions {
     type StartStreamStream = Pin<Box<dyn Stream<Item = Result<ConnInfo, Status>> + Send>>;
 
-    /// Providers broker no further connections; what the host announces is read and dropped.
+    /// Providers do not broker connections, so the host's messages are discarded.
     async fn start_stream(
         &self,
         request: Request<Streaming<ConnInfo>>,

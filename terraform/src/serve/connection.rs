@@ -1,4 +1,4 @@
-//! One accepted connection, plain or under TLS, as tonic wants it.
+//! Adapts accepted plaintext and TLS connections for tonic.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tonic::transport::server::Connected;
 
-/// Anything that carries bytes both ways.
+/// A bidirectional byte stream.
 trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
@@ -26,7 +26,7 @@ impl Connection {
     }
 }
 
-/// Knows how many connections are open.
+/// Counts open connections.
 #[derive(Clone, Default)]
 pub(super) struct OpenConnections(Arc<AtomicUsize>);
 

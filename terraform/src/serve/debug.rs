@@ -1,4 +1,4 @@
-//! Debug mode: a person starts the provider, perhaps under a debugger, and hosts are told where it is.
+//! Debug mode: the user starts the provider, possibly under a debugger, and hosts attach to it.
 
 use std::io::Write as _;
 use std::sync::Arc;
@@ -15,13 +15,13 @@ use super::provider6::{ProviderService, Rerun};
 use super::socket::{Address, Listener};
 use super::{ServeError, ServeOptions, Served, ending, panic, run, variable};
 
-/// Serves `provider` without TLS and cookie until an interrupt, and prints what to put into the environment of Terraform.
+/// Serves `provider` without TLS or a magic cookie until interrupted, and prints `TF_REATTACH_PROVIDERS`.
 ///
-/// One process then serves every command, every walk of the graph and every provider configuration, so the provider is
-/// configured many times. Must run within a Tokio runtime.
+/// One process serves every command, graph walk and provider configuration, so the provider is configured repeatedly.
+/// Requires a Tokio runtime.
 ///
 /// # Errors
-/// Nothing could be listened on, standard output is closed, or the server failed.
+/// Binding a socket fails, stdout is closed, or the server fails.
 pub async fn serve_debug(provider: Arc<dyn Provider>, options: ServeOptions) -> Result<(), ServeError> {
     panic::print_as_crashes();
     let listener = Listener::open(&HostEnvironment::default()).await?;
@@ -29,7 +29,7 @@ pub async fn serve_debug(provider: Arc<dyn Provider>, options: ServeOptions) -> 
     ending::end_on_interrupt(ending.clone());
     ending::end_on_termination(ending.clone());
 
-    // There is no handshake in which the host could say what it speaks.
+    // There is no handshake to negotiate the version.
     let version = options.versions().into_iter().max().unwrap_or_default();
     let reattach = reattach(&options.address, version, listener.address(), std::process::id());
     let instructions = instructions(&reattach);
@@ -42,7 +42,7 @@ pub async fn serve_debug(provider: Arc<dyn Provider>, options: ServeOptions) -> 
     run(service, served, listener, None, ending, OpenConnections::default()).await
 }
 
-/// `Test` keeps Terraform from ending the process, and from crashing: 1.11 does when it is false with protocol 6.
+/// `Test` stops Terraform from terminating the process. Without it, Terraform 1.11 also crashes on protocol 6.
 fn reattach(provider_address: &str, version: u32, address: &Address, process: u32) -> String {
     json!({
         provider_address: {
@@ -63,8 +63,8 @@ fn instructions(reattach: &str) -> String {
         format!("\tTF_REATTACH_PROVIDERS='{}'", reattach.replace('\'', r"'\''"))
     };
     format!(
-        "The provider is running. To use it, set this in the environment of Terraform or OpenTofu:\n\n{set}\n\n\
-         It ends with Ctrl-C.\n"
+        "The provider is running. To attach Terraform or OpenTofu, set this environment variable:\n\n{set}\n\n\
+         Press Ctrl-C to stop.\n"
     )
 }
 

@@ -1,4 +1,4 @@
-//! Every reason for a plugin to end, other than the host's `Shutdown`, and the signal that is none.
+//! Signal handling and shutdown triggers other than the `Shutdown` RPC.
 
 use std::time::Duration;
 
@@ -6,17 +6,16 @@ use tokio_util::sync::CancellationToken;
 
 use super::connection::OpenConnections;
 
-/// How often to look whether the host is still there.
+/// How often to check that the host is still running.
 #[cfg(unix)]
 const HOST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Takes note of interrupts and does nothing. A terminal sends Ctrl-C to the host and to us alike, and it is for the host
-/// to say what becomes of running calls.
+/// Ignores interrupts. A terminal sends Ctrl-C to both processes, and the host decides how to stop running calls.
 pub(super) fn ignore_interrupts() {
     #[cfg(unix)]
     {
         use tokio::signal::unix::{SignalKind, signal};
-        // Registered here, not in the task: from now on an interrupt must not end the process.
+        // Register before spawning, so that the handler takes effect immediately.
         let Ok(mut interrupts) = signal(SignalKind::interrupt()) else { return };
         tokio::spawn(async move { while interrupts.recv().await.is_some() {} });
     }
@@ -49,8 +48,8 @@ pub(super) fn end_on_termination(ending: CancellationToken) {
     let _ = ending;
 }
 
-/// Cancels `ending` when the host is gone without a word: our parent is another process than at the start, and nobody is
-/// connected. Both, since a wrapper may start us and leave.
+/// Cancels `ending` when the host dies: the parent process has changed and no connection is open. Both conditions are
+/// needed, because a wrapper can start the plugin and exit.
 pub(super) fn end_with_host(ending: CancellationToken, connections: OpenConnections) {
     #[cfg(unix)]
     tokio::spawn(async move {
@@ -71,5 +70,5 @@ pub(super) fn end_with_host(ending: CancellationToken, connections: OpenConnecti
     let _ = (ending, connections);
 }
 
-/// Longest time that calls and connections get to finish once the plugin ends. Hosts kill after two seconds.
+/// The shutdown timeout for calls and connections. Hosts kill the plugin after two seconds.
 pub(super) const DRAIN_LIMIT: Duration = Duration::from_millis(1_500);

@@ -1,16 +1,16 @@
-//! What a plugin host says through environment variables before it starts us.
+//! The environment variables that a host sets for a plugin.
 
 use std::path::PathBuf;
 
 use super::ServeError;
 use crate::cookie::MAGIC_COOKIE;
 
-/// Everything that the host decides.
-// What is about Unix sockets is read nowhere else.
+/// The host's settings.
+// The socket settings are only read on Unix.
 #[cfg_attr(not(unix), allow(dead_code))]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct HostEnvironment {
-    /// Protocol versions that the host speaks, in no order; empty when it did not say.
+    /// The host's protocol versions, unordered. Empty if unspecified.
     pub protocol_versions: Vec<u32>,
     /// The certificate, as PEM, that the host will present. Without it there is no TLS.
     pub client_certificate: Option<String>,
@@ -20,7 +20,7 @@ pub(super) struct HostEnvironment {
     pub socket_group: Option<String>,
     /// Ports to choose from where there are no Unix sockets; `None` means any.
     pub ports: Option<(u16, u16)>,
-    /// Whether the host asked about several brokered connections over one; it then expects an answer in the handshake.
+    /// Whether the host requested broker multiplexing, in which case it expects an extra handshake field.
     pub asks_for_multiplexing: bool,
 }
 
@@ -54,7 +54,7 @@ fn ports(least: Option<String>, most: Option<String>) -> Result<Option<(u16, u16
     match (least.parse::<u16>(), most.parse::<u16>()) {
         (Ok(least), Ok(most)) if least <= most => Ok(Some((least, most))),
         _ => Err(ServeError::Environment {
-            message: format!("PLUGIN_MIN_PORT={least} and PLUGIN_MAX_PORT={most} are not a range of ports"),
+            message: format!("invalid port range: PLUGIN_MIN_PORT={least}, PLUGIN_MAX_PORT={most}"),
         }),
     }
 }
@@ -92,7 +92,7 @@ mod tests {
     #[test]
     fn refuses_an_empty_range_of_ports() {
         let error = read(&[("PLUGIN_MIN_PORT", "2"), ("PLUGIN_MAX_PORT", "1")]).unwrap_err();
-        assert_eq!(error.to_string(), "PLUGIN_MIN_PORT=2 and PLUGIN_MAX_PORT=1 are not a range of ports");
+        assert_eq!(error.to_string(), "invalid port range: PLUGIN_MIN_PORT=2, PLUGIN_MAX_PORT=1");
     }
 
     #[test]

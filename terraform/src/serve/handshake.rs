@@ -1,4 +1,4 @@
-//! The one line on standard output by which a plugin tells its host how to reach it.
+//! The handshake line that reports the plugin's address on stdout.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
@@ -8,15 +8,14 @@ use super::socket::Address;
 /// Version of the handshake itself.
 const CORE_PROTOCOL_VERSION: u32 = 1;
 
-/// The protocol version to serve: the highest that both sides have, else our lowest, so that the host names both in its
-/// error.
+/// Selects the highest common version. Falls back to the plugin's lowest, so that the host's error lists both.
 pub(super) fn negotiate(offered: &[u32], ours: &[u32]) -> u32 {
     let common = ours.iter().filter(|version| offered.contains(version)).max();
     common.or_else(|| ours.iter().min()).copied().unwrap_or(CORE_PROTOCOL_VERSION)
 }
 
-/// The line, without its end. `certificate` is the server's leaf in DER. Hosts before multiplexing accept six fields only,
-/// so the seventh is there only when asked for; it always declines.
+/// Formats the line without a newline. `certificate` is the server's leaf in DER. Older hosts only accept six fields,
+/// so the seventh, which declines multiplexing, is only added on request.
 pub(super) fn line(version: u32, address: &Address, certificate: Option<&[u8]>, asks_for_multiplexing: bool) -> String {
     let certificate = certificate.map(|der| STANDARD_NO_PAD.encode(der)).unwrap_or_default();
     let mut line =

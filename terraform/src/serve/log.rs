@@ -1,24 +1,23 @@
-//! Log lines as plugin hosts read them: one JSON object per line of standard error.
+//! Writes logs in the hosts' format: one JSON object per line on stderr.
 //!
-//! Hosts show a line raw, and at debug level only, when it is longer than 64 KiB or its time stamp has another layout.
+//! Hosts display a line unparsed, and only at debug level, if it exceeds 64 KiB or has a different timestamp format.
 
 use std::io::Write as _;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
-use denobridge_core::calendar::date;
 use denobridge_core::call::{LogLevel, LogSink, ProgressSink};
 use serde_json::{Map, Value};
 
 use crate::log_variable;
 
-/// Longest line that hosts still parse, its end included.
+/// The longest line that hosts parse, including the newline.
 const MAX_LINE_BYTES: usize = 64 << 10;
 
-/// Longest message that is written; the rest of the line is left to fields and to escapes.
+/// The message size limit, which leaves space for fields and escapes.
 const MAX_MESSAGE_BYTES: usize = 24 << 10;
 
-/// Writes to standard error what the user's log level lets through.
+/// Writes entries at or above the user's log level to stderr.
 pub(super) struct HostLog {
     /// Least severe level that is written; `None` writes nothing.
     least: Option<LogLevel>,
@@ -48,13 +47,13 @@ impl LogSink for HostLog {
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
         if self.enabled(level) {
             let line = line(level, module, message, fields, SystemTime::now());
-            // One write, so that lines of concurrent calls do not mix. There is nobody to tell that it failed.
+            // A single write keeps concurrent lines from interleaving. A failure cannot be reported.
             let _ = std::io::stderr().lock().write_all(&line);
         }
     }
 }
 
-/// Progress of operations that hosts show none of, as lines of the log.
+/// Logs progress for operations whose progress hosts do not display.
 pub(super) struct LoggedProgress(pub(super) Arc<dyn LogSink>);
 
 impl ProgressSink for LoggedProgress {
@@ -95,20 +94,18 @@ fn shortened(message: &str) -> String {
         return message.to_owned();
     }
     let end = (0..=MAX_MESSAGE_BYTES).rev().find(|&end| message.is_char_boundary(end)).unwrap_or(0);
-    format!("{} … ({} bytes in all)", &message[..end], message.len())
+    format!("{} … ({} bytes total)", &message[..end], message.len())
 }
 
 /// UTC with microseconds, such as `2026-01-02T15:04:05.000000Z`.
 fn timestamp(now: SystemTime) -> String {
-    let since_epoch = now.duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO);
-    let seconds = since_epoch.as_secs();
-    let (year, month, day) = date(seconds / 86_400);
-    let (hour, minute, second) = (seconds / 3_600 % 24, seconds / 60 % 60, seconds % 60);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{:06}Z", since_epoch.subsec_micros())
+    humantime::format_rfc3339_micros(now.max(UNIX_EPOCH)).to_string()
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     fn log_with(variables: &[(&str, &str)]) -> HostLog {
@@ -151,16 +148,17 @@ mod tests {
         let line = line(LogLevel::Info, "pool", &long, &[("more", &long)], UNIX_EPOCH);
         assert!(line.len() <= MAX_LINE_BYTES, "{}", line.len());
         let parsed: Value = serde_json::from_slice(&line).unwrap();
-        assert!(parsed["@message"].as_str().unwrap().ends_with("(120000 bytes in all)"));
+        assert!(parsed["@message"].as_str().unwrap().ends_with("(120000 bytes total)"));
     }
 
     #[test]
     fn dates_follow_the_calendar() {
-        assert_eq!(date(0), (1970, 1, 1));
-        assert_eq!(date(11_016), (2000, 2, 29));
-        assert_eq!(date(11_017), (2000, 3, 1));
-        assert_eq!(date(20_454), (2026, 1, 1));
-        assert_eq!(date(47_540), (2100, 2, 28));
-        assert_eq!(date(47_541), (2100, 3, 1));
+        let date = |days: u64| timestamp(UNIX_EPOCH + Duration::from_secs(days * 86_400));
+        assert_eq!(date(0), "1970-01-01T00:00:00.000000Z");
+        assert_eq!(date(11_016), "2000-02-29T00:00:00.000000Z");
+        assert_eq!(date(11_017), "2000-03-01T00:00:00.000000Z");
+        assert_eq!(date(20_454), "2026-01-01T00:00:00.000000Z");
+        assert_eq!(date(47_540), "2100-02-28T00:00:00.000000Z");
+        assert_eq!(date(47_541), "2100-03-01T00:00:00.000000Z");
     }
 }

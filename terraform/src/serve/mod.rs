@@ -1,14 +1,14 @@
-//! Serving a provider to Terraform and OpenTofu as a go-plugin plugin.
+//! The Terraform protocol server: serves a provider to Terraform and OpenTofu through go-plugin.
 //!
-//! A host starts the plugin with a cookie and its wishes in the environment, reads one line from standard output, connects
-//! and calls. [`serve`] is that life from the line to the end; [`serve_debug`] serves a provider that a person started and
-//! that hosts find through `TF_REATTACH_PROVIDERS`.
+//! A host starts the plugin with a magic cookie and settings in the environment, reads the handshake from stdout, and
+//! connects. [`serve`] implements that lifecycle. [`serve_debug`] serves a manually started provider, which hosts find
+//! through `TF_REATTACH_PROVIDERS`.
 
 mod companions;
 mod connection;
 mod debug;
-mod door;
 mod ending;
+mod endpoint;
 mod environment;
 mod handshake;
 mod log;
@@ -39,20 +39,20 @@ use self::server::Services;
 use self::socket::Listener;
 
 pub use self::debug::serve_debug;
-pub(crate) use self::door::Door;
+pub(crate) use self::endpoint::PluginEndpoint;
 
 /// A version of the plugin protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Protocol {
-    /// Version 5, for hosts before Terraform 1.0. It has no attributes with attributes of their own, no computed blocks and
-    /// no state stores: a provider that has the first two tells such a host what does not fit, state stores are left out.
+    /// Version 5, for hosts older than Terraform 1.0. Nested attributes and computed blocks cause schema errors, and
+    /// state stores are omitted.
     V5,
     /// Version 6.
     V6,
 }
 
 impl Protocol {
-    /// Its number in handshakes.
+    /// The version number in handshakes.
     fn number(self) -> u32 {
         match self {
             Self::V5 => 5,
@@ -61,42 +61,42 @@ impl Protocol {
     }
 }
 
-/// A status of gRPC that goes out in place of an answer.
+/// A gRPC status to return instead of a response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WireStatus {
-    /// Its number, such as 13 for `INTERNAL`.
+    /// The status code, such as 13 for `INTERNAL`.
     pub code: i32,
-    /// Its text.
+    /// The status message.
     pub message: String,
 }
 
-/// Says which procedures, as the protocol spells them, are answered with a status. For tests of hosts: whatever happens in a
-/// provider becomes an answer, but there are other plugins.
+/// Injects gRPC errors by RPC name, for testing hosts. This server converts provider errors to diagnostics, but other
+/// plugins can return statuses.
 pub type Statuses = Arc<dyn Fn(&str) -> Option<WireStatus> + Send + Sync>;
 
-/// What is to be done before the host that has asked for the end is told that there is nothing left to do. Hosts wait for that:
-/// Terraform without a limit (measured), so it is cut off after [`FAREWELL_LIMIT`].
+/// A hook that runs before the response to `Shutdown`. Terraform was observed to wait indefinitely for that response,
+/// so the hook times out after [`FAREWELL_LIMIT`].
 pub type Farewell = Arc<dyn Fn() -> BoxFuture<'static, ()> + Send + Sync>;
 
-/// How long a farewell may take.
+/// The timeout of the shutdown hook.
 pub const FAREWELL_LIMIT: Duration = Duration::from_secs(10);
 
-/// What to serve a provider as.
+/// Options for serving a provider.
 #[derive(Clone)]
 pub struct ServeOptions {
-    /// The provider's source address, such as `registry.terraform.io/denobridge/denobridge`. Its last part names the
-    /// provider in log settings (`TF_LOG_PROVIDER_DENOBRIDGE`), the whole is the key in `TF_REATTACH_PROVIDERS`.
+    /// The source address, such as `registry.terraform.io/denobridge/denobridge`, which is the key in
+    /// `TF_REATTACH_PROVIDERS`. Its last segment determines the log variable (`TF_LOG_PROVIDER_DENOBRIDGE`).
     pub address: String,
-    /// The protocol versions to offer; the highest that the host speaks as well is served. None offers all.
+    /// The protocol versions to offer. The highest that the host supports is used. Empty means all.
     pub protocols: Vec<Protocol>,
-    /// Which procedures are not answered but refused; by itself none.
+    /// Optional gRPC error injection.
     pub statuses: Option<Statuses>,
-    /// What is done when the host asks for the end; by itself nothing.
+    /// An optional shutdown hook.
     pub farewell: Option<Farewell>,
 }
 
 impl ServeOptions {
-    /// Serves as the provider of that source address.
+    /// Creates default options for a source address.
     pub fn new(address: impl Into<String>) -> Self {
         Self { address: address.into(), protocols: vec![Protocol::V5, Protocol::V6], statuses: None, farewell: None }
     }
@@ -108,14 +108,14 @@ impl ServeOptions {
         self
     }
 
-    /// Refuses procedures with a status of gRPC.
+    /// Makes selected RPCs fail with a gRPC status.
     #[must_use]
     pub fn with_statuses(mut self, statuses: Statuses) -> Self {
         self.statuses = Some(statuses);
         self
     }
 
-    /// Does this when the host asks for the end.
+    /// Sets the shutdown hook.
     #[must_use]
     pub fn with_farewell(mut self, farewell: Farewell) -> Self {
         self.farewell = Some(farewell);
@@ -146,7 +146,7 @@ impl std::fmt::Debug for ServeOptions {
     }
 }
 
-/// The source address alone.
+/// Default options for a source address.
 impl From<&str> for ServeOptions {
     fn from(address: &str) -> Self {
         Self::new(address)
@@ -156,51 +156,51 @@ impl From<&str> for ServeOptions {
 /// Why a provider could not be served.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum ServeError {
-    /// No host started this process, so there is nobody to serve.
+    /// The process was not started by a plugin host.
     #[error("{help}")]
     StartedByHand {
-        /// What the program is, for who started it.
+        /// Usage instructions.
         help: String,
     },
-    /// The host said something that makes no sense.
+    /// The host set an invalid environment variable.
     #[error("{message}")]
     Environment {
-        /// Which variable and what is wrong with it.
+        /// The variable and the reason that it is invalid.
         message: String,
     },
-    /// No certificate could be made.
-    #[error("cannot set up TLS: {message}")]
+    /// Generating a certificate failed.
+    #[error("failed to set up TLS: {message}")]
     Tls {
-        /// What failed.
+        /// The underlying error.
         message: String,
     },
-    /// No place to listen.
-    #[error("cannot listen: {message}")]
+    /// Binding a socket failed.
+    #[error("failed to listen for connections: {message}")]
     Listen {
-        /// Where and why.
+        /// The address and the underlying error.
         message: String,
     },
-    /// Standard output is closed, so the host cannot learn where we are.
-    #[error("cannot tell the host where to connect: {message}")]
+    /// Writing the handshake to stdout failed.
+    #[error("failed to write the plugin handshake: {message}")]
     Handshake {
-        /// What failed.
+        /// The underlying error.
         message: String,
     },
-    /// The server broke down.
-    #[error("the server failed: {message}")]
+    /// The gRPC server failed.
+    #[error("the gRPC server failed: {message}")]
     Serve {
-        /// What failed.
+        /// The underlying error.
         message: String,
     },
 }
 
-/// Whether a plugin host started this process, told by the cookie in the environment.
+/// Whether the magic cookie shows that a plugin host started this process.
 #[must_use]
 pub fn started_by_host() -> bool {
     environment::has_cookie(variable)
 }
 
-/// Tells a person who started the plugin by hand what it is. The result is for `main` to return.
+/// Prints usage instructions for a manually started plugin, and returns the exit code for `main`.
 #[must_use]
 pub fn refuse_direct_start(program: &str) -> ExitCode {
     let help = direct_start_help(program) + "\n";
@@ -210,31 +210,31 @@ pub fn refuse_direct_start(program: &str) -> ExitCode {
 
 fn direct_start_help(program: &str) -> String {
     format!(
-        "{program} is a plugin: Terraform or OpenTofu starts it, and it does nothing when started by hand.\n\
-         To try it, name its directory under dev_overrides in the CLI configuration and run `terraform plan`."
+        "{program} is a plugin for Terraform and OpenTofu and cannot be run directly.\n\
+         hint: add its directory to dev_overrides in the CLI configuration, then run `terraform plan`"
     )
 }
 
-/// Serves `provider` to the host that started this process, until the host ends it.
+/// Serves `provider` to the host that started this process, until shutdown.
 ///
-/// Prints the handshake line, so nothing may be written to standard output before. Interrupts are ignored from here on,
-/// and panics are printed as hosts expect. Must run within a Tokio runtime.
+/// Prints the handshake line, so do not write to stdout before this call. Ignores interrupts and prints panics in the
+/// format that hosts expect. Requires a Tokio runtime.
 ///
-/// This is all that the `main` of a plugin has to do; where the source address says everything, it stands for the options:
+/// Call this from `main`. To use the default options, pass the source address:
 /// `serve(provider, "registry.terraform.io/example/tiny")`.
 ///
 /// # Errors
-/// No host started this process (the error then says what the program is), the environment is broken, nothing could be
-/// listened on, or the server failed.
+/// The process was not started by a host (the error includes usage instructions), the environment is invalid, binding
+/// fails, or the server fails.
 pub async fn serve(provider: Arc<dyn Provider>, options: impl Into<ServeOptions>) -> Result<(), ServeError> {
     let options = options.into();
-    let door = Door::open().await?;
-    let version = handshake::negotiate(door.offered(), &options.versions());
+    let endpoint = PluginEndpoint::open().await?;
+    let version = handshake::negotiate(endpoint.offered(), &options.versions());
     let log = Arc::new(HostLog::from_environment(options.provider_type(), None, variable));
     let service = Arc::new(ProviderService::new(provider, log, Rerun::Refused));
     let served = Served { protocol: version, statuses: options.statuses, farewell: options.farewell };
-    let services = Services::new(Arc::clone(&service), served, door.ending().clone());
-    let result = door.serve(version, services).await;
+    let services = Services::new(Arc::clone(&service), served, endpoint.ending().clone());
+    let result = endpoint.serve(version, services).await;
     service.end().await;
     result
 }
@@ -246,9 +246,8 @@ struct Served {
     farewell: Option<Farewell>,
 }
 
-/// Serves `provider` to the host at the other end of a connection inside of this process, in a task that ends with it.
-/// Nothing is logged, and nobody starts or ends this process: it is for playing what was recorded. Must run within a Tokio
-/// runtime.
+/// Serves `provider` over an in-process connection for replay, in a task that ends with the connection. There is no
+/// logging or process management. Requires a Tokio runtime.
 pub(crate) fn over(connection: DuplexStream, provider: Arc<dyn Provider>, protocol: u32) {
     let service = ProviderService::new(provider, Arc::clone(Call::new().log_sink()), Rerun::Allowed);
     let services =

@@ -1,5 +1,4 @@
-//! The procedures of `tfplugin5.Provider`. Nearly all have protocol 6's messages under another package, and are answered by
-//! their namesakes there.
+//! The RPCs of `tfplugin5.Provider`. Most share their messages with protocol 6 and delegate to its handlers.
 
 use tonic::{Request, Response, Status, async_trait};
 
@@ -28,7 +27,7 @@ impl Provider for ProviderService {
         &self,
         request: Request<pb6::validate_provider_config::Request>,
     ) -> Result<Response<pb::prepare_provider_config::Response>, Status> {
-        // Providers no longer change their configuration before it is used; hosts expect it back all the same.
+        // Providers no longer modify their configuration, but hosts still expect it in the response.
         let prepared_config = request.get_ref().config.clone();
         let checked = Provider6::validate_provider_config(self, request).await?.into_inner();
         Ok(Response::new(pb::prepare_provider_config::Response { prepared_config, diagnostics: checked.diagnostics }))

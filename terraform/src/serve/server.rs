@@ -1,4 +1,4 @@
-//! The gRPC server: accepts connections, under TLS where the host wants it, and hands requests to their service.
+//! The gRPC server: accepts connections, with TLS if the host requests it, and routes requests.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -31,18 +31,18 @@ use crate::proto::plugin::grpc_stdio_server::GrpcStdioServer;
 use crate::proto::tfplugin5::provider_server::ProviderServer as ProviderServer5;
 use crate::proto::tfplugin6::provider_server::ProviderServer as ProviderServer6;
 
-/// Longest time that a client gets for its side of the TLS handshake.
+/// The TLS handshake timeout.
 const TLS_HANDSHAKE_LIMIT: Duration = Duration::from_secs(10);
 
-/// Connections that may wait to be taken over by the server.
+/// The maximum number of accepted connections queued for the server.
 const ACCEPT_QUEUE: usize = 16;
 
 /// All services behind one port.
 #[derive(Clone)]
 pub(super) struct Services {
-    /// Which of the two provider services answers.
+    /// The negotiated protocol version.
     protocol: u32,
-    /// What is refused rather than answered.
+    /// Injected gRPC errors.
     statuses: Option<Statuses>,
     provider5: ProviderServer5<ProviderService>,
     provider6: ProviderServer6<ProviderService>,
@@ -53,7 +53,7 @@ pub(super) struct Services {
 }
 
 impl Services {
-    /// The provider under one protocol version, with what hosts expect beside it.
+    /// Combines one version of the provider service with go-plugin's auxiliary services.
     pub(super) fn new(provider: Arc<ProviderService>, served: Served, ending: CancellationToken) -> Self {
         let companions = Companions { ending, farewell: served.farewell };
         Self {
@@ -72,7 +72,7 @@ impl Services {
         }
     }
 
-    /// The status to answer a path with, if its procedure is refused.
+    /// The injected status for a request path, if any.
     fn refused(&self, path: &str) -> Option<Status> {
         let procedure = path.rsplit('/').next().unwrap_or_default();
         let WireStatus { code, message } = self.statuses.as_ref()?(procedure)?;
@@ -110,10 +110,10 @@ impl Service<http::Request<Body>> for Services {
     }
 }
 
-/// Serves until `ending`, then lets calls and connections finish for a limited time.
+/// Serves until `ending`, then drains calls and connections with a timeout.
 ///
 /// # Errors
-/// The server broke down.
+/// The server fails.
 pub(super) async fn run<S>(
     listener: Listener,
     acceptor: Option<TlsAcceptor>,
@@ -138,14 +138,14 @@ where
             result = &mut serving => return result,
             () = ending.cancelled() => {}
         }
-        // A client that does not let go must not keep us.
+        // An open client connection must not block shutdown.
         tokio::time::timeout(DRAIN_LIMIT, serving).await.unwrap_or(Ok(()))
     };
     let ((), result) = tokio::join!(accepting, bounded);
     result.map_err(|error| ServeError::Serve { message: error.to_string() })
 }
 
-/// Hands accepted connections to `queue`. TLS handshakes run side by side, so that none holds up another.
+/// Sends accepted connections to `queue`. TLS handshakes run concurrently so that none blocks another.
 async fn accept_until(
     listener: Listener,
     acceptor: Option<TlsAcceptor>,
@@ -159,7 +159,7 @@ async fn accept_until(
             accepted = listener.accept() => accepted,
         };
         let Ok(connection) = accepted else {
-            // Out of file descriptors, or the peer was gone again: neither is cured by trying at once.
+            // An immediate retry would not help with exhausted file descriptors or a disconnected peer.
             tokio::time::sleep(Duration::from_millis(50)).await;
             continue;
         };
@@ -170,7 +170,7 @@ async fn accept_until(
         };
         let queue = queue.clone();
         tokio::spawn(async move {
-            // Clients that fail here are not ours; they see the TLS alert.
+            // Only unauthorized clients fail here, and they receive the TLS alert.
             if let Ok(Ok(stream)) = tokio::time::timeout(TLS_HANDSHAKE_LIMIT, acceptor.accept(connection)).await {
                 let _ = queue.send(Ok(Connection::new(stream))).await;
             }

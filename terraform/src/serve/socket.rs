@@ -1,4 +1,4 @@
-//! Where the plugin listens: a Unix socket that only its user may open, else a TCP port on the loopback interface.
+//! The plugin's listener: a user-private Unix socket, or a loopback TCP port as a fallback.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -9,7 +9,7 @@ use tokio::net::TcpListener;
 use super::environment::HostEnvironment;
 use super::{ServeError, connection::Connection};
 
-/// Longest path that every system takes for a Unix socket (macOS: 104 bytes with the final zero, Linux: 108).
+/// A portable Unix socket path limit (macOS allows 104 bytes including the terminator, Linux 108).
 #[cfg(unix)]
 const MAX_SOCKET_PATH_BYTES: usize = 100;
 
@@ -23,7 +23,7 @@ pub(super) enum Address {
 }
 
 impl Address {
-    /// The word for the kind of address.
+    /// The network name in the handshake.
     pub(super) fn network(&self) -> &'static str {
         match self {
             Self::Unix(_) => "unix",
@@ -56,10 +56,10 @@ enum Kind {
 }
 
 impl Listener {
-    /// Opens a listener where the host wants it.
+    /// Opens a listener using the host's settings.
     ///
     /// # Errors
-    /// No directory takes the socket and no port is free, or the group is unknown.
+    /// Neither a socket directory nor a port is available, or the group is unknown.
     pub(super) async fn open(environment: &HostEnvironment) -> Result<Self, ServeError> {
         #[cfg(unix)]
         if let Some(listener) = unix::open(environment)? {
@@ -83,7 +83,7 @@ impl Listener {
         })
     }
 
-    /// What the handshake line says.
+    /// The address for the handshake line.
     pub(super) fn address(&self) -> &Address {
         &self.address
     }
@@ -115,7 +115,7 @@ async fn bind_in_range(least: u16, most: u16) -> Result<TcpListener, ServeError>
         }
     }
     Err(ServeError::Listen {
-        message: format!("no port from {least} to {most} (PLUGIN_MIN_PORT to PLUGIN_MAX_PORT) is free"),
+        message: format!("no free port in the range {least} to {most} (PLUGIN_MIN_PORT to PLUGIN_MAX_PORT)"),
     })
 }
 
@@ -133,8 +133,8 @@ mod unix {
     use crate::serve::ServeError;
     use crate::serve::environment::HostEnvironment;
 
-    /// Opens a socket in a private directory below the first place that gives a short enough path; `None` when none does.
-    /// The directory is private from the start, so there is no moment at which another user could connect.
+    /// Opens a socket under the first location with a short enough path, or returns `None`. The directory is created
+    /// private, so another user can never connect.
     pub(super) fn open(environment: &HostEnvironment) -> Result<Option<Listener>, ServeError> {
         let temporary = std::env::temp_dir();
         let places = [environment.socket_directory.as_deref(), Some(temporary.as_path()), Some(Path::new("/tmp"))];
@@ -174,7 +174,7 @@ mod unix {
 
     fn admit_group(directory: &TempDir, socket: &Path, group: &str) -> Result<(), ServeError> {
         let failed = |error: std::io::Error| ServeError::Listen {
-            message: format!("cannot give the socket to group {group:?} (PLUGIN_UNIX_SOCKET_GROUP): {error}"),
+            message: format!("failed to assign the socket to group {group:?} (PLUGIN_UNIX_SOCKET_GROUP): {error}"),
         };
         let id = group_id(group).ok_or_else(|| failed(std::io::ErrorKind::NotFound.into()))?;
         for (path, mode) in [(socket, 0o660), (directory.path(), 0o710)] {
@@ -259,7 +259,7 @@ mod tests {
         let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let port = taken.local_addr().unwrap().port();
         let error = bind_in_range(port, port).await.unwrap_err();
-        assert!(error.to_string().contains(&format!("no port from {port} to {port}")), "{error}");
+        assert!(error.to_string().contains(&format!("no free port in the range {port} to {port}")), "{error}");
         let most = port.saturating_add(50);
         let other = bind_in_range(port, most).await.unwrap().local_addr().unwrap().port();
         assert!(other != port && (port..=most).contains(&other));

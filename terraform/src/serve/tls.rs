@@ -11,21 +11,21 @@ use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 use super::ServeError;
 use crate::tls::{Exactly, crypto, throw_away_certificate};
 
-/// Our side of AutoMTLS.
+/// The server's AutoMTLS configuration.
 pub(super) struct ServerTls {
     /// For the acceptor.
     pub config: Arc<ServerConfig>,
-    /// Our certificate in DER, for the handshake line.
+    /// The server certificate in DER, for the handshake line.
     pub certificate: CertificateDer<'static>,
 }
 
-/// Makes a certificate and trusts exactly the client certificate in `client_pem`.
+/// Generates a certificate and pins the client certificate in `client_pem`.
 ///
 /// # Errors
-/// The PEM holds no certificate, or key generation failed.
+/// The PEM contains no certificate, or key generation fails.
 pub(super) fn automatic(client_pem: &str) -> Result<ServerTls, ServeError> {
     let expected = CertificateDer::from_pem_slice(client_pem.as_bytes()).map_err(|error| ServeError::Environment {
-        message: format!("PLUGIN_CLIENT_CERT is not a certificate in PEM form: {error}"),
+        message: format!("PLUGIN_CLIENT_CERT is not a valid PEM certificate: {error}"),
     })?;
     let (certificate, key) = server_certificate().map_err(|error| ServeError::Tls { message: error.to_string() })?;
 
@@ -55,6 +55,6 @@ mod tests {
     #[test]
     fn says_which_variable_is_broken() {
         let error = automatic("not a certificate").err().unwrap();
-        assert!(error.to_string().starts_with("PLUGIN_CLIENT_CERT is not a certificate in PEM form"), "{error}");
+        assert!(error.to_string().starts_with("PLUGIN_CLIENT_CERT is not a valid PEM certificate"), "{error}");
     }
 }

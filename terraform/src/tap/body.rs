@@ -1,4 +1,4 @@
-//! Bodies of requests and answers, and answers of our own.
+//! Forwards, reads and builds HTTP bodies for the gRPC proxy.
 
 use bytes::Bytes;
 use denobridge_core::CallError;
@@ -16,10 +16,10 @@ use super::frames::{self, Frames};
 pub(super) type Request = http::Request<Body>;
 pub(super) type Response = http::Response<Body>;
 
-/// Passes a request on as it is.
+/// Forwards a request unchanged.
 ///
 /// # Errors
-/// There is no answer, not even a bad one, since the provider is gone.
+/// The connection to the provider fails before a response arrives.
 pub(super) async fn pass(channel: &Channel, request: Request) -> Result<Response, Status> {
     let mut channel = channel.clone();
     let answered = match channel.ready().await {
@@ -29,8 +29,7 @@ pub(super) async fn pass(channel: &Channel, request: Request) -> Result<Response
     answered.map_err(|error| gone(&error))
 }
 
-/// The same, as an answer in any case. Of a provider that is gone in the middle of it, hosts expect the status that they make
-/// themselves of a connection that broke.
+/// Like [`pass`], but converts a connection failure, even mid-stream, to the status that the host would have produced.
 pub(super) async fn pass_all(channel: &Channel, request: Request) -> Response {
     match pass(channel, request).await {
         Ok(response) => response.map(|body| {
@@ -41,33 +40,33 @@ pub(super) async fn pass_all(channel: &Channel, request: Request) -> Response {
     }
 }
 
-/// The status of a provider that is gone.
+/// The status for a lost provider connection.
 fn gone(error: &dyn std::error::Error) -> Status {
-    Status::unavailable(format!("the connection to the provider broke: {error}"))
+    Status::unavailable(format!("lost the connection to the provider: {error}"))
 }
 
-/// The end of a body with this status.
+/// The trailers frame for a status.
 fn trailers(status: &Status) -> Result<Frame<Bytes>, Status> {
     let mut headers = HeaderMap::new();
     status.add_header(&mut headers)?;
     Ok(Frame::trailers(headers))
 }
 
-/// A body of one message, all of which is there.
+/// A fully buffered unary body.
 #[derive(Debug, Default)]
 pub(super) struct Received {
-    /// The body as it came.
+    /// The original bytes.
     pub bytes: Bytes,
-    /// The message in it, or why it cannot be read; none in an answer that is only a status.
+    /// The message or its decoding error. `None` for a status-only response.
     pub message: Option<Result<Bytes, Status>>,
-    /// What came behind it.
+    /// The HTTP trailers.
     pub trailers: Option<HeaderMap>,
 }
 
-/// Reads a body of one message, whose head is there.
+/// Reads a unary body, given its headers.
 ///
 /// # Errors
-/// It breaks off, is too large, or is not one message.
+/// The body is truncated, too large or contains several messages.
 pub(super) async fn receive(head: &HeaderMap, mut body: Body) -> Result<Received, Status> {
     let (mut frames, mut received, mut message) = (Frames::default(), Received::default(), None);
     while let Some(frame) = body.frame().await {
@@ -77,12 +76,12 @@ pub(super) async fn receive(head: &HeaderMap, mut body: Body) -> Result<Received
         }
         while let Some(frame) = frames.next()? {
             if message.replace(frame).is_some() {
-                return Err(Status::internal("there are several messages where one is expected"));
+                return Err(Status::internal("expected one gRPC message, received several"));
             }
         }
     }
     if !frames.is_empty() {
-        return Err(Status::internal("the message breaks off"));
+        return Err(Status::internal("truncated gRPC message"));
     }
     if let Some(frame) = message {
         received.message = Some(frame.message(head));
@@ -91,12 +90,12 @@ pub(super) async fn receive(head: &HeaderMap, mut body: Body) -> Result<Received
     Ok(received)
 }
 
-/// A body of bytes that are there.
+/// Creates a body from buffered bytes.
 pub(super) fn of_bytes(bytes: Bytes) -> Body {
     Body::new(Full::new(bytes))
 }
 
-/// An answer with this head, these bytes, and what comes behind them.
+/// Builds a response from headers, bytes and trailers.
 pub(super) fn answer(head: response::Parts, bytes: Bytes, trailers: Option<HeaderMap>) -> Response {
     let body = match trailers {
         Some(trailers) => Body::new(Full::new(bytes).with_trailers(async move { Some(Ok(trailers)) })),
@@ -105,7 +104,7 @@ pub(super) fn answer(head: response::Parts, bytes: Bytes, trailers: Option<Heade
     Response::from_parts(head, body)
 }
 
-/// An answer of our own: one message.
+/// Builds a unary response that originates in the proxy.
 pub(super) fn own_answer(message: &impl prost::Message) -> Response {
     match frames::framed(&message.encode_to_vec(), &[]) {
         Ok(bytes) => answer(own_head(), bytes, Some(ok())),
@@ -113,30 +112,30 @@ pub(super) fn own_answer(message: &impl prost::Message) -> Response {
     }
 }
 
-/// An answer that is a stream of bytes, with a status at its end.
+/// Builds a streaming response that ends with a status.
 pub(super) fn stream(head: response::Parts, frames: impl Stream<Item = Frame<Bytes>> + Send + 'static) -> Response {
     Response::from_parts(head, Body::new(StreamBody::new(frames.map(Ok::<_, Status>))))
 }
 
-/// The head of an answer of our own.
+/// The headers of a response that originates in the proxy.
 pub(super) fn own_head() -> response::Parts {
     let mut response = http::Response::new(());
     response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static("application/grpc"));
     response.into_parts().0
 }
 
-/// What is behind an answer that is one.
+/// The trailers of a successful response.
 pub(super) fn ok() -> HeaderMap {
     HeaderMap::from_iter([(header::HeaderName::from_static("grpc-status"), HeaderValue::from_static("0"))])
 }
 
-/// The status that an answer ends with.
+/// Reads the final status of a response.
 pub(super) fn status(head: &HeaderMap, trailers: Option<&HeaderMap>) -> Status {
     let found = trailers.and_then(Status::from_header_map).or_else(|| Status::from_header_map(head));
-    found.unwrap_or_else(|| Status::unknown("the provider's answer has no status"))
+    found.unwrap_or_else(|| Status::unknown("the provider response is missing a gRPC status"))
 }
 
-/// What a host is told when there is no answer, and not since the provider said so.
+/// The status for an error that did not come from the provider.
 pub(super) fn status_of(error: &CallError) -> Status {
     let code = match error {
         CallError::Unimplemented { .. } => Code::Unimplemented,

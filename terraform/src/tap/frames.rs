@@ -1,4 +1,4 @@
-//! Messages as gRPC frames them: a byte that says whether it is compressed, the length in four, and the message.
+//! gRPC message framing: a compression flag byte, a four-byte length and the message.
 
 use std::io::Read as _;
 
@@ -8,11 +8,11 @@ use flate2::read::MultiGzDecoder;
 use http::HeaderMap;
 use tonic::Status;
 
-/// What stands before a message.
+/// The size of the frame header.
 const PREFIX: usize = 5;
 
-/// A message in its frame, and `more` behind it. In Protocol Buffers that is one message: lists are added to, and members that
-/// are messages are merged.
+/// Frames `message` followed by `more`. Protobuf decodes them as one message, appending repeated fields and merging
+/// nested messages.
 pub(super) fn framed(message: &[u8], more: &[u8]) -> Result<Bytes, Status> {
     let length = message.len() + more.len();
     let prefix = u32::try_from(length).map_err(|_| Status::resource_exhausted("the message is too large"))?;
@@ -24,23 +24,23 @@ pub(super) fn framed(message: &[u8], more: &[u8]) -> Result<Bytes, Status> {
     Ok(frame.freeze())
 }
 
-/// Frames of a stream, of which the end of the last may not be there yet.
+/// A buffer of frames, of which the last may be incomplete.
 #[derive(Default)]
 pub(super) struct Frames(BytesMut);
 
-/// One of them.
+/// A complete frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Frame {
-    /// All of it, as it came.
+    /// The original bytes, including the header.
     pub bytes: Bytes,
     is_compressed: bool,
 }
 
 impl Frame {
-    /// The message in it. What it is compressed with stands in the head of the request or answer.
+    /// Returns the message, decompressed according to the HTTP headers.
     ///
     /// # Errors
-    /// It is compressed in another way than everybody knows (gzip), is damaged, or too large once it is not compressed.
+    /// The encoding is not gzip, the data is corrupt, or the decompressed message is too large.
     pub(super) fn message(&self, head: &HeaderMap) -> Result<Bytes, Status> {
         let message = self.bytes.slice(PREFIX..);
         if !self.is_compressed {
@@ -48,13 +48,15 @@ impl Frame {
         }
         let encoding = head.get("grpc-encoding").and_then(|encoding| encoding.to_str().ok()).unwrap_or("identity");
         if encoding != "gzip" {
-            let what = format!("messages that are compressed with {encoding} cannot be read here, only with gzip");
+            let what = format!("unsupported message encoding {encoding}: only gzip is supported");
             return Err(Status::unimplemented(what));
         }
         let mut read = Vec::new();
-        // One more than there may be, so that more is noticed.
+        // Read one extra byte to detect an oversized message.
         let mut decoder = MultiGzDecoder::new(&*message).take(MAX_MESSAGE_BYTES as u64 + 1);
-        decoder.read_to_end(&mut read).map_err(|error| Status::internal(format!("the message is damaged: {error}")))?;
+        decoder
+            .read_to_end(&mut read)
+            .map_err(|error| Status::internal(format!("failed to decompress the message: {error}")))?;
         if read.len() > MAX_MESSAGE_BYTES { Err(too_large()) } else { Ok(read.into()) }
     }
 }
@@ -64,25 +66,25 @@ fn too_large() -> Status {
 }
 
 impl Frames {
-    /// Adds what came next.
+    /// Appends received bytes.
     pub(super) fn push(&mut self, bytes: &[u8]) {
         self.0.extend_from_slice(bytes);
     }
 
-    /// Whether nothing is left over.
+    /// Whether the buffer is empty.
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// The next frame, once all of it is there.
+    /// Returns the next complete frame.
     ///
     /// # Errors
-    /// It is too large, or none.
+    /// The frame is invalid or too large.
     pub(super) fn next(&mut self) -> Result<Option<Frame>, Status> {
         let Some(mut prefix) = self.0.get(..PREFIX) else { return Ok(None) };
         let flag = prefix.get_u8();
         if flag > 1 {
-            return Err(Status::internal(format!("a message begins with {flag}, which means nothing")));
+            return Err(Status::internal(format!("invalid gRPC compression flag {flag}")));
         }
         let length = prefix.get_u32() as usize;
         if length > MAX_MESSAGE_BYTES {

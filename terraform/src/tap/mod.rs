@@ -1,18 +1,17 @@
-//! Standing between a host and a provider: the host starts us in the provider's place, and we start the provider.
+//! A gRPC proxy between a host and a provider. The host launches the proxy, which launches the provider.
 //!
-//! Every call is passed on as it came, and so is its answer: head, messages and trailers, of procedures that we know and of
-//! those that a later protocol may have. Nothing is decoded, but for the procedures that an [`Observer`] may want to look at.
-//! Of these a copy is decoded, and an observer's layers are asked about it as they are asked anywhere else: around a provider
-//! behind the seam. When they get to that provider, the original request goes out. What they make of its answer is not sent,
-//! the original is, with the diagnostics behind it that they have added. A layer that does not get there answers itself.
+//! Headers, messages and trailers are forwarded unchanged, even for unknown RPCs. For the RPCs that an [`Observer`] can
+//! inspect, the proxy decodes a copy and calls the observer's `Provider` layers. When the call reaches the innermost
+//! provider, the proxy forwards the original request. It returns the original response plus any diagnostics that the
+//! layers added, and discards their other changes. A layer can also respond without calling the provider.
 //!
-//! | what is asked | what becomes of it |
+//! | Request | Handling |
 //! |---|---|
-//! | ConfigureProvider, ReadResource, PlanResourceChange, ApplyResourceChange, ImportResourceState, ReadDataSource, OpenEphemeralResource, InvokeAction | layers are asked |
-//! | GetProviderSchema, GetMetadata | passed on; that plans of deletions are wanted is added, if they are |
-//! | StopProvider | passed on, and the observer is told |
-//! | the end | the observer finishes, then the provider is asked to end, then the host is answered |
-//! | everything else | passed on |
+//! | ConfigureProvider, ReadResource, PlanResourceChange, ApplyResourceChange, ImportResourceState, ReadDataSource, OpenEphemeralResource, InvokeAction | passed through the layers |
+//! | GetProviderSchema, GetMetadata | forwarded; the destroy plan capability is added if the observer needs it |
+//! | StopProvider | forwarded, and the observer is notified |
+//! | Shutdown | the observer finishes, the provider shuts down, then the proxy responds |
+//! | all others | forwarded |
 
 mod body;
 mod frames;
@@ -28,40 +27,41 @@ use denobridge_core::Provider;
 use thiserror::Error;
 
 use crate::launch::{self, Connected, LaunchError, LaunchOptions, Listener};
-use crate::serve::{Door, ServeError};
+use crate::serve::{PluginEndpoint, ServeError};
 use relay::Relay;
 
-/// Who looks at what passes.
+/// Inspects the calls that pass through the proxy.
 #[async_trait]
 pub trait Observer: Send + Sync {
-    /// The provider with the observer's layers around it. They may answer in its place and add diagnostics at the end of its
-    /// answers; whatever else they change is not sent.
+    /// Wraps the provider in the observer's layers. They can respond in its place or append diagnostics to its
+    /// responses. Other changes are discarded.
     fn mount(&self, provider: Arc<dyn Provider>) -> Arc<dyn Provider>;
 
-    /// Whether the layers want to be asked for plans of deletions, which Terraform makes itself for a provider that does not
-    /// say that it wants to make them. They must answer in the place of a provider that does not.
+    /// Whether the layers need destroy plans, which Terraform only requests from providers that declare the capability.
+    /// If the provider does not, the layers must respond in its place.
     fn wants_plans_of_deletions(&self) -> bool {
         false
     }
 
-    /// The host wants running work to end soon.
+    /// Called when the host requests cancellation.
     async fn stopping(&self) {}
 
-    /// Nothing will be asked any more. The provider still runs; it is asked to end within [`FAREWELL_LIMIT`](crate::FAREWELL_LIMIT).
+    /// Called after the last request, while the provider is still running. The provider is shut down within
+    /// [`FAREWELL_LIMIT`](crate::FAREWELL_LIMIT).
     async fn finish(&self) {}
 }
 
-/// Whom to stand before, and who looks.
+/// The provider to proxy and its observer.
 pub struct TapOptions {
     /// The last part of the provider's source address, which names it in log settings (`TF_LOG_PROVIDER_RANDOM`).
     pub provider_type: String,
-    /// How the provider is started. It writes to our standard error, and gets our environment.
+    /// How to launch the provider, which inherits stderr and the environment.
     pub launch: LaunchOptions,
-    /// Who looks; if nobody, nothing is looked at.
+    /// The observer. Without one, calls are only forwarded.
     pub observer: Option<Arc<dyn Observer>>,
 }
 
-/// Why nobody could stand between.
+/// An error running the proxy.
 #[derive(Debug, Error)]
 pub enum TapError {
     /// The host cannot be served.
@@ -72,26 +72,26 @@ pub enum TapError {
     Launch(#[from] LaunchError),
 }
 
-/// Stands between the host that started this process and a provider, until the host ends it.
+/// Proxies between the host that started this process and a provider, until shutdown.
 ///
-/// The provider is started before the host is told anything: of one that does not start, the host sees what it wrote and that
-/// we ended. The host is told the protocol version that the provider has chosen. Must run within a Tokio runtime.
+/// The provider starts before the handshake, so the host sees its output and an early exit if it fails. The handshake
+/// reports the provider's protocol version. Requires a Tokio runtime.
 ///
 /// # Errors
-/// No host started this process, the provider does not start, or the server failed.
+/// The process was not started by a host, the provider fails to start, or the server fails.
 pub async fn tap(options: TapOptions) -> Result<(), TapError> {
     let TapOptions { provider_type, mut launch, observer } = options;
-    let door = Door::open().await?;
+    let endpoint = PluginEndpoint::open().await?;
     launch.listener = Listener::Host;
-    if !door.offered().is_empty() {
-        let offered: Vec<String> = door.offered().iter().map(u32::to_string).collect();
+    if !endpoint.offered().is_empty() {
+        let offered: Vec<String> = endpoint.offered().iter().map(u32::to_string).collect();
         launch.environment.push(("PLUGIN_PROTOCOL_VERSIONS".into(), offered.join(",").into()));
     }
     let Connected { protocol, channel, process } = launch::connect(&launch).await?;
     let foreign = wired::Wired::new(launch.name, protocol, channel, process, launch.stop_grace);
-    let relay = Relay::new(foreign, observer, Door::log(&provider_type), door.ending().clone());
-    let served = door.serve(protocol, relay.clone()).await;
-    // Unless the host has asked for it.
+    let relay = Relay::new(foreign, observer, PluginEndpoint::log(&provider_type), endpoint.ending().clone());
+    let served = endpoint.serve(protocol, relay.clone()).await;
+    // Does nothing if the host already requested shutdown.
     relay.close().await;
     Ok(served?)
 }

@@ -1,4 +1,4 @@
-//! The procedures that layers are asked about.
+//! The RPCs that pass through an observer's layers.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use super::relay::Observed;
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::{self, Component, ComponentKind};
 
-/// A procedure with one answer: asks the layers, and sends what the provider has answered, or the layers in its place.
+/// Handles a unary RPC: calls the layers and returns the response from the provider or a layer.
 macro_rules! one {
     ($observed:ident, $request:ident, $procedure:ident, |$asked:ident, $response:ident| $own:expr) => {{
         let Taken { passing, message } = take($request).await?;
@@ -25,7 +25,7 @@ macro_rules! one {
         let asked = $asked.clone().into();
         let call = $observed.call(&passing);
         let answered = $observed.mounted.$procedure(&call, asked).await;
-        // Some answers have nothing but diagnostics.
+        // Some responses only contain diagnostics.
         #[allow(clippy::needless_update)]
         let more = |diagnostics| pb::$procedure::Response { diagnostics, ..Default::default() };
         Ok(match (passing.answer(), answered) {
@@ -37,7 +37,7 @@ macro_rules! one {
     }};
 }
 
-/// One that a layer answers in the form of its component.
+/// Handles a unary RPC whose response is encoded using a component's types.
 macro_rules! about {
     ($observed:ident, $request:ident, $procedure:ident, $kind:ident) => {
         one!($observed, $request, $procedure, |asked, response| {
@@ -47,7 +47,7 @@ macro_rules! about {
 }
 
 impl Observed {
-    /// Whether layers are asked about a procedure, under the name that it has in either protocol.
+    /// Whether layers observe this RPC, given its name in either protocol.
     pub(super) fn is_asked_about(procedure: &str) -> bool {
         matches!(
             procedure,
@@ -63,7 +63,7 @@ impl Observed {
         )
     }
 
-    /// The answer to one of these procedures. Requests and answers are the same messages in both protocols.
+    /// Handles an observed RPC. Both protocols use the same messages.
     pub(super) async fn answer(&self, procedure: &str, request: Request) -> Result<Response, Status> {
         match procedure {
             "ConfigureProvider" | "Configure" => one!(self, request, configure_provider, |asked, response| {
@@ -71,7 +71,7 @@ impl Observed {
                 pb::configure_provider::Response { diagnostics: wire6::diagnostics(response.diagnostics) }
             }),
             "ImportResourceState" => one!(self, request, import_resource_state, |asked, response| {
-                // A layer that finds an object finds one of the type that was asked for.
+                // An object that a layer imports has the requested type.
                 let component = self.component(ComponentKind::Resource, &asked.type_name).await;
                 wire6::import_resource_state(response, |_| Some(Arc::clone(&component)))
             }),
@@ -84,7 +84,7 @@ impl Observed {
         }
     }
 
-    /// An action: its events are passed on one by one.
+    /// Forwards an action's events as they arrive.
     async fn invoke_action(&self, request: Request) -> Result<Response, Status> {
         let Taken { passing, message } = take(request).await?;
         let asked = pb::invoke_action::Request::decode(message).map_err(unreadable)?;
@@ -110,8 +110,8 @@ impl Observed {
         Call::new().with_log(Arc::clone(&self.log)).with_extension(Arc::clone(passing))
     }
 
-    /// The types of a component's values. Where the schema is not to be had, layers can have answered with diagnostics only,
-    /// and nulls are the same in every type.
+    /// The component's types. Without a schema, layers can only return diagnostics, and nulls encode the same in every
+    /// type.
     async fn component(&self, kind: ComponentKind, type_name: &str) -> Arc<Component> {
         match self.provider.foreign().types(&Call::new(), kind, type_name).await {
             Ok(types) => types.component,
@@ -126,7 +126,7 @@ struct Taken {
     message: bytes::Bytes,
 }
 
-/// Reads the message of a request, which stays as it was.
+/// Reads a request's message while preserving the original request.
 async fn take(request: Request) -> Result<Taken, Status> {
     let (head, body) = request.into_parts();
     let received = body::receive(&head.headers, body).await?;
@@ -136,5 +136,5 @@ async fn take(request: Request) -> Result<Taken, Status> {
 }
 
 fn unreadable(error: prost::DecodeError) -> Status {
-    Status::internal(format!("the request cannot be read: {error}"))
+    Status::internal(format!("failed to decode the request: {error}"))
 }

@@ -1,4 +1,4 @@
-//! One call on its way through: what the host has sent, and what the provider has answered.
+//! Holds the original request and response of a proxied call.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -19,40 +19,40 @@ use super::wired::Wired;
 use crate::proto::tfplugin6 as pb;
 use crate::wire6;
 
-/// A call that layers are asked about. It is with the call on its way through them.
+/// The proxy's state for a call, which travels with the call through the layers.
 pub(super) struct Passing {
-    /// What the host has sent; none once it was passed on.
+    /// The host's request, until it is forwarded.
     request: Mutex<Option<Request>>,
     answer: Mutex<Option<Answer>>,
 }
 
-/// What the provider has answered, as it came.
+/// The provider's original response.
 pub(super) enum Answer {
-    /// Nothing.
+    /// The connection failed.
     Gone(Status),
     /// One message, or only a status.
     One {
         head: response::Parts,
         received: body::Received,
-        /// How many diagnostics there are in it.
+        /// The number of diagnostics in the message.
         said: usize,
     },
-    /// A stream of messages, of which these were not passed on yet.
+    /// A stream and its messages that have not been forwarded yet.
     Stream { head: response::Parts, waiting: VecDeque<Waiting>, trailers: Option<HeaderMap> },
 }
 
 /// A message of a stream.
 pub(super) struct Waiting {
     frame: Frame,
-    /// What layers see of it; none for a message that they do not see.
+    /// The view for layers, or `None` if they do not see this message.
     seen: Option<Seen>,
 }
 
 /// A message of a stream that layers see.
 struct Seen {
-    /// Not compressed.
+    /// The decompressed message.
     message: Bytes,
-    /// How many diagnostics there are in it.
+    /// The number of diagnostics in the message.
     said: usize,
 }
 
@@ -61,7 +61,7 @@ impl Passing {
         Self { request: Mutex::new(Some(request)), answer: Mutex::new(None) }
     }
 
-    /// Passes the request on and waits for its one answer. `said` tells how many diagnostics are in it.
+    /// Forwards the request and waits for a unary response. `said` counts its diagnostics.
     pub(super) async fn one<R: Message + Default>(
         &self,
         provider: &Wired,
@@ -77,24 +77,24 @@ impl Passing {
         let decoded = match &received.message {
             Some(Ok(message)) => R::decode(message.clone()).map_err(|error| error.to_string()),
             Some(Err(status)) => Err(status.message().to_owned()),
-            None => Err("it is empty".to_owned()),
+            None => Err("the response is empty".to_owned()),
         };
         let count = decoded.as_ref().map_or(0, said);
         *lock(&self.answer) = Some(Answer::One { head, received, said: count });
         if status.code() != Code::Ok {
             return Err(provider.foreign().failure(procedure, status).await);
         }
-        decoded.map_err(|error| internal(format!("the answer to {procedure} cannot be read: {error}")))
+        decoded.map_err(|error| internal(format!("failed to decode the {procedure} response: {error}")))
     }
 
-    /// Passes the request of an action on. Its events are kept for [`Self::event`] as they came.
+    /// Forwards an action request, and stores the original events for [`Self::event`].
     pub(super) async fn events(
         self: std::sync::Arc<Self>,
         provider: &Wired,
     ) -> Result<BoxStream<'static, InvokeActionEvent>, CallError> {
         const PROCEDURE: &str = "InvokeAction";
         let (head, body) = self.pass(provider, PROCEDURE).await?.into_parts();
-        // An answer that is only a status has it in its head.
+        // A status-only response has the status in its headers.
         if let Some(status) = Status::from_header_map(&head.headers).filter(|status| status.code() != Code::Ok) {
             *lock(&self.answer) = Some(Answer::One { head, received: body::Received::default(), said: 0 });
             return Err(provider.foreign().failure(PROCEDURE, status).await);
@@ -109,7 +109,7 @@ impl Passing {
         Ok(events.boxed())
     }
 
-    /// The next event; none at the end, however it came about.
+    /// Returns the next event, or `None` when the stream ends or fails.
     async fn next_event(
         &self,
         head: &HeaderMap,
@@ -143,7 +143,7 @@ impl Passing {
         }
     }
 
-    /// Ends the stream with a status that the provider has not sent.
+    /// Ends the stream with a status from the proxy.
     fn ended(&self, status: &Status) -> Option<InvokeActionEvent> {
         let mut headers = HeaderMap::new();
         let added = status.add_header(&mut headers);
@@ -151,7 +151,7 @@ impl Passing {
         None
     }
 
-    /// The bytes that stand for an event that layers have let through, with what stood before it and what they have added.
+    /// The bytes for an event that passed the layers, including preceding messages and added diagnostics.
     pub(super) fn event(&self, event: InvokeActionEvent) -> Bytes {
         let mut bytes = Vec::new();
         let original = self.stream(|waiting, _| {
@@ -177,7 +177,7 @@ impl Passing {
         bytes.into()
     }
 
-    /// What is left of the provider's events when the layers have no more, and the end.
+    /// The remaining provider events and the trailers, after the layers' stream ends.
     pub(super) fn rest(&self) -> (Bytes, HeaderMap) {
         let rest = self.stream(|waiting, trailers| {
             let bytes: Vec<u8> = waiting.drain(..).flat_map(|waiting| waiting.frame.bytes).collect();
@@ -186,7 +186,7 @@ impl Passing {
         rest.unwrap_or_else(|| (Bytes::new(), body::ok()))
     }
 
-    /// The head of the provider's stream, if there is one.
+    /// The headers of the provider's stream, if any.
     pub(super) fn head(&self) -> Option<response::Parts> {
         match &*lock(&self.answer) {
             Some(Answer::Stream { head, .. }) => Some(without_length(head.clone())),
@@ -194,14 +194,14 @@ impl Passing {
         }
     }
 
-    /// What the provider has answered; none if it was not asked.
+    /// The provider's response, or `None` if it was not called.
     pub(super) fn answer(&self) -> Option<Answer> {
         lock(&self.answer).take()
     }
 
     async fn pass(&self, provider: &Wired, procedure: &'static str) -> Result<Response, CallError> {
         let request = lock(&self.request).take();
-        let request = request.ok_or_else(|| internal(format!("{procedure} was passed on already")))?;
+        let request = request.ok_or_else(|| internal(format!("the {procedure} request was already forwarded")))?;
         match body::pass(provider.channel(), request).await {
             Ok(response) => Ok(response),
             Err(status) => Err(self.gone(provider, procedure, status).await),
@@ -222,7 +222,7 @@ impl Passing {
 }
 
 impl Answer {
-    /// The answer as it came, with what layers have said behind it. `more` makes a message of it.
+    /// The original response with the layers' diagnostics appended. `more` wraps them in a message.
     pub(super) fn into_response<R: Message>(
         self,
         diagnostics: Diagnostics,
@@ -239,7 +239,7 @@ impl Answer {
         }
     }
 
-    /// The answer as it came.
+    /// The unmodified response.
     pub(super) fn into_original(self) -> Response {
         match self {
             Self::Gone(status) => status.into_http(),
@@ -249,7 +249,7 @@ impl Answer {
     }
 }
 
-/// A message with more behind it.
+/// Appends fields to an encoded message.
 pub(super) fn with_more(head: response::Parts, message: &[u8], more: &[u8], trailers: Option<HeaderMap>) -> Response {
     match frames::framed(message, more) {
         Ok(bytes) => body::answer(without_length(head), bytes, trailers),
@@ -257,13 +257,13 @@ pub(super) fn with_more(head: response::Parts, message: &[u8], more: &[u8], trai
     }
 }
 
-/// The head of an answer that may have become longer.
+/// Removes the content length, because the body may have grown.
 fn without_length(mut head: response::Parts) -> response::Parts {
     head.headers.remove(http::header::CONTENT_LENGTH);
     head
 }
 
-/// What layers have added to what the provider has said.
+/// The diagnostics that the layers added.
 fn added(diagnostics: Diagnostics, said: usize) -> Diagnostics {
     diagnostics.into_iter().skip(said).collect()
 }
@@ -280,6 +280,6 @@ fn internal(message: String) -> CallError {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // Whatever has panicked, nothing half is in it.
+    // A panic cannot leave the value partly updated.
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,4 +1,4 @@
-//! The service that the host talks to.
+//! The proxy's gRPC service.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ use crate::proto::plugin::Empty;
 use crate::proto::{tfplugin5 as pb5, tfplugin6 as pb};
 use crate::serve::FAREWELL_LIMIT;
 
-/// Everything behind the one port.
+/// Routes all requests from the host.
 #[derive(Clone)]
 pub(super) struct Relay(Arc<Shared>);
 
@@ -56,11 +56,11 @@ impl Relay {
         Self(Arc::new(Shared { provider, observed, ending, closed: OnceCell::new() }))
     }
 
-    /// Lets the observer finish, and ends the provider. Once, whoever asks for it.
+    /// Finishes the observer and shuts down the provider. Runs at most once.
     pub(super) async fn close(&self) {
         let close = async {
             if let Some(observed) = &self.0.observed {
-                // What it has not finished by then, it cannot tell anybody.
+                // Work that outlasts the timeout can no longer be reported.
                 let _ = tokio::time::timeout(FAREWELL_LIMIT, observed.observer.finish()).await;
             }
             self.0.provider.foreign().shutdown().await;
@@ -87,7 +87,7 @@ impl Relay {
 }
 
 impl Observed {
-    /// The answer to a procedure of the provider.
+    /// Handles a provider RPC.
     async fn pass(&self, procedure: &str, request: Request) -> Result<Response, Status> {
         match procedure {
             procedure if Self::is_asked_about(procedure) => self.answer(procedure, request).await,
@@ -103,7 +103,7 @@ impl Observed {
         }
     }
 
-    /// Passes a question about the schema on, and keeps the answer for layers that want to know.
+    /// Forwards a schema request and caches the response for the layers.
     async fn overhear(&self, procedure: &str, request: Request) -> Result<Response, Status> {
         let (head, answered) = body::pass(self.provider.channel(), request).await?.into_parts();
         let received = body::receive(&head.headers, answered).await?;
@@ -127,7 +127,7 @@ impl Observed {
         Ok(answer)
     }
 
-    /// What is added to what the provider can do.
+    /// The capabilities to add to the provider's.
     fn capabilities(&self, procedure: &str) -> Bytes {
         if !self.observer.wants_plans_of_deletions() {
             return Bytes::new();
@@ -158,7 +158,7 @@ impl Service<Request> for Relay {
     type Future = BoxFuture<'static, Result<Response, Infallible>>;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        // Each call waits for the provider by itself.
+        // Each call waits for the provider's readiness itself.
         Poll::Ready(Ok(()))
     }
 

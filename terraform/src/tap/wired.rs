@@ -1,4 +1,4 @@
-//! The provider that layers are put around: what it is asked for is what the host has sent.
+//! The innermost provider of the proxy, which forwards the host's original requests.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use crate::client::ForeignProvider;
 use crate::launch::Process;
 use crate::proto::tfplugin6 as pb;
 
-/// A provider to which a call with a [`Passing`] is passed on as it came. A layer may ask it for more, such as its schema.
+/// Forwards calls that carry a [`Passing`] unchanged. Layers can also make their own calls, for example for the schema.
 #[derive(Clone)]
 pub(super) struct Wired {
     foreign: Arc<ForeignProvider>,

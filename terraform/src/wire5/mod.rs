@@ -1,5 +1,5 @@
-//! Protocol 5's messages where they differ from protocol 6's. Most are one type with theirs, so that the conversions of
-//! `wire6` serve both; what is here narrows an answer that we give, and widens one that we get.
+//! Converts the protocol 5 messages that differ from protocol 6. Outgoing responses are narrowed and incoming ones are
+//! widened. All other messages share their types and the conversions in `wire6`.
 
 mod schema;
 mod widen;
@@ -23,7 +23,7 @@ pub(crate) fn get_metadata(response: pb6::get_metadata::Response) -> pb::get_met
     }
 }
 
-/// The same of a provider of protocol 5, in protocol 6's form.
+/// Converts protocol 5 metadata to protocol 6.
 pub(crate) fn widened_metadata(response: pb::get_metadata::Response) -> pb6::get_metadata::Response {
     pb6::get_metadata::Response {
         server_capabilities: response.server_capabilities,

@@ -1,4 +1,4 @@
-//! Schemas, and what of them protocol 5 cannot say.
+//! Converts schemas to protocol 5 and reports unsupported features.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +7,10 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use crate::proto::{tfplugin5 as pb, tfplugin6 as pb6};
 use crate::wire6;
 
-/// The whole schema in protocol 5's form.
+/// Converts a provider schema to protocol 5.
 ///
-/// Each attribute or block that needs protocol 6 becomes an error that names it. State stores are left out without a word:
-/// a configuration for a host of protocol 5 has no way to name one.
+/// Each attribute or block that requires protocol 6 produces an error. State stores are silently omitted, because
+/// protocol 5 hosts cannot configure them.
 pub(crate) fn provider_schema(offered: pb6::get_provider_schema::Response) -> pb::get_provider_schema::Response {
     let mut narrowing = Narrowing::default();
     let mut diagnostics = offered.diagnostics;
@@ -35,7 +35,7 @@ pub(crate) fn provider_schema(offered: pb6::get_provider_schema::Response) -> pb
     pb::get_provider_schema::Response { diagnostics, ..response }
 }
 
-/// Collects what does not fit, so that the user learns all of it at once.
+/// Collects all unsupported features so that they are reported together.
 #[derive(Default)]
 struct Narrowing {
     misfits: Diagnostics,
@@ -44,10 +44,10 @@ struct Narrowing {
 impl Narrowing {
     fn misfit(&mut self, what: &str, name: &str, place: &str) {
         let detail = format!(
-            "{what} {name:?} of the {place} cannot be said in protocol 5, the newest that this host and the provider \
-             have in common. Terraform from version 1.0 on and OpenTofu speak protocol 6."
+            "{what} {name:?} in the {place} is not supported by protocol 5, the latest version that both the host \
+             and the provider support. Use Terraform 1.0 or later, or OpenTofu, for protocol 6."
         );
-        self.misfits.push(Diagnostic::error("Provider needs protocol 6", detail));
+        self.misfits.push(Diagnostic::error("Provider requires protocol 6", detail));
     }
 
     fn schemas(&mut self, schemas: BTreeMap<String, pb6::Schema>, kind: &str) -> BTreeMap<String, pb::Schema> {
@@ -101,7 +101,7 @@ impl Narrowing {
 
     fn attribute(&mut self, attribute: pb6::schema::Attribute, within: &str, place: &str) -> pb::schema::Attribute {
         if attribute.nested_type.is_some() {
-            self.misfit("The attribute with attributes of its own", &format!("{within}{}", attribute.name), place);
+            self.misfit("The nested attribute", &format!("{within}{}", attribute.name), place);
         }
         pb::schema::Attribute {
             name: attribute.name,
@@ -191,10 +191,10 @@ mod tests {
         let root = pb6::schema::Block { block_types: vec![nested("outer", outer)], ..Default::default() };
         let narrowed = provider_schema(resource(root));
         let said: Vec<_> =
-            narrowed.diagnostics.iter().map(|said| said.detail.split(" cannot").next().unwrap()).collect();
+            narrowed.diagnostics.iter().map(|said| said.detail.split(" is not supported").next().unwrap()).collect();
         let expected = [
-            "The computed block \"outer.inner\" of the resource type \"tiny_note\"",
-            "The attribute with attributes of its own \"outer.inner.rules\" of the resource type \"tiny_note\"",
+            "The computed block \"outer.inner\" in the resource type \"tiny_note\"",
+            "The nested attribute \"outer.inner.rules\" in the resource type \"tiny_note\"",
         ];
         assert_eq!(said, expected);
         assert!(narrowed.diagnostics.iter().all(|said| said.severity() == pb6::diagnostic::Severity::Error));

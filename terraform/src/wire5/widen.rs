@@ -1,4 +1,4 @@
-//! The schema of a provider of protocol 5, in protocol 6's form. All that protocol 5 can say has a place there.
+//! Converts protocol 5 schemas to protocol 6 without loss.
 
 use std::collections::BTreeMap;
 

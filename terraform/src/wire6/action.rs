@@ -42,7 +42,7 @@ impl From<pb::invoke_action::Request> for InvokeActionRequest {
     }
 }
 
-/// One event. Always one of the two kinds: Terraform panics on an event that is neither.
+/// Converts an event. Its kind is always set, because Terraform panics otherwise.
 pub(crate) fn invoke_action_event(event: InvokeActionEvent) -> pb::invoke_action::Event {
     match event {
         InvokeActionEvent::Progress(message) => {

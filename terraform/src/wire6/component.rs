@@ -18,7 +18,7 @@ pub(crate) enum ComponentKind {
 }
 
 impl ComponentKind {
-    /// What people call it, with a capital for the start of a message.
+    /// The capitalized name for messages.
     pub(crate) fn noun(self) -> &'static str {
         match self {
             Self::Resource => "Resource type",
@@ -51,10 +51,10 @@ pub(crate) struct Component {
     pub identity: Option<Type>,
 }
 
-/// What a request names.
+/// The component kind and type name in a request.
 type Key = (ComponentKind, Arc<str>);
 
-/// Finds components by name and remembers their types: a schema's type is made of every attribute in it.
+/// Caches component types by name, because deriving a type visits every attribute.
 #[derive(Default)]
 pub(crate) struct Components {
     known: RwLock<HashMap<Key, Arc<Component>>>,

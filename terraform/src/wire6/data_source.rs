@@ -23,7 +23,7 @@ impl From<pb::read_data_source::Request> for ReadDataSourceRequest {
     }
 }
 
-/// What the data source read.
+/// Encodes the result of a data source.
 pub(crate) fn read_data_source(
     mut response: ReadDataSourceResponse,
     component: &Component,

@@ -5,7 +5,7 @@ use denobridge_core::{Diagnostics, Severity};
 
 use crate::proto::tfplugin6 as pb;
 
-/// Messages in their order.
+/// Converts diagnostics, preserving their order.
 pub(crate) fn to_wire(diagnostics: Diagnostics) -> Vec<pb::Diagnostic> {
     diagnostics
         .into_iter()
@@ -22,7 +22,7 @@ pub(crate) fn to_wire(diagnostics: Diagnostics) -> Vec<pb::Diagnostic> {
         .collect()
 }
 
-/// The wire has no step into a set, so a path ends before one: the message is then about the whole set.
+/// The protocol cannot address set elements, so the path is truncated at the set.
 pub(super) fn path(path: &Path) -> pb::AttributePath {
     use pb::attribute_path::Step;
     use pb::attribute_path::step::Selector;

@@ -47,7 +47,7 @@ impl From<pb::renew_ephemeral_resource::Request> for RenewEphemeralResourceReque
     }
 }
 
-/// When to renew again.
+/// Encodes a renewal response.
 pub(crate) fn renew_ephemeral_resource(
     response: RenewEphemeralResourceResponse,
     _: &Component,
@@ -65,7 +65,7 @@ impl From<pb::close_ephemeral_resource::Request> for CloseEphemeralResourceReque
     }
 }
 
-/// Private data on the wire, where none is no field.
+/// Omits empty private data.
 pub(super) fn non_empty(private: Bytes) -> Option<Bytes> {
     Some(private).filter(|private| !private.is_empty())
 }

@@ -16,7 +16,7 @@ impl From<pb::call_function::Request> for CallFunctionRequest {
     }
 }
 
-/// A result or an error, never both: hosts look at the error first, but neither would be a broken answer.
+/// Encodes exactly one of a result and an error. Hosts check the error first, and reject a response with neither.
 pub(crate) fn call_function(response: CallFunctionResponse, returns: &Type) -> pb::call_function::Response {
     if let Some(error) = response.error {
         return failed(error);
@@ -28,7 +28,7 @@ pub(crate) fn call_function(response: CallFunctionResponse, returns: &Type) -> p
     }
 }
 
-/// Functions answer with one error text instead of diagnostics.
+/// Functions return one error message instead of diagnostics.
 impl From<Diagnostics> for pb::call_function::Response {
     fn from(diagnostics: Diagnostics) -> Self {
         let texts: Vec<String> = diagnostics
@@ -44,7 +44,7 @@ fn failed(error: FunctionError) -> pb::call_function::Response {
     pb::call_function::Response { result: None, error: Some(error) }
 }
 
-/// The text without its full stop, since Terraform makes it the end of a sentence and adds one.
+/// Removes the final period, because Terraform adds its own.
 fn unended(mut text: String) -> String {
     if text.ends_with('.') && !text.ends_with("..") {
         text.pop();

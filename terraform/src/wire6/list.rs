@@ -28,7 +28,7 @@ impl From<pb::list_resource::Request> for ListResourceRequest {
     }
 }
 
-/// One object found. `resource` is the managed resource of the same name, whose types the event's values have.
+/// Encodes one list result, using the types of the managed `resource` with the same name.
 pub(crate) fn list_resource_event(mut event: ListResourceEvent, resource: &Component) -> pb::list_resource::Event {
     let messages = &mut event.diagnostics;
     let identity = identity_to_wire(Some(&event.identity), resource.identity.as_ref(), messages);

@@ -1,5 +1,5 @@
-//! Protocol 6 messages to the seam's requests and back, one module per part of the protocol. By hand, so that neither side
-//! can change unnoticed by the other.
+//! Converts protocol 6 messages to and from `Provider` types, with one module per protocol area. The conversions are
+//! explicit so that a change on either side is noticed.
 
 mod action;
 mod component;

@@ -11,7 +11,7 @@ use super::value::from_wire;
 use super::{client_capabilities, diagnostics, server_capabilities};
 use crate::proto::tfplugin6 as pb;
 
-/// What the schema says about names and capabilities.
+/// Derives component names and capabilities from the schema.
 pub(crate) fn metadata_of(response: &GetProviderSchemaResponse) -> GetMetadataResponse {
     fn names<T>(components: &BTreeMap<Arc<str>, T>) -> Vec<Arc<str>> {
         components.keys().cloned().collect()

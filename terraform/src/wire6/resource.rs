@@ -30,7 +30,7 @@ impl From<pb::upgrade_resource_state::Request> for UpgradeResourceStateRequest {
     }
 }
 
-/// The state in its current form.
+/// Encodes the upgraded state.
 pub(crate) fn upgrade_resource_state(
     mut response: UpgradeResourceStateResponse,
     component: &Component,
@@ -49,7 +49,7 @@ impl From<pb::upgrade_resource_identity::Request> for UpgradeResourceIdentityReq
     }
 }
 
-/// The identity in its current form.
+/// Encodes the upgraded identity.
 pub(crate) fn upgrade_resource_identity(
     mut response: UpgradeResourceIdentityResponse,
     component: &Component,
@@ -72,10 +72,10 @@ impl From<pb::read_resource::Request> for ReadResourceRequest {
     }
 }
 
-/// What the provider found.
+/// Encodes the refreshed state.
 pub(crate) fn read_resource(mut response: ReadResourceResponse, component: &Component) -> pb::read_resource::Response {
     let messages = &mut response.diagnostics;
-    let new_state = to_wire(&response.new_state, &component.ty, "state after reading", messages);
+    let new_state = to_wire(&response.new_state, &component.ty, "refreshed state", messages);
     let new_identity = identity_to_wire(response.new_identity.as_ref(), component.identity.as_ref(), messages);
     pb::read_resource::Response {
         new_state,
@@ -102,7 +102,7 @@ impl From<pb::plan_resource_change::Request> for PlanResourceChangeRequest {
     }
 }
 
-/// What apply would do.
+/// Encodes the plan.
 pub(crate) fn plan_resource_change(
     mut response: PlanResourceChangeResponse,
     component: &Component,
@@ -135,13 +135,13 @@ impl From<pb::apply_resource_change::Request> for ApplyResourceChangeRequest {
     }
 }
 
-/// What became of the change.
+/// Encodes the result of an apply.
 pub(crate) fn apply_resource_change(
     mut response: ApplyResourceChangeResponse,
     component: &Component,
 ) -> pb::apply_resource_change::Response {
     let messages = &mut response.diagnostics;
-    let new_state = to_wire(&response.new_state, &component.ty, "state after applying", messages);
+    let new_state = to_wire(&response.new_state, &component.ty, "state after apply", messages);
     let new_identity = identity_to_wire(response.new_identity.as_ref(), component.identity.as_ref(), messages);
     pb::apply_resource_change::Response {
         new_state,
@@ -163,8 +163,8 @@ impl From<pb::import_resource_state::Request> for ImportResourceStateRequest {
     }
 }
 
-/// The objects found. An import may yield other resource types than the one asked for, so `component` finds each type;
-/// objects of unknown types are left out with an error.
+/// Encodes imported objects. They can have other types than the requested one, so `component` looks up each type.
+/// Objects of unknown types are omitted with an error.
 pub(crate) fn import_resource_state(
     mut response: ImportResourceStateResponse,
     component: impl Fn(&str) -> Option<std::sync::Arc<Component>>,
@@ -178,8 +178,8 @@ pub(crate) fn import_resource_state(
             None => response.diagnostics.push(Diagnostic::error(
                 "Provider imported an unknown resource type",
                 format!(
-                    "The import returned a resource of type {:?}, which the provider's schema does not have. This is a \
-                     bug in the provider.",
+                    "The import returned a resource of type {:?}, which is not defined in the provider schema. This \
+                     is a bug in the provider.",
                     imported.type_name
                 ),
             )),

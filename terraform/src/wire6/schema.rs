@@ -1,4 +1,4 @@
-//! Schemas. Annotations stay behind: the wire has no place for them.
+//! Encodes schemas. Annotations are dropped, because the protocol cannot represent them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -157,7 +157,7 @@ fn attribute(attribute: &Attribute) -> pb::schema::Attribute {
 fn object(nested: &NestedObject) -> pb::schema::Object {
     use pb::schema::object::NestingMode;
     let nesting = match nested.nesting {
-        // Nested attributes know no group; a single object is what comes nearest.
+        // Nested attributes have no group mode. Single is the closest match.
         Nesting::Single | Nesting::Group => NestingMode::Single,
         Nesting::List => NestingMode::List,
         Nesting::Set => NestingMode::Set,

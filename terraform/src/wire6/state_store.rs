@@ -44,7 +44,7 @@ impl From<pb::read_state_bytes::Request> for ReadStateBytesRequest {
     }
 }
 
-/// One part of a state, or why there is none.
+/// Converts a state chunk or its error diagnostics.
 pub(crate) fn read_state_chunk(chunk: Result<StateChunk, Diagnostics>) -> pb::read_state_bytes::ResponseChunk {
     match chunk {
         Ok(chunk) => pb::read_state_bytes::ResponseChunk {
@@ -59,8 +59,7 @@ pub(crate) fn read_state_chunk(chunk: Result<StateChunk, Diagnostics>) -> pb::re
     }
 }
 
-/// The chunks that a host writes, `first` included. A connection that breaks ends the stream early, which the lengths
-/// in the chunks give away.
+/// The chunks that a host writes, including `first`. If the connection fails, the chunk lengths reveal the truncation.
 pub(crate) fn written_chunks(
     first: pb::write_state_bytes::RequestChunk,
     rest: impl Stream<Item = Result<pb::write_state_bytes::RequestChunk, Status>> + Send + 'static,

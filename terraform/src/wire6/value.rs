@@ -1,11 +1,11 @@
-//! Values, and the paths and marks that do not cross the wire.
+//! Encodes and decodes values. Marks are not transmitted.
 
 use denobridge_core::cty::Type;
 use denobridge_core::{Diagnostic, Diagnostics, DynamicValue};
 
 use crate::proto::tfplugin6 as pb;
 
-/// Takes a value as it came. MessagePack goes first: a host that fills both means the same.
+/// Wraps a value without decoding it. Prefers MessagePack if the host sends both encodings.
 pub(super) fn from_wire(value: Option<pb::DynamicValue>) -> DynamicValue {
     match value {
         Some(value) if !value.msgpack.is_empty() => DynamicValue::MessagePack(value.msgpack),
@@ -14,7 +14,7 @@ pub(super) fn from_wire(value: Option<pb::DynamicValue>) -> DynamicValue {
     }
 }
 
-/// Encodes `value` of type `ty`. A value that does not fit becomes an error about `what`, and nothing is sent for it.
+/// Encodes `value` as `ty`. On a mismatch, adds a diagnostic for `what` and returns `None`.
 pub(super) fn to_wire(
     value: &DynamicValue,
     ty: &Type,
@@ -25,7 +25,7 @@ pub(super) fn to_wire(
         Ok(msgpack) => Some(pb::DynamicValue { msgpack, json: Default::default() }),
         Err(error) => {
             let detail = format!(
-                "The provider's {what} does not fit its own schema: {error}. This is a bug in the provider; please \
+                "The provider's {what} does not match its schema: {error}. This is a bug in the provider; please \
                  report it to its developers."
             );
             diagnostics.push(Diagnostic::error("Provider returned an invalid value", detail).at(error.path));
@@ -39,7 +39,7 @@ pub(super) fn identity_from_wire(identity: Option<pb::ResourceIdentityData>) -> 
     Some(from_wire(identity?.identity_data))
 }
 
-/// Encodes an identity of type `ty`. A provider without an identity schema for the resource has nothing to send.
+/// Encodes an identity as `ty`. Returns `None` if the resource has no identity schema.
 pub(super) fn identity_to_wire(
     identity: Option<&DynamicValue>,
     ty: Option<&Type>,
@@ -75,7 +75,7 @@ mod tests {
         let sent = to_wire(&Value::string("s3cret").into(), &Type::Bool, "planned state", &mut diagnostics);
         assert_eq!(sent, None);
         let error = diagnostics.errors().next().unwrap();
-        assert!(error.detail.starts_with("The provider's planned state does not fit its own schema: "), "{error:?}");
+        assert!(error.detail.starts_with("The provider's planned state does not match its schema: "), "{error:?}");
         assert!(!error.detail.contains("s3cret"), "{error:?}");
     }
 }

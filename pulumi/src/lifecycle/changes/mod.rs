@@ -13,14 +13,14 @@ use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Source};
 
 pub(super) use self::matching::{is_zero, object_names, satisfies};
 use self::walk::{Cause, Difference, Sides, Walk};
-use super::Operation;
+use super::EngineRequest;
 use super::detailed_diff::{Change, DetailedDiff};
 use super::diff::Edit;
 use super::plan::Plan;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::outputs;
 
-impl Operation {
+impl EngineRequest {
     pub(super) fn changes(&self, plan: &Plan, edit: &Edit<'_>) -> DetailedDiff {
         let mut found: Vec<_> = self.fields().fields().flat_map(|field| differences(field, plan, edit)).collect();
         let is_ignored = |path: &PropertyPath| edit.ignored.iter().any(|ignored| ignored.contains(path));

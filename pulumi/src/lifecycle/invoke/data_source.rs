@@ -1,4 +1,4 @@
-//! Reading a data source.
+//! Reads a data source.
 
 use std::sync::Arc;
 
@@ -7,10 +7,10 @@ use denobridge_core::planning::rules;
 use denobridge_core::provider::ReadDataSourceRequest;
 
 use crate::errors::Failure;
-use crate::lifecycle::{CAPABILITIES, Operation};
+use crate::lifecycle::{CAPABILITIES, EngineRequest};
 use crate::property_value::PropertyMap;
 
-impl Operation {
+impl EngineRequest {
     pub(super) async fn read_data_source(&self, config: Value) -> Result<PropertyMap, Failure> {
         let schema = self.schema()?;
         let request = ReadDataSourceRequest {

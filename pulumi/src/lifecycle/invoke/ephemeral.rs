@@ -1,4 +1,4 @@
-//! Opening an ephemeral resource, which then lives as long as the process.
+//! Opens an ephemeral resource, which stays open until the plugin exits.
 
 use std::sync::Arc;
 
@@ -8,12 +8,11 @@ use denobridge_core::provider::OpenEphemeralResourceRequest;
 
 use crate::errors::Failure;
 use crate::lease::{Lease, Leases};
-use crate::lifecycle::{CAPABILITIES, Operation};
+use crate::lifecycle::{CAPABILITIES, EngineRequest};
 use crate::property_value::{PropertyMap, PropertyValue};
 
-impl Operation {
-    /// Opens it. All that comes back is secret, apart from what the program has said itself: nothing of an ephemeral
-    /// value may be in the state in clear.
+impl EngineRequest {
+    /// Opens the resource. All results except the program's own inputs are secret, to keep them out of plaintext state.
     pub(super) async fn open(&self, config: Value, leases: &Leases) -> Result<PropertyMap, Failure> {
         let schema = self.schema()?;
         let request = OpenEphemeralResourceRequest {
@@ -24,7 +23,7 @@ impl Operation {
         let answer = self.ask(|provider, call| provider.open_ephemeral_resource(call, request)).await?;
         self.settle(&answer.diagnostics)?;
         self.require(&rules::deferral(false, answer.deferred))?;
-        // It is open: whatever is wrong with the result, it has to be closed.
+        // The resource must be closed even if the result is invalid.
         leases.hold(Lease {
             package: Arc::clone(&self.package),
             type_name: Arc::clone(&self.type_name),
@@ -37,7 +36,7 @@ impl Operation {
         let result = self.decode(&answer.result, &schema.implied_type())?;
         self.require(&rules::ephemeral_result(&schema.block, &config, &result))?;
         if !result.is_wholly_known() {
-            return Err(self.failed(&["the provider returned a value that is not known".to_owned()]));
+            return Err(self.failed(&["the provider returned an unknown value".to_owned()]));
         }
         let mut properties = self.result_of(&result, &config);
         for field in self.fields().fields() {

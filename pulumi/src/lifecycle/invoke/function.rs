@@ -1,4 +1,4 @@
-//! Calling a provider's function.
+//! Calls a provider function.
 
 use std::sync::Arc;
 
@@ -10,16 +10,17 @@ use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Returns};
 use super::Answer;
 use crate::assets;
 use crate::errors::Failure;
-use crate::lifecycle::Operation;
+use crate::lifecycle::EngineRequest;
 use crate::lifecycle::check::failure;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::{inputs, outputs};
 
-impl Operation {
+impl EngineRequest {
     pub(super) async fn call_function(&self, arguments: &PropertyMap) -> Result<Answer, Failure> {
         let signature = self.package.schema.functions.get(&self.type_name);
-        let signature = signature.ok_or_else(|| Failure::Bridge(format!("no signature of {}", self.type_name)))?;
+        let signature =
+            signature.ok_or_else(|| Failure::Bridge(format!("missing signature for function {}", self.type_name)))?;
         let mut loaded = arguments.clone();
         assets::load(&mut loaded).await?;
         let values = match self.arguments(&loaded, signature) {
@@ -43,17 +44,17 @@ impl Operation {
         }
         let result = self.decode(&answer.result, &signature.returns.without_optional())?;
         if !result.is_wholly_known() {
-            return Err(self.failed(&["the provider returned a value that is not known".to_owned()]));
+            return Err(self.failed(&["the provider returned an unknown value".to_owned()]));
         }
         let mut result = self.returned(result)?;
         if secret {
-            // What a function makes of a secret may tell it.
+            // A result can reveal a secret argument.
             result = result.into_iter().map(|(name, property)| (name, property.into_secret())).collect();
         }
         self.answer(result)
     }
 
-    /// The arguments in the order of the parameters, those of the last array apart; or what is wrong with them.
+    /// Returns the arguments in parameter order with the variadic array expanded, or the validation failures.
     fn arguments(&self, given: &PropertyMap, signature: &FunctionSignature) -> Result<Vec<Value>, Vec<CheckFailure>> {
         let mut errors = inputs::unexpected_properties(given, self.fields());
         let mut failures = Vec::new();
@@ -62,7 +63,7 @@ impl Operation {
             let Some(field) = self.parameter(position) else { continue };
             match inputs::field_value(field, given.get(&*field.pulumi), inputs::Origin::Program) {
                 Ok(value) if value.is_null() && !parameter.allow_null => {
-                    failures.push(failure(&path(field, None), "the argument is required, but it is not given"));
+                    failures.push(failure(&path(field, None), "missing required argument"));
                 }
                 Ok(value) => values.push(value),
                 Err(error) => errors.push(error.inside_key(&field.pulumi)),
@@ -80,7 +81,7 @@ impl Operation {
         if failures.is_empty() { Ok(values) } else { Err(failures) }
     }
 
-    /// Which argument an error is about, in the words of the program.
+    /// Identifies the argument that an error refers to, by its Pulumi name.
     fn parameter_of(&self, error: &FunctionError, signature: &FunctionSignature) -> Option<PropertyPath> {
         let position = usize::try_from(error.argument?).ok()?;
         match position.checked_sub(signature.parameters.len()) {
@@ -89,7 +90,7 @@ impl Operation {
         }
     }
 
-    /// The field of a parameter; behind the last one, that of the rest.
+    /// Returns the field of a parameter. Indexes past the end select the variadic parameter.
     fn parameter(&self, position: usize) -> Option<&Field> {
         let name = self.component()?.parameters.get(position)?;
         self.fields().by_terraform(name)
@@ -99,7 +100,9 @@ impl Operation {
         match self.component().map(|component| &component.returns) {
             Some(Returns::Object(names)) => Ok(outputs::root(&result, names)),
             Some(Returns::Value(field)) => Ok(PropertyMap::from([outputs::only(field, &result)])),
-            Some(Returns::Fields) | None => Err(Failure::Bridge(format!("{} returns nothing", self.type_name))),
+            Some(Returns::Fields) | None => {
+                Err(Failure::Bridge(format!("function {} has no return type", self.type_name)))
+            }
         }
     }
 }

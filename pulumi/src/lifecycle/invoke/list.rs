@@ -1,5 +1,4 @@
-//! Gathering what a list resource finds. The engine has no way to take results one by one, so they come all at once and
-//! there is always a limit.
+//! Collects the results of a list resource. The engine cannot stream results, so a limit always applies.
 
 use std::sync::Arc;
 
@@ -10,13 +9,13 @@ use denobridge_sdk_gen::{Field, ObjectNames, Returns, Shape, native};
 use futures::StreamExt as _;
 
 use crate::errors::Failure;
-use crate::lifecycle::Operation;
+use crate::lifecycle::EngineRequest;
 use crate::lifecycle::check::Checked;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::outputs;
 
-impl Operation {
+impl EngineRequest {
     pub(super) async fn list(&self, checked: Checked, limit: i64) -> Result<PropertyMap, Failure> {
         let include_resource = checked.own.attribute("include_resource").and_then(Value::as_bool).unwrap_or(false);
         let request = ListResourceRequest {
@@ -29,7 +28,7 @@ impl Operation {
         let events = self.ask(|provider, call| {
             let answer = provider.list_resource(call, request);
             async move {
-                // A provider that fails says so in an event beside those with finds: those do not count.
+                // Events that only carry diagnostics do not count towards the limit.
                 let mut events: Vec<ListResourceEvent> = Vec::new();
                 let mut finds = 0;
                 let mut found = answer.await?.events;
@@ -51,7 +50,7 @@ impl Operation {
         Ok(PropertyMap::from([("results".to_owned(), PropertyValue::Array(results))]))
     }
 
-    /// One find, by the table of the results.
+    /// Converts one list result.
     fn find(&self, event: &ListResourceEvent, include_resource: bool) -> Result<PropertyMap, Failure> {
         let mut find = PropertyMap::from([("displayName".to_owned(), event.display_name.as_str().into())]);
         for field in self.result_fields() {
@@ -62,7 +61,8 @@ impl Operation {
             };
             let value = self.decode(value, &field.ty)?;
             if !value.is_wholly_known() {
-                let reason = format!("the provider returned a {} with a value that is not known", field.terraform);
+                let reason =
+                    format!("the provider returned an unknown value in the {} of a list result", field.terraform);
                 return Err(self.failed(&[reason]));
             }
             let found = Value::object([(Arc::clone(&field.terraform), value)]);
@@ -87,18 +87,18 @@ impl Operation {
     }
 }
 
-/// How many finds are wanted.
+/// Returns the maximum number of results.
 pub(super) fn limit(own: &Value) -> Result<i64, CheckFailure> {
     match own.attribute("limit").and_then(Value::as_number) {
         None => Ok(native::DEFAULT_LIMIT),
         Some(limit) => limit.to_i64().filter(|limit| *limit > 0).ok_or_else(|| CheckFailure {
             property: native::LIMIT.to_owned(),
-            reason: format!("it must be a whole number of at least 1, and is {limit}"),
+            reason: format!("expected a positive integer, found {limit}"),
         }),
     }
 }
 
-/// Whether something was found; otherwise the event says something about the search.
+/// Whether the event contains a result, rather than only diagnostics.
 fn is_find(event: &ListResourceEvent) -> bool {
     !event.diagnostics.has_errors()
         && (!event.identity.is_null() || event.resource_object.is_some() || !event.display_name.is_empty())

@@ -1,5 +1,4 @@
-//! Invoke: what is a function in Pulumi. Data sources are read, ephemeral resources opened, lists gathered and functions
-//! called, each as Terraform core would do it.
+//! Invoke: exposes data sources, ephemeral resources, list resources and provider functions as Pulumi functions.
 
 mod data_source;
 mod ephemeral;
@@ -9,24 +8,24 @@ mod list;
 use denobridge_core::cty::Value;
 use denobridge_sdk_gen::{ComponentKind, Field, ObjectNames, Returns};
 
-use super::Operation;
+use super::EngineRequest;
 use crate::errors::Failure;
 use crate::lease::Leases;
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::translate::outputs;
 
-/// The answer to a call.
+/// The response to Invoke.
 #[derive(Debug)]
 pub(crate) enum Answer {
     /// The result.
     Result(PropertyMap),
-    /// What is wrong with the arguments.
+    /// The arguments are invalid.
     Refused(Vec<CheckFailure>),
 }
 
-impl Operation {
-    /// Calls a function. What it opens is held by `leases`.
+impl EngineRequest {
+    /// Calls a function. Any ephemeral resource that it opens is added to `leases`.
     pub(crate) async fn invoke(&self, arguments: &PropertyMap, leases: &Leases) -> Result<Answer, Failure> {
         self.learn(&[arguments]);
         if self.kind() == Some(ComponentKind::Function) {
@@ -50,16 +49,15 @@ impl Operation {
                 Ok(limit) => self.list(checked, limit).await?,
                 Err(failure) => return Ok(Answer::Refused(vec![failure])),
             },
-            _ => return Err(Failure::Bridge(format!("`{}` is no function", self.subject.token))),
+            _ => return Err(Failure::Bridge(format!("`{}` is not a function", self.subject.token))),
         };
         self.answer(result)
     }
 
-    /// The answer where arguments are not known yet. The engine calls no function then, but drops arguments that it does
-    /// not know, and other callers may do otherwise.
+    /// Handles unknown arguments. The engine skips such calls or drops the arguments, but other clients may send them.
     fn not_yet(&self) -> Result<Answer, Failure> {
         if !self.is_preview() {
-            return Err(self.failed(&["it was called with values that are not known yet".to_owned()]));
+            return Err(self.failed(&["unknown arguments are only allowed during a preview".to_owned()]));
         }
         let unknown = |field: &Field| (field.pulumi.to_string(), PropertyValue::Unknown);
         let of_all = |names: &ObjectNames| names.fields().filter(|field| !field.write_only).map(unknown).collect();
@@ -70,19 +68,19 @@ impl Operation {
         }))
     }
 
-    /// A result in the form in which programs get it.
+    /// Converts a result for Pulumi programs.
     fn answer(&self, result: PropertyMap) -> Result<Answer, Failure> {
         let result = outputs::for_programs(result);
         match result.iter().find(|(_, property)| property.nesting() > wire::MAX_NESTING) {
             None => Ok(Answer::Result(result)),
             Some((name, _)) => Err(self.failed(&[format!(
-                "the output `{name}` is nested more than {} levels deep, which Pulumi cannot carry",
+                "output `{name}` exceeds the maximum nesting depth of {} levels",
                 wire::MAX_NESTING
             )])),
         }
     }
 
-    /// The properties of a result that has the fields of its configuration, with what was secret in that.
+    /// Converts a result to properties, copying secret marks from the configuration.
     fn result_of(&self, value: &Value, config: &Value) -> PropertyMap {
         let marked = self.marked(value, config, &Value::null(config.ty()));
         outputs::root(&marked, self.fields())

@@ -9,14 +9,14 @@ use denobridge_sdk_gen::PropertyPath;
 
 use crate::deployment::forecast::{Forecast, Prediction};
 use crate::errors::Failure;
-use crate::lifecycle::Operation;
+use crate::lifecycle::EngineRequest;
 use crate::lifecycle::diff::{Edit, no_changes};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::DiffResponse;
 use crate::state::Status;
 use crate::translate::{inputs, outputs};
 
-impl Operation {
+impl EngineRequest {
     /// Discards the previous forecast. The engine has finished its probes when it sends the next Check.
     pub(in crate::lifecycle) fn end_probes(&self) {
         self.deployment.journal.clear(&self.deployment_key());
@@ -49,7 +49,7 @@ impl Operation {
         }
         if let Err(error) = journal.store(&key, &forecast) {
             self.warn_once(&format!(
-                "cannot share the plan of this replacement, so no dependent is deleted before it: {error}\n\
+                "failed to save the replacement plan, so dependent resources will not be deleted first: {error}\n\
                  hint: set TMPDIR to a writable directory"
             ));
         }

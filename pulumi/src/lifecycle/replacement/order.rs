@@ -2,14 +2,14 @@
 
 use denobridge_core::cty::{Path, Value};
 
-use crate::lifecycle::Operation;
+use crate::lifecycle::EngineRequest;
 use crate::lifecycle::plan::Plan;
 use crate::property_value::{PropertyMap, PropertyValue};
 
 /// Attributes that make a provider generate a unique name.
 const NAME_PREFIXES: [&str; 2] = ["name_prefix", "generate_name"];
 
-impl Operation {
+impl EngineRequest {
     /// Whether to delete the old object before creating the new one.
     ///
     /// Providers are written for Terraform, which deletes first. Creating first is only the default when the new object

@@ -9,11 +9,11 @@ use denobridge_core::planning::{Action, same_value};
 use crate::assets;
 use crate::deployment::LiveObject;
 use crate::errors::Failure;
-use crate::lifecycle::Operation;
+use crate::lifecycle::EngineRequest;
 use crate::lifecycle::plan::Plan;
 use crate::lifecycle::prior::Prior;
 
-impl Operation {
+impl EngineRequest {
     pub(in crate::lifecycle) async fn delete_superseded(&self, old: Prior, live: &LiveObject) -> Result<(), Failure> {
         let stored = self.prior(&live.outputs).await?;
         let Some(before) = self.look(&stored).await? else {

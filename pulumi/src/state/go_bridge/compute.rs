@@ -1,4 +1,4 @@
-//! Finding the delta between outputs and raw state. Where there is no short one, the raw state itself is it.
+//! Computes the delta between outputs and raw state, falling back to embedding the raw state.
 
 use denobridge_core::cty::{Type, Value, ValueKind, json};
 use denobridge_sdk_gen::{ObjectNames, Shape};
@@ -9,7 +9,7 @@ use super::{RESERVED, TIMEOUTS, Whole, is_unset};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::state::names::nearest_terraform_name;
 
-/// The delta as the Go bridge has it.
+/// Computes the same delta as the Go bridge.
 pub(super) fn whole(state: &Whole<'_>) -> Delta {
     let mut delta = object(state.value, state.outputs, state.names);
     for field in state.names.fields().filter(|field| &*field.terraform == TIMEOUTS) {
@@ -20,7 +20,7 @@ pub(super) fn whole(state: &Whole<'_>) -> Delta {
     Delta::Object(delta)
 }
 
-/// The state as a whole.
+/// A delta that embeds the entire state.
 pub(super) fn replaced(state: &Whole<'_>) -> Delta {
     Delta::Replace(Json::Object(state.raw.clone()))
 }
@@ -46,7 +46,7 @@ fn object(value: &Value, entries: &PropertyMap, names: &ObjectNames) -> ObjectDe
 
 fn part(property: &PropertyValue, value: &Value, ty: &Type, shape: &Shape) -> Delta {
     let property = property.plain();
-    // Only raw state says which type a dynamic value has.
+    // Only raw state records the type of a dynamic value.
     if *ty == Type::Dynamic {
         return replace(value, ty);
     }
@@ -85,7 +85,7 @@ fn elements(property: &PropertyValue, items: &[Value], value: &Value, ty: &Type,
             let parts = properties.iter().zip(items).enumerate();
             Delta::Array(parts.map(|(index, (property, item))| (index, part_at(index, property, item))).collect())
         }
-        // An array that is kept as its only element, or as nothing.
+        // A flattened array is stored as its single element, or as null.
         (PropertyValue::Null, []) => Delta::Plural(Box::new(Delta::Natural)),
         (property, [only]) if !matches!(property, PropertyValue::Array(_)) => {
             Delta::Plural(Box::new(part_at(0, property, only)))
@@ -94,7 +94,7 @@ fn elements(property: &PropertyValue, items: &[Value], value: &Value, ty: &Type,
     }
 }
 
-/// Shape and type of the elements of a collection; of a tuple, of one of them.
+/// The shape and type of a collection's elements, or of one tuple element.
 fn element<'t>(shape: &'t Shape, ty: &'t Type, index: usize) -> (&'t Shape, &'t Type) {
     match (shape, ty) {
         (Shape::Tuple(shapes), Type::Tuple(types)) => {
@@ -105,6 +105,6 @@ fn element<'t>(shape: &'t Shape, ty: &'t Type, index: usize) -> (&'t Shape, &'t 
 }
 
 fn replace(value: &Value, ty: &Type) -> Delta {
-    // What has no JSON has no raw state either, and then there is no delta at all.
+    // A value that JSON cannot represent has no raw state, so this delta is never stored.
     Delta::Replace(json::to_json(value, ty).unwrap_or(Json::Null))
 }

@@ -1,35 +1,33 @@
-//! The recipe that makes raw state of properties: a tree that goes along with the properties, as JSON has it in the
-//! outputs.
+//! The raw state delta: a JSON tree that mirrors the outputs and describes how to rebuild Terraform state from them.
 //!
-//! | JSON | the raw state of the property is |
+//! | JSON | Raw state of the property |
 //! |---|---|
-//! | absent | what it looks like; not possible for an object, which may be a map or an object in Terraform |
-//! | `{"obj": {"ps": {PROPERTY: DELTA}, "renamed": {PROPERTY: NAME}, "ignored": [PROPERTY]}}` | an object: each property by its nearest Terraform name, unless renamed or ignored. A delta for a property that is not there adds it |
-//! | `{"map": {"el": {KEY: DELTA}}}` | a map: an object whose keys stay as they are |
+//! | absent | the value itself; invalid for an object, which could be a Terraform map or object |
+//! | `{"obj": {"ps": {PROPERTY: DELTA}, "renamed": {PROPERTY: NAME}, "ignored": [PROPERTY]}}` | an object with inferred Terraform names, unless renamed or ignored; a delta for a missing property adds it |
+//! | `{"map": {"el": {KEY: DELTA}}}` | a map with unchanged keys |
 //! | `{"arr": {"el": {"INDEX": DELTA}}}` | an array |
-//! | `{"plu": {"i": DELTA}}` | an array of this one value; empty, if the property is null |
-//! | `{"num": {}}` | the number that the text says |
-//! | `{"replace": {"raw": JSON}}` | this, whatever the property is |
+//! | `{"plu": {"i": DELTA}}` | a one-element array, or an empty one if the property is null |
+//! | `{"num": {}}` | the string parsed as a number |
+//! | `{"replace": {"raw": JSON}}` | this JSON, regardless of the property |
 //!
-//! Whatever holds the key `replace` is a secret as a whole: it may repeat a secret of the outputs.
+//! Any object with a `replace` key is secret, because it can duplicate a secret output.
 
 use std::collections::BTreeMap;
 
-use denobridge_sdk_gen::PropertyPath;
 use serde_json::Value as Json;
 use thiserror::Error;
 
+use crate::property_value::wire::at;
 use crate::property_value::{PropertyMap, PropertyValue, Trail};
 use crate::state::raw;
 use crate::translate::inputs;
 
-/// Beside `raw`: the same JSON as text, where it has numbers that no double holds and `raw` therefore rounds. It is ours;
-/// the Go bridge does not look at it.
+/// An exact copy of `raw` as a JSON string, written when doubles would lose precision. The Go bridge ignores it.
 pub(super) const TEXT: &str = "text";
 
-/// How to make raw state of one property.
+/// Describes how to rebuild the raw state of one property.
 pub(super) enum Delta {
-    /// It is what the property looks like.
+    /// The property needs no conversion.
     Natural,
     Object(ObjectDelta),
     Map(BTreeMap<String, Delta>),
@@ -40,61 +38,57 @@ pub(super) enum Delta {
     Replace(Json),
 }
 
-/// How to make an object of properties.
+/// Describes how to rebuild a Terraform object.
 #[derive(Default)]
 pub(super) struct ObjectDelta {
-    /// Properties that are no attributes.
+    /// Properties that have no corresponding attribute.
     pub(super) ignored: Vec<String>,
-    /// Terraform's name by property, where it is not the nearest one.
+    /// Terraform names that cannot be inferred, by property.
     pub(super) renamed: BTreeMap<String, String>,
     pub(super) parts: BTreeMap<String, Delta>,
 }
 
-/// Why a delta makes no raw state.
+/// An error rebuilding raw state from a delta.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error(
-    "the output `{key}` in the stored state does not fit the other outputs{}: {problem}. If the state was edited by hand, \
-     take `{key}` out of the outputs of this resource too (`pulumi stack export`, edit, `pulumi stack import`): then \
-     the other outputs alone say what the state is",
+    "output `{key}` in the stored state does not match the other outputs{}: {problem}\n\
+     hint: if you edited the state manually, also remove `{key}` from this resource's outputs (`pulumi stack \
+     export`, edit, `pulumi stack import`) to rebuild the state from the remaining outputs",
     at(&.trail.path()),
     key = super::DELTA
 )]
 pub struct DeltaError {
     trail: Trail,
-    /// What is wrong; never quotes a value.
+    /// The cause. It never includes a value.
     pub problem: DeltaProblem,
 }
 
-/// What is wrong with a delta.
+/// The cause of a [`DeltaError`].
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum DeltaProblem {
-    /// It is not of the form that the Go bridge and we write.
-    #[error("its {0} cannot be read")]
+    /// The delta is malformed.
+    #[error("invalid {0}")]
     Form(&'static str),
-    /// The property is of another kind than the delta is for.
-    #[error("{expected} is required, but this is {found}")]
+    /// The property's type does not match the delta.
+    #[error("expected {expected}, found {found}")]
     Kind {
-        /// What the delta is for.
+        /// The expected type.
         expected: &'static str,
-        /// What there is.
+        /// The actual type.
         found: &'static str,
     },
-    /// A delta for an element that there is not.
-    #[error("there is no element {0}")]
+    /// The delta refers to a missing element.
+    #[error("index {0} is out of range")]
     Index(usize),
-    /// A property that the delta does not say enough about.
-    #[error("it does not say what this is: an object may be a map or an object in Terraform")]
+    /// An object has no delta.
+    #[error("the delta does not specify whether the value is a Terraform map or object")]
     Object,
     /// A property that cannot be in raw state.
-    #[error("{0} cannot be a part of Terraform's state")]
+    #[error("{0} cannot be stored in Terraform state")]
     Unsupported(&'static str),
-    /// A text that should be a number.
-    #[error("a number is required, but the text is not one")]
+    /// A string is not a valid number.
+    #[error("expected a number, found a non-numeric string")]
     NotANumber,
-}
-
-fn at(path: &PropertyPath) -> String {
-    if path.is_root() { String::new() } else { format!(" at `{path}`") }
 }
 
 impl DeltaError {
@@ -138,7 +132,7 @@ impl Delta {
     /// Reads a delta from an output.
     pub(super) fn read(property: &PropertyValue) -> Result<Self, DeltaError> {
         let PropertyValue::Object(entries) = property.plain() else { return form("content") };
-        // At most one of them is there.
+        // At most one kind is present.
         for (kind, content) in entries {
             let parts = |name| parts(content, name, |key, part| Ok((key.to_owned(), Self::read(part)?)));
             return Ok(match kind.as_str() {
@@ -149,7 +143,7 @@ impl Delta {
                 }),
                 "map" => Self::Map(parts("el")?),
                 "arr" => Self::Array(self::parts(content, "el", |key, part| {
-                    let index = key.parse().map_err(|_| DeltaError::new(DeltaProblem::Form("index of an element")))?;
+                    let index = key.parse().map_err(|_| DeltaError::new(DeltaProblem::Form("element index")))?;
                     Ok((index, Self::read(part)?))
                 })?),
                 "plu" => Self::Plural(Box::new(match member(content, "i")? {
@@ -182,7 +176,7 @@ impl ObjectDelta {
     }
 }
 
-/// What there is to say about parts, if there is anything.
+/// Encodes the child deltas, if there are any.
 fn members<'d>(name: &str, parts: impl Iterator<Item = (String, &'d Delta)>) -> PropertyMap {
     let parts: PropertyMap =
         parts.filter(|(_, part)| !part.is_natural()).map(|(key, part)| (key, part.bare())).collect();
@@ -203,7 +197,7 @@ fn replacement(raw: &Json) -> PropertyMap {
     content
 }
 
-/// JSON as a property; `exact` becomes false where that loses digits.
+/// Converts JSON to a property, and clears `exact` if precision is lost.
 fn rounded(raw: &Json, exact: &mut bool) -> PropertyValue {
     match raw {
         Json::Null => PropertyValue::Null,
@@ -212,7 +206,7 @@ fn rounded(raw: &Json, exact: &mut bool) -> PropertyValue {
         Json::Number(number) => {
             let double = number.as_str().parse::<f64>().ok().filter(|double| double.is_finite());
             *exact &= double.is_some_and(|double| raw::number(double) == *raw);
-            // A number beyond the doubles is a text: providers take that for a number.
+            // A number outside the range of doubles becomes a string, which providers accept as a number.
             double.map_or_else(|| PropertyValue::from(number.as_str()), PropertyValue::Number)
         }
         Json::Array(items) => PropertyValue::Array(items.iter().map(|item| rounded(item, exact)).collect()),
@@ -232,7 +226,7 @@ fn replaced(content: &PropertyValue) -> Result<Json, DeltaError> {
     }
 }
 
-/// Makes secrets of all objects with the key `replace`.
+/// Marks every object with a `replace` key as secret.
 fn secreted(value: PropertyValue) -> PropertyValue {
     match value {
         PropertyValue::Object(entries) if entries.contains_key("replace") => {
@@ -296,7 +290,7 @@ fn texts(content: &PropertyValue, name: &'static str) -> Result<Vec<String>, Del
     items.collect()
 }
 
-/// Whether the double is the number, digit for digit as people write it.
+/// Whether the double's decimal representation equals the number.
 pub(super) fn is_exactly(double: f64, number: &denobridge_core::cty::Number) -> bool {
     inputs::exact(double).as_ref() == Some(number)
 }

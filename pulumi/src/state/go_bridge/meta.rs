@@ -1,8 +1,8 @@
-//! The record of schema version, private data and identity.
+//! The `__meta` record: schema version, private data and identity.
 //!
-//! `{"schema_version":"3","private_state":"BASE64"}`, each only where there is something to say, and no record at all where
-//! there is nothing. The Go bridge knows nothing of identities: `identity` and `identity_schema_version` are ours, and it
-//! loses them when it writes. What else is in a record is none of our business and is not kept.
+//! The format is `{"schema_version":"3","private_state":"BASE64"}`. Empty fields and empty records are omitted.
+//! denobridge adds `identity` and `identity_schema_version`, which the Go bridge drops when it writes. Unknown fields
+//! are discarded.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -10,7 +10,7 @@ use serde_json::{Map, Value as Json};
 
 use crate::state::{Kept, KeptIdentity, StateError};
 
-/// The text of a record; none where there is nothing to say.
+/// Serializes the record. Returns `None` if it is empty.
 pub(super) fn write(kept: &Kept) -> Option<String> {
     let mut meta = Map::new();
     if !kept.private.is_empty() {
@@ -28,7 +28,7 @@ pub(super) fn write(kept: &Kept) -> Option<String> {
     (!meta.is_empty()).then(|| Json::Object(meta).to_string())
 }
 
-/// What a record says.
+/// Parses the record.
 pub(super) fn read(meta: Option<Map<String, Json>>) -> Result<Kept, StateError> {
     let meta = meta.unwrap_or_default();
     let private = match meta.get("private_state") {
@@ -36,18 +36,18 @@ pub(super) fn read(meta: Option<Map<String, Json>>) -> Result<Kept, StateError> 
         Some(private) => private.as_str().and_then(|text| STANDARD.decode(text).ok()),
     };
     let identity_version = version(&meta, "identity_schema_version")
-        .ok_or(StateError::Meta("`identity_schema_version` is not a whole number"))?;
+        .ok_or(StateError::Meta("`identity_schema_version` is not an integer"))?;
     let identity = meta.get("identity").filter(|raw| !raw.is_null());
     Ok(Kept {
         schema_version: version(&meta, "schema_version")
-            .ok_or(StateError::Meta("`schema_version` is not a whole number"))?,
+            .ok_or(StateError::Meta("`schema_version` is not an integer"))?,
         private: private.ok_or(StateError::Meta("`private_state` is not base64"))?.into(),
         private_is_secret: false,
         identity: identity.map(|raw| KeptIdentity { schema_version: identity_version, raw: raw.clone() }),
     })
 }
 
-/// A version, which is zero where nothing is said.
+/// Reads a version, which defaults to zero.
 fn version(meta: &Map<String, Json>, member: &str) -> Option<i64> {
     match meta.get(member) {
         None | Some(Json::Null) => Some(0),

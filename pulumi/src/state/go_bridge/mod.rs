@@ -1,20 +1,18 @@
-//! The form in which Pulumi's Go dynamic bridge keeps resources, so that a stack that it has made goes on under us, and
-//! one of ours under it.
+//! The state format of Pulumi's Go dynamic bridge, which lets stacks switch between the two plugins.
 //!
-//! Beside the outputs there are up to two records:
+//! The outputs include up to two records:
 //!
-//! - [`META`](super::META): JSON text with the schema version (absent: zero) and the provider's private data ([`meta`]);
-//! - [`DELTA`]: how to make the raw Terraform state of the outputs ([`delta`]). It says what names and values cannot say
-//!   by themselves, so that a state reads back without the schema that it was written with.
+//! - [`META`]: a JSON string with the schema version (default zero) and private data; see `meta`.
+//! - [`DELTA`]: describes how to rebuild raw Terraform state without the original schema; see `delta`.
 //!
-//! Two things are done better than the Go bridge does them, in ways that it does not notice:
+//! denobridge adds two compatible improvements:
 //!
-//! - a state that the delta does not rebuild exactly is kept as a whole, where the Go bridge fails after the provider has
-//!   already made the resource;
-//! - raw state with numbers that no double holds is kept as text beside the rounded form ([`delta::TEXT`]).
+//! - If the delta cannot rebuild a state exactly, the entire state is stored. The Go bridge fails in this case, after
+//!   the resource has been created.
+//! - Numbers beyond double precision are also stored exactly (`delta::TEXT`).
 //!
-//! The private data is in clear, as the Go bridge has it: it looks for a plain text. What a provider must not tell there
-//! it would tell in Terraform's state file too.
+//! Private data is stored in plaintext, because the Go bridge expects a plain string. Terraform's state file does the
+//! same.
 
 mod compute;
 mod delta;
@@ -34,16 +32,16 @@ use super::{Kept, META, StateError, Stored, raw, record};
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::inputs;
 
-/// The output that says how to make raw state of the outputs.
+/// The output that holds the raw state delta.
 pub const DELTA: &str = "__pulumi_raw_state_delta";
 
-/// Outputs that are no part of a state.
+/// Outputs that are not resource attributes.
 const RESERVED: [&str; 3] = [META, DELTA, "__defaults"];
 
-/// The name of a block that providers add for time limits. It is in raw state only where it is among the outputs.
+/// The timeouts block, which is only in raw state if it is in the outputs.
 const TIMEOUTS: &str = "timeouts";
 
-/// What is kept beside the outputs of a state.
+/// Builds the metadata records for a state.
 pub(super) fn records(value: &Value, outputs: &PropertyMap, names: &ObjectNames, kept: &Kept) -> PropertyMap {
     let mut records = PropertyMap::new();
     if let Some(text) = meta::write(kept) {
@@ -55,10 +53,10 @@ pub(super) fn records(value: &Value, outputs: &PropertyMap, names: &ObjectNames,
     records
 }
 
-/// The first that makes exactly this state of the outputs: the delta, or the state as a whole. Without any the state is what
-/// the schema makes of the outputs.
+/// Returns the first candidate that rebuilds the state exactly: the computed delta, then the entire state. Without
+/// either, readers convert the outputs using the schema.
 fn delta_of(value: &Value, outputs: &PropertyMap, names: &ObjectNames) -> Option<PropertyValue> {
-    // No raw state: something is not known yet.
+    // A state with unknown values has no raw state.
     let mut raw = raw::of_value(value, names).ok()?;
     if names.by_terraform(TIMEOUTS).is_some_and(|field| is_unset(field, &raw, outputs)) {
         raw.remove(TIMEOUTS);
@@ -68,12 +66,12 @@ fn delta_of(value: &Value, outputs: &PropertyMap, names: &ObjectNames) -> Option
     ways.iter().map(|way| way(&whole).write()).find(|delta| fits(delta) && rebuilds(delta, outputs, &raw))
 }
 
-/// Whether a delta can be sent such that it can also be read again.
+/// Whether the delta is within the decoder's limits.
 fn fits(delta: &PropertyValue) -> bool {
     delta.nesting() <= wire::MAX_RECORD_NESTING
 }
 
-/// A state from both sides.
+/// A state in both its Pulumi and Terraform representations.
 struct Whole<'s> {
     value: &'s Value,
     raw: &'s Map<String, Json>,
@@ -90,8 +88,8 @@ fn rebuilds(delta: &PropertyValue, outputs: &PropertyMap, raw: &Map<String, Json
     rebuilt.is_ok_and(|rebuilt| rebuilt == *raw)
 }
 
-/// Reads a state back. Without a delta it is what the current schema makes of the outputs: states of older versions of
-/// the Go bridge have none, and a user who edits a state may take it out.
+/// Reads a stored state. Falls back to the current schema if there is no delta, as in state from older Go bridge
+/// versions or state that was edited manually.
 pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<Stored, StateError> {
     let kept = meta::read(record(properties, META)?)?;
     let (value, problems) = inputs::root(properties, names, inputs::Origin::State);

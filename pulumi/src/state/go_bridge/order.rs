@@ -1,8 +1,7 @@
-//! The order of sets in outputs.
+//! Preserves the order of sets in outputs.
 //!
-//! A set has no order in Terraform, but the array that it is in Pulumi has. The Go bridge has elements as the provider
-//! says them, we in Terraform's order. Where a refresh finds the elements that are stored already it keeps their order,
-//! or it would show a change where there is none.
+//! Terraform sets become ordered arrays in Pulumi. The Go bridge uses the provider's order, and denobridge uses
+//! Terraform's. A refresh that finds the same elements keeps the stored order to avoid a spurious diff.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -23,7 +22,7 @@ pub(in crate::state) fn keep(outputs: &mut PropertyMap, stored: &PropertyMap, na
     }
 }
 
-/// Whether anything was put in another order, here and below.
+/// Returns whether any nested set was reordered.
 fn object(entries: &mut PropertyMap, stored: &PropertyMap, delta: Option<&mut Delta>, names: &ObjectNames) -> bool {
     let mut parts = match delta {
         Some(Delta::Object(object)) => Some(&mut object.parts),
@@ -65,7 +64,7 @@ fn part(property: &mut PropertyValue, stored: &PropertyValue, delta: Option<&mut
         (PropertyValue::Object(entries), PropertyValue::Object(stored), Shape::Object(names)) => {
             object(entries, stored, delta, names)
         }
-        // An array of one object at most is that object.
+        // A flattened list or set is represented by its single element.
         (property @ PropertyValue::Object(_), stored, Shape::List(element) | Shape::Set(element)) => match delta {
             Some(Delta::Plural(inner)) => part(property, stored, Some(inner), element),
             _ => false,
@@ -83,7 +82,7 @@ fn set(items: &mut Vec<PropertyValue>, stored: &[PropertyValue], delta: Option<&
     true
 }
 
-/// Where each stored element is among the items; none if they are not the same, or in that order already.
+/// The index in the items of each stored element. Returns `None` if the elements differ or are already in order.
 fn order(items: &[PropertyValue], stored: &[PropertyValue]) -> Option<Vec<usize>> {
     let text = |item: &PropertyValue| raw::natural(item).to_string();
     let mut places: BTreeMap<String, VecDeque<usize>> = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! Making raw state of outputs.
+//! Rebuilds raw state from outputs.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::property_value::{PropertyMap, PropertyValue};
 use crate::state::names::nearest_terraform_name;
 use crate::state::raw;
 
-/// The raw state that a delta makes of outputs.
+/// Applies a delta to the outputs.
 pub(super) fn root(delta: &Delta, outputs: &PropertyMap) -> Result<Map<String, Json>, DeltaError> {
     match delta {
         Delta::Object(delta) => object(delta, outputs),
@@ -41,7 +41,7 @@ fn part(delta: Option<&Delta>, property: &PropertyValue) -> Result<Json, DeltaEr
 fn object(delta: &ObjectDelta, entries: &PropertyMap) -> Result<Map<String, Json>, DeltaError> {
     let is_part = |key: &str| !RESERVED.contains(&key) && !delta.ignored.iter().any(|ignored| ignored == key);
     let given = entries.iter().filter(|(key, _)| is_part(key));
-    // What has a delta but no property is what Terraform has and outputs do not.
+    // A delta without a property describes an attribute that the outputs omit.
     let added = delta.parts.keys().filter(|key| !entries.contains_key(*key)).map(|key| (key, &PropertyValue::Null));
     let parts = given.chain(added).map(|(key, property)| {
         let name = delta.renamed.get(key).cloned().unwrap_or_else(|| nearest_terraform_name(key));
@@ -68,13 +68,13 @@ fn array(parts: &BTreeMap<usize, Delta>, items: &[PropertyValue]) -> Result<Json
     Ok(Json::Array(items.collect::<Result<_, _>>()?))
 }
 
-/// The number that a text says, in the one form that numbers have.
+/// Parses a string as a canonical number.
 fn number(text: &str) -> Result<Json, DeltaError> {
     let number = text.parse::<Number>().ok().and_then(|number| number.to_string().parse().ok());
     number.map(Json::Number).ok_or_else(|| DeltaError::new(DeltaProblem::NotANumber))
 }
 
-/// What a property looks like.
+/// Converts a property that has no delta.
 fn natural(property: &PropertyValue) -> Result<Json, DeltaError> {
     match property.plain() {
         PropertyValue::Null => Ok(Json::Null),

@@ -1,4 +1,4 @@
-//! What property values cannot carry: types inside dynamic values, and numbers that no double holds.
+//! Stores the details that property values lose: types inside dynamic values, and numbers beyond double precision.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,17 +10,17 @@ use serde_json::{Map, Value as Json};
 use crate::state::StateError;
 use crate::translate::{align, inputs, outputs};
 
-/// Facts about a state by where they belong.
+/// The types and exact numbers of a state, by path.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Facts {
-    /// By name of the root attribute or block: the type of its value, where the value does not tell.
+    /// Types that cannot be inferred from values, by top-level attribute or block.
     types: BTreeMap<Arc<str>, Type>,
-    /// By pointer into the value (as RFC 6901, by Terraform's names): the number in full.
+    /// Exact numbers, by RFC 6901 pointer using Terraform names.
     numbers: BTreeMap<String, Number>,
 }
 
 impl Facts {
-    /// The facts about a state: those that may be seen, and those about its secret parts.
+    /// Returns the facts for the non-secret and the secret parts of a state.
     #[must_use]
     pub fn of(value: &Value, names: &ObjectNames) -> (Self, Self) {
         let mut clear = Self::default();
@@ -46,7 +46,7 @@ impl Facts {
         self.types.is_empty() && self.numbers.is_empty()
     }
 
-    /// Puts the facts into a record.
+    /// Writes the facts to a record.
     pub fn write(&self, record: &mut Map<String, Json>) {
         if !self.types.is_empty() {
             let types = self.types.iter().filter_map(|(name, ty)| {
@@ -61,26 +61,26 @@ impl Facts {
         }
     }
 
-    /// Takes the facts out of a record.
+    /// Reads the facts from a record.
     ///
     /// # Errors
-    /// The record is not one of ours.
+    /// The record is malformed.
     pub fn read(record: &Map<String, Json>) -> Result<Self, StateError> {
         let mut facts = Self::default();
         for (name, ty) in members(record, "types")? {
             let ty = type_json::decode(ty.to_string().as_bytes())
-                .map_err(|_| StateError::Meta("one of its `types` is not a type"))?;
+                .map_err(|_| StateError::Meta("`types` contains an invalid type"))?;
             facts.types.insert(name.as_str().into(), ty);
         }
         for (pointer, number) in members(record, "numbers")? {
             let number = number.as_str().and_then(|text| text.parse().ok());
-            let number = number.ok_or(StateError::Meta("one of its `numbers` is not a number"))?;
+            let number = number.ok_or(StateError::Meta("`numbers` contains an invalid number"))?;
             facts.numbers.insert(pointer.clone(), number);
         }
         Ok(facts)
     }
 
-    /// The value with the facts put back. A fact that no longer fits (someone has edited the outputs) is passed over.
+    /// Restores types and exact numbers. Skips facts that no longer match because the outputs were edited.
     #[must_use]
     pub fn restore(&self, value: &Value) -> Value {
         let value = if self.numbers.is_empty() { value.clone() } else { self.with_numbers(value, &mut String::new()) };
@@ -132,7 +132,7 @@ fn members<'r>(record: &'r Map<String, Json>, name: &str) -> Result<Vec<(&'r Str
     }
 }
 
-/// The type that the field's property reads as by itself.
+/// The type inferred from the property alone.
 fn reads_as(field: &Field, object: &Value) -> Option<Type> {
     let property = outputs::field_property(field, object);
     inputs::field_value(field, property.as_ref(), inputs::Origin::State).ok().map(|value| value.ty())
@@ -159,7 +159,7 @@ fn collect_numbers(value: &Value, pointer: &mut String, numbers: &mut BTreeMap<S
     }
 }
 
-/// Whether a number or text is what outputs say for `exact`.
+/// Whether a number or string is the output representation of `exact`.
 fn is_form_of(value: &Value, exact: &Number) -> bool {
     match value.kind() {
         ValueKind::Number(number) => inputs::exact(exact.to_f64()).as_ref() == Some(number),

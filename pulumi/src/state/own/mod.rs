@@ -1,15 +1,13 @@
-//! The form in which scripted and framework resources are kept.
+//! The state format for scripts and framework providers.
 //!
-//! Outputs are the properties of the state, and beside them one or two records of ours:
+//! The outputs include one or two records:
 //!
-//! - [`META`]: JSON text in clear with the version of this form, the schema version, the provider's private data, the
-//!   identity of the object, and the [`Facts`] that property values cannot carry;
-//! - [`SENSITIVE_META`]: the facts about secret parts, as one secret; only where there are any. The private data is here
-//!   too if the resource has any secret, write-only values included: what a provider notes down about a resource, such as
-//!   a digest of its password, is as secret as the resource.
+//! - [`META`]: a plaintext JSON string with the format version, schema version, private data, identity and `Facts`.
+//! - [`SENSITIVE_META`]: an optional secret with the facts about secret values. It also holds the private data if the
+//!   resource has any secret or write-only value, because private data can contain, for example, a password digest.
 //!
-//! So a state without secrets holds not one encrypted value, and no fact about a secret (the keys of a secret map, the
-//! digits of a secret number) lies beside it in clear.
+//! A state without secrets therefore has no encrypted values, and details of a secret, such as map keys or digits, are
+//! never stored in plaintext.
 
 mod facts;
 #[cfg(test)]
@@ -28,13 +26,13 @@ use super::{Kept, KeptIdentity, META, StateError, Stored, raw, record};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::inputs;
 
-/// The output that holds our record of secret parts.
+/// The output that holds metadata about secret values.
 pub const SENSITIVE_META: &str = "__sensitive_meta";
 
-/// The version of the form that we write.
+/// The current format version.
 const FORM: u64 = 1;
 
-/// What is kept beside the outputs of a state.
+/// Builds the metadata records for a state.
 pub(super) fn records(value: &Value, outputs: &PropertyMap, names: &ObjectNames, kept: &Kept) -> PropertyMap {
     let (clear, sensitive) = Facts::of(value, names);
     let mut meta = Map::from_iter([("form".to_owned(), Json::from(FORM))]);
@@ -59,12 +57,12 @@ pub(super) fn records(value: &Value, outputs: &PropertyMap, names: &ObjectNames,
     records
 }
 
-/// Reads a state back. Without a record everything is as it is when there is nothing to say.
+/// Reads a stored state. Missing records use default values.
 pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<Stored, StateError> {
     let (mut value, problems) = inputs::root(properties, names, inputs::Origin::State);
     let mut kept = Kept::default();
     if let Some(meta) = record(properties, META)? {
-        let form = meta.get("form").and_then(Json::as_u64).ok_or(StateError::Meta("it has no `form`"))?;
+        let form = meta.get("form").and_then(Json::as_u64).ok_or(StateError::Meta("missing field `form`"))?;
         if form > FORM {
             return Err(StateError::NewerForm { found: form, known: FORM });
         }

@@ -1,4 +1,4 @@
-//! What is written, word for word, and what is refused. That states read back the same is tested with the translation.
+//! Tests of the exact format and of invalid records. Round trips are tested in `translate`.
 
 use std::collections::BTreeMap;
 
@@ -81,11 +81,11 @@ fn edited_states_are_refused_or_read_as_far_as_they_make_sense() {
     let error = |meta: &str| read(&with(meta), &names()).expect_err("refused").to_string();
     assert_eq!(
         error("nonsense"),
-        "the output `__meta` in the stored state cannot be read: it is not a JSON object; was the state edited by hand?"
+        "invalid `__meta` output in the stored state: expected a JSON object\nhint: check the state for manual edits"
     );
     assert!(error(r#"{"form":2}"#).contains("written by a newer version of the plugin"));
     assert!(error(r#"{"form":1,"private":"%"}"#).contains("not base64"));
-    // A type that no longer fits the edited value is passed over.
+    // A type that no longer matches the edited value is ignored.
     let mut edited = with(r#"{"form":1,"types":{"props":["list","string"]},"numbers":{"/props":"12"}}"#);
     edited.insert("props".to_owned(), PropertyValue::Bool(true));
     let stored = read(&edited, &names()).expect("reads");

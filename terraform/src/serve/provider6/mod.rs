@@ -1,5 +1,5 @@
-//! The provider behind the gRPC services: finds the component that a request is about, asks the provider, and makes sure
-//! that whatever happens becomes an answer. `provider5` answers for the older protocol through this.
+//! Connects the gRPC services to the provider: looks up the component, calls the provider and converts every outcome to
+//! a response. `provider5` delegates to this module.
 
 mod rpc;
 mod streams;
@@ -22,8 +22,10 @@ use crate::proto::{tfplugin5 as pb5, tfplugin6 as pb6};
 use crate::wire5;
 use crate::wire6::{self, Component, ComponentKind, Components};
 
-/// How long calls that the end of the plugin cancelled get to clean up.
+/// How long cancelled calls have to clean up at shutdown.
 const CLEAN_UP_LIMIT: Duration = Duration::from_millis(300);
+// Hosts kill the plugin two seconds after `Shutdown`.
+const _: () = assert!(super::ending::DRAIN_LIMIT.as_millis() + CLEAN_UP_LIMIT.as_millis() < 2_000);
 
 /// Whether the provider may be configured again: a host that starts a plugin configures it once, while in debug mode one
 /// process serves many runs.
@@ -39,18 +41,18 @@ pub(super) struct ProviderService {
     log: Arc<dyn LogSink>,
     rerun: Rerun,
     configured: AtomicBool,
-    /// The schema, once the provider gave one without errors.
+    /// The first schema returned without errors.
     schema: OnceCell<Arc<GetProviderSchemaResponse>>,
-    /// The schema as each protocol sends it, made once: with hundreds of resource types that is most of the work.
+    /// The cached schema for each protocol. Conversion dominates the cost when there are hundreds of resource types.
     wire_schema6: OnceLock<pb6::get_provider_schema::Response>,
     wire_schema5: OnceLock<pb5::get_provider_schema::Response>,
     components: Components,
-    /// Parent of the cancellation of every running call. Replaced when the host stops the provider, which goes on serving.
+    /// The parent token of all running calls. Stop replaces it, because the provider continues to serve.
     running: Mutex<CancellationToken>,
     tasks: TaskTracker,
 }
 
-/// Why a call has no answer.
+/// The reason that a call produced no response.
 enum Failure {
     Call(CallError),
     Panic(String),
@@ -62,7 +64,7 @@ impl Failure {
     }
 }
 
-/// A provider need not check configuration at all.
+/// Treats an unimplemented validation RPC as success.
 fn without_objections<R: Default>(checked: Result<R, Failure>) -> Result<R, Failure> {
     match checked {
         Err(failure) if failure.is_unimplemented() => Ok(R::default()),
@@ -71,22 +73,22 @@ fn without_objections<R: Default>(checked: Result<R, Failure>) -> Result<R, Fail
 }
 
 impl From<Failure> for Diagnostics {
-    /// Hosts show a broken call as a fault of the plugin's wiring, without what the provider said; diagnostics say it.
+    /// Hosts report gRPC errors as generic plugin failures, whereas diagnostics display the provider's message.
     fn from(failure: Failure) -> Self {
         let (summary, detail) = match failure {
             Failure::Call(error) => {
                 let summary = match &error {
                     CallError::Unimplemented { .. } => "Not supported by this provider",
                     CallError::Cancelled => "Operation cancelled",
-                    CallError::DeadlineExceeded { .. } => "Time limit exceeded",
+                    CallError::DeadlineExceeded { .. } => "Operation timed out",
                     CallError::Unavailable { .. } => "Provider not available",
-                    CallError::Internal { .. } => "Internal error of the provider",
+                    CallError::Internal { .. } => "Internal provider error",
                 };
                 (summary, error.to_string())
             }
             Failure::Panic(message) => (
                 "The provider panicked",
-                format!("This is a bug in the provider; please report it to its developers. It said: {message}"),
+                format!("This is a bug in the provider; please report it to its developers. Panic message: {message}"),
             ),
         };
         Diagnostic::error(summary, detail).into()
@@ -109,14 +111,14 @@ impl ProviderService {
         }
     }
 
-    /// Cancels what still runs and gives it a moment to clean up.
+    /// Cancels running calls and waits briefly for their cleanup.
     pub(super) async fn end(&self) {
         self.cancel_running();
         self.tasks.close();
         let _ = tokio::time::timeout(CLEAN_UP_LIMIT, self.tasks.wait()).await;
     }
 
-    /// Asks the provider and waits for its response.
+    /// Calls the provider and waits for its response.
     async fn ask<R, F>(&self, ask: impl FnOnce(Arc<dyn Provider>, Call) -> F) -> Result<R, Failure>
     where
         R: Send + 'static,
@@ -127,10 +129,10 @@ impl ProviderService {
         Ok(response)
     }
 
-    /// Asks the provider for a response that goes on after it arrived: the call is cancelled when the guard is dropped.
+    /// Calls the provider for a streaming response. Dropping the guard cancels the call.
     ///
-    /// The call runs in a task of its own. A panic ends that task only, and a host that gives up leaves the provider time
-    /// to notice the cancellation instead of dropping its work half-way.
+    /// The call runs in its own task. This isolates panics, and lets the provider handle cancellation when the host
+    /// disconnects instead of being dropped midway.
     async fn ask_for_stream<R, F>(
         &self,
         ask: impl FnOnce(Arc<dyn Provider>, Call) -> F,
@@ -147,7 +149,7 @@ impl ProviderService {
         match self.tasks.spawn(panic::answering(ask(Arc::clone(&self.provider), call))).await {
             Ok(response) => response.map(|response| (response, guard)).map_err(Failure::Call),
             Err(error) if error.is_panic() => Err(Failure::Panic(panic::message(&*error.into_panic()).to_owned())),
-            // Only the end of the runtime takes a task away.
+            // Only runtime shutdown aborts a task.
             Err(_) => Err(Failure::Call(CallError::Cancelled)),
         }
     }
@@ -158,7 +160,7 @@ impl ProviderService {
         std::mem::take(&mut *running).cancel();
     }
 
-    /// The schema, asked for once. A schema with errors is handed out, but asked for again.
+    /// Returns the schema, which is cached unless it has errors.
     async fn schema(&self) -> Result<Arc<GetProviderSchemaResponse>, Failure> {
         if let Some(known) = self.schema.get() {
             return Ok(Arc::clone(known));
@@ -168,16 +170,16 @@ impl ProviderService {
             self.ask(|provider, call| async move { provider.get_provider_schema(&call, request).await }).await?;
         let asked = Arc::new(asked);
         if !asked.diagnostics.has_errors() {
-            // Two requests may have asked at once; either answer will do.
+            // Concurrent requests can both load the schema. Either result is valid.
             let _ = self.schema.set(Arc::clone(&asked));
         }
         Ok(asked)
     }
 
-    /// The schema as protocol 6 sends it.
+    /// The protocol 6 schema response.
     async fn protocol_6_schema(&self) -> pb6::get_provider_schema::Response {
         match self.schema().await {
-            // What is handed out once only is not worth keeping.
+            // Do not cache a response with errors.
             Ok(asked) if asked.diagnostics.has_errors() => wire6::provider_schema(&asked),
             Ok(asked) => self.wire_schema6.get_or_init(|| wire6::provider_schema(&asked)).clone(),
             Err(failure) => pb6::get_provider_schema::Response {
@@ -187,7 +189,7 @@ impl ProviderService {
         }
     }
 
-    /// The schema as protocol 5 sends it; it says so where it does not fit.
+    /// The protocol 5 schema response, with errors for unsupported features.
     pub(super) async fn protocol_5_schema(&self) -> pb5::get_provider_schema::Response {
         if let Some(known) = self.wire_schema5.get() {
             return known.clone();
@@ -195,14 +197,14 @@ impl ProviderService {
         let schema = self.protocol_6_schema().await;
         let complete = schema.diagnostics.iter().all(|said| said.severity() != pb6::diagnostic::Severity::Error);
         let narrowed = wire5::provider_schema(schema);
-        // What does not fit will not fit the next time either; what the provider could not say it may say then.
+        // Unsupported features are permanent, but provider errors can be transient.
         if complete { self.wire_schema5.get_or_init(|| narrowed).clone() } else { narrowed }
     }
 
-    /// The component that a request is about.
+    /// Looks up the component that a request targets.
     async fn component(&self, kind: ComponentKind, type_name: &str) -> Result<Arc<Component>, Diagnostics> {
         if type_name.is_empty() {
-            let detail = format!("The request names no {}.", kind.noun().to_lowercase());
+            let detail = format!("The request does not specify the {}.", kind.noun().to_lowercase());
             return Err(Diagnostic::error("Invalid request", detail).into());
         }
         let answered = self.schema().await?;
@@ -211,7 +213,7 @@ impl ProviderService {
                 format!("{} not found", kind.noun()),
                 format!("This provider has no {} {type_name:?}.", kind.noun().to_lowercase()),
             ));
-            // If the schema is incomplete, the reason for it is the reason for this.
+            // Schema errors may explain why the component is missing.
             messages.extend(answered.diagnostics.errors().cloned());
             messages
         })
@@ -221,7 +223,8 @@ impl ProviderService {
     fn begin_configuration(&self) -> Result<(), Diagnostics> {
         let again = self.configured.swap(true, Ordering::Relaxed);
         if again && self.rerun == Rerun::Refused {
-            let detail = "A plugin process is configured once. This is a bug in the program that started it.";
+            let detail =
+                "A plugin process can only be configured once. This is a bug in the program that started the plugin.";
             return Err(Diagnostic::error("Provider already configured", detail).into());
         }
         Ok(())
@@ -239,7 +242,7 @@ mod tests {
     use super::super::log::HostLog;
     use super::*;
 
-    /// Offers many resource types, after a first answer that is an error.
+    /// Fails the first schema request, then returns many resource types.
     #[derive(Default)]
     struct Many {
         asked: AtomicUsize,
@@ -264,8 +267,8 @@ mod tests {
         }
     }
 
-    /// F6: the schema of 500 resource types is asked for and converted once. Bytes of a message are shared by its copies,
-    /// while a second conversion would have made new ones.
+    /// F6: a schema with 500 resource types is loaded and converted once. Clones of a message share their buffers,
+    /// whereas a second conversion would allocate new ones.
     #[tokio::test]
     async fn f6_the_schema_is_converted_once_for_each_protocol() {
         let provider = Arc::new(Many::default());

@@ -1,4 +1,4 @@
-//! The procedures of `tfplugin6.Provider`, each in three steps: find the component, ask the provider, convert the answer.
+//! The RPCs of `tfplugin6.Provider`. Each looks up the component, calls the provider and converts the response.
 
 use denobridge_core::provider::{GetMetadataRequest, StopProviderRequest, WriteStateBytesRequest};
 use denobridge_core::{Diagnostic, Diagnostics};
@@ -11,7 +11,7 @@ use super::{ProviderService, without_objections};
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::{self, ComponentKind};
 
-/// Asks the provider: `ask!(self.read_resource(request))`.
+/// Calls the provider: `ask!(self.read_resource(request))`.
 macro_rules! ask {
     ($self:ident.$method:ident($request:expr)) => {{
         let request = $request;
@@ -19,11 +19,11 @@ macro_rules! ask {
     }};
 }
 
-/// The answer of a procedure whose steps may end early with diagnostics: `answer!(module, { steps })`.
+/// Builds a response from steps that can return early with diagnostics: `answer!(module, { steps })`.
 macro_rules! answer {
     ($message:ident, $steps:block) => {{
         let answered: Result<pb::$message::Response, Diagnostics> = async { Ok($steps) }.await;
-        // Some responses have nothing but diagnostics.
+        // Some responses only contain diagnostics.
         #[allow(clippy::needless_update)]
         Ok(Response::new(answered.unwrap_or_else(|messages| pb::$message::Response {
             diagnostics: wire6::diagnostics(messages),
@@ -32,7 +32,7 @@ macro_rules! answer {
     }};
 }
 
-/// The answer of a procedure that says nothing but diagnostics about one component.
+/// Handles an RPC that only returns diagnostics for one component.
 macro_rules! diagnose {
     ($self:ident, $message:ident, $kind:ident($name:ident), $request:ident) => {
         answer!($message, {
@@ -44,7 +44,7 @@ macro_rules! diagnose {
     };
 }
 
-/// The answer of a procedure that checks configuration. Without it the provider has no objections.
+/// Handles a validation RPC, which succeeds if the provider does not implement it.
 macro_rules! validate {
     ($self:ident, $message:ident, $kind:ident($name:ident), $request:ident) => {
         answer!($message, {
@@ -56,7 +56,7 @@ macro_rules! validate {
     };
 }
 
-/// The answer of a procedure that converts by a function of the same name and the component.
+/// Handles an RPC whose response is converted by the `wire6` function of the same name.
 macro_rules! convert {
     ($self:ident, $message:ident, $kind:ident($name:ident), $request:ident) => {
         answer!($message, {
@@ -133,7 +133,7 @@ impl pb::provider_server::Provider for ProviderService {
         self.cancel_running();
         let error = match ask!(self.stop_provider(StopProviderRequest::default())).await {
             Ok(response) => response.error,
-            // Cancelling the calls is then all that stopping means.
+            // Cancelling the running calls is enough.
             Err(failure) if failure.is_unimplemented() => String::new(),
             Err(failure) => {
                 Diagnostics::from(failure).iter().map(|message| message.detail.clone()).collect::<Vec<_>>().join("\n")
@@ -302,7 +302,7 @@ impl pb::provider_server::Provider for ProviderService {
             |messages| pb::list_resource::Event { diagnostic: wire6::diagnostics(messages), ..Default::default() };
         let begun: Result<_, Diagnostics> = async {
             self.component(ComponentKind::ListResource, &request.type_name).await?;
-            // What is listed are managed resources of the same name.
+            // A list resource returns managed resources of the same name.
             let resource = self.component(ComponentKind::Resource, &request.type_name).await?;
             let request = request.into();
             let asked = self
@@ -410,7 +410,7 @@ impl pb::provider_server::Provider for ProviderService {
         request: Request<Streaming<pb::write_state_bytes::RequestChunk>>,
     ) -> Result<Response<pb::write_state_bytes::Response>, Status> {
         let mut chunks = request.into_inner();
-        let first = chunks.message().await?.ok_or_else(|| Status::invalid_argument("the stream has no chunk"))?;
+        let first = chunks.message().await?.ok_or_else(|| Status::invalid_argument("the state stream is empty"))?;
         answer!(write_state_bytes, {
             let meta = first.meta.clone().unwrap_or_default();
             self.component(ComponentKind::StateStore, &meta.type_name).await?;

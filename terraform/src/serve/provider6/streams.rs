@@ -1,4 +1,4 @@
-//! Streams of a provider on their way out.
+//! Adapts provider streams for gRPC responses.
 
 use std::panic::AssertUnwindSafe;
 
@@ -28,13 +28,14 @@ pub(super) fn guarded<T: Send + 'static>(
         .boxed()
 }
 
-/// Ends an action's events after its completion, and completes one that its provider left open.
+/// Ends an action's stream at its completion event, adding one if the provider sends none.
 pub(super) fn up_to_completion(
     events: BoxStream<'static, Result<InvokeActionEvent, Diagnostics>>,
 ) -> BoxStream<'static, pb::invoke_action::Event> {
     let unfinished = Diagnostic::error(
         "Action ended without a result",
-        "The provider's stream of events ended before it said whether the action succeeded. This is a bug in the provider.",
+        "The provider closed the event stream without reporting whether the action succeeded. This is a bug in the \
+         provider.",
     );
     let events = events.map(|event| event.map_or_else(InvokeActionEvent::Completed, std::convert::identity));
     streams::up_to_completion(events, unfinished).map(wire6::invoke_action_event).boxed()

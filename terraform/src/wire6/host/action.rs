@@ -24,7 +24,7 @@ impl From<pb::validate_action_config::Response> for ValidateActionConfigResponse
     }
 }
 
-/// Asks whether an action could run.
+/// Encodes a request to plan an action.
 pub(crate) fn plan_action(request: PlanActionRequest, types: &Types) -> Result<pb::plan_action::Request, CallError> {
     Ok(pb::plan_action::Request {
         config: types.value(&request.config, "configuration")?,

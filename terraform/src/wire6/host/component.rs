@@ -92,7 +92,7 @@ impl From<pb::open_ephemeral_resource::Response> for OpenEphemeralResourceRespon
     }
 }
 
-/// Keeps an ephemeral resource open.
+/// Renews an ephemeral resource.
 pub(crate) fn renew_ephemeral_resource(
     request: RenewEphemeralResourceRequest,
 ) -> pb::renew_ephemeral_resource::Request {
@@ -124,7 +124,7 @@ impl From<pb::close_ephemeral_resource::Response> for CloseEphemeralResourceResp
     }
 }
 
-/// A moment that no clock here can show means never.
+/// A timestamp outside the system's range means never.
 fn time(timestamp: prost_types::Timestamp) -> Option<SystemTime> {
     SystemTime::try_from(timestamp).ok()
 }

@@ -1,11 +1,11 @@
-//! What a provider says, and where.
+//! Decodes a provider's diagnostics and attribute paths.
 
 use denobridge_core::cty::{Path, PathStep};
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
 
 use crate::proto::tfplugin6 as pb;
 
-/// Messages in their order. One whose severity is unknown counts as an error: nothing bad may pass for a success.
+/// Decodes diagnostics in order. An unknown severity is treated as an error so that no failure is missed.
 pub(crate) fn from_wire(diagnostics: Vec<pb::Diagnostic>) -> Diagnostics {
     let mut messages = Diagnostics::new();
     for diagnostic in diagnostics {
@@ -19,7 +19,7 @@ pub(crate) fn from_wire(diagnostics: Vec<pb::Diagnostic>) -> Diagnostics {
     messages
 }
 
-/// A path ends before a step that we do not know, and is then about what is around it.
+/// Truncates the path at the first unknown step.
 pub(super) fn path(path: pb::AttributePath) -> Path {
     use pb::attribute_path::step::Selector;
     let steps = path.steps.into_iter().map_while(|step| {

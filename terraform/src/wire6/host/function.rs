@@ -8,7 +8,7 @@ use super::encode;
 use crate::proto::tfplugin6 as pb;
 use crate::wire6::value::from_wire;
 
-/// Calls a function. Arguments beyond the parameters are the variadic one's.
+/// Encodes a function call. Extra arguments belong to the variadic parameter.
 pub(crate) fn call_function(
     request: CallFunctionRequest,
     signature: &FunctionSignature,
@@ -19,7 +19,7 @@ pub(crate) fn call_function(
             let most = signature.parameters.len();
             return Err(CallError::Internal {
                 message: format!(
-                    "the function {} takes {most} arguments, not {}",
+                    "function {} expects {most} arguments, but received {}",
                     request.name,
                     request.arguments.len()
                 ),

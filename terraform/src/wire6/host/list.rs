@@ -42,7 +42,7 @@ pub(crate) fn list_resource(
     })
 }
 
-/// One object found.
+/// Decodes one list result.
 pub(crate) fn list_resource_event(event: pb::list_resource::Event) -> ListResourceEvent {
     ListResourceEvent {
         identity: identity_from_wire(event.identity).unwrap_or_default(),

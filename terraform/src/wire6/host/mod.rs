@@ -1,7 +1,6 @@
-//! The same conversions seen from the other side, for when we are the host: the seam's requests to protocol 6 messages, and
-//! a provider's answers back.
+//! Client-side conversions: `Provider` requests to protocol 6 messages, and responses back.
 //!
-//! Requests need the types that a provider's schema gives their values; answers stay encoded until somebody reads them.
+//! Requests are encoded using the provider's schema. Response values are decoded lazily.
 
 mod action;
 mod component;
@@ -42,11 +41,11 @@ use denobridge_core::{CallError, DynamicValue};
 use super::Component;
 use crate::proto::tfplugin6 as pb;
 
-/// The types of what a request about one component holds.
+/// The types of the values in a component's requests.
 pub(crate) struct Types {
-    /// The component's own.
+    /// The component's types.
     pub component: Arc<Component>,
-    /// That of the `provider_meta` block, where the provider has one.
+    /// The type of the `provider_meta` block, if any.
     pub meta: Option<Type>,
 }
 
@@ -69,10 +68,10 @@ impl Types {
     }
 }
 
-/// Encodes `value` of type `ty`. What does not fit never reaches the provider.
+/// Encodes `value` as `ty`. Invalid values never reach the provider.
 fn encode(value: &DynamicValue, ty: &Type, what: &str) -> Result<Option<pb::DynamicValue>, CallError> {
     let msgpack = value.to_msgpack(ty).map_err(|error| CallError::Internal {
-        message: format!("the {what} does not fit the provider's schema: {error}"),
+        message: format!("the {what} does not match the provider schema: {error}"),
     })?;
     Ok(Some(pb::DynamicValue { msgpack, json: Bytes::new() }))
 }
@@ -98,7 +97,7 @@ fn server_capabilities(capabilities: Option<pb::ServerCapabilities>) -> ServerCa
 
 fn deferred(deferred: Option<pb::Deferred>) -> Option<Deferred> {
     use pb::deferred::Reason;
-    // A reason from a later protocol is one that we cannot name.
+    // Reasons from newer protocol versions map to unknown.
     Some(match deferred?.reason() {
         Reason::Unknown => Deferred::Unknown,
         Reason::ResourceConfigUnknown => Deferred::ResourceConfigUnknown,

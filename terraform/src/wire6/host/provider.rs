@@ -45,7 +45,7 @@ impl From<pb::validate_provider_config::Response> for ValidateProviderConfigResp
     }
 }
 
-/// Hands the provider its configuration, which is of type `ty`.
+/// Encodes a configure request. The configuration has type `ty`.
 pub(crate) fn configure_provider(
     request: ConfigureProviderRequest,
     ty: &Type,

@@ -35,7 +35,7 @@ impl From<pb::validate_resource_config::Response> for ValidateResourceConfigResp
     }
 }
 
-/// Brings stored state to the current version.
+/// Encodes a state upgrade request.
 pub(crate) fn upgrade_resource_state(request: UpgradeResourceStateRequest) -> pb::upgrade_resource_state::Request {
     pb::upgrade_resource_state::Request {
         type_name: request.type_name.to_string(),
@@ -50,7 +50,7 @@ impl From<pb::upgrade_resource_state::Response> for UpgradeResourceStateResponse
     }
 }
 
-/// Brings a stored identity to the current version.
+/// Encodes an identity upgrade request.
 pub(crate) fn upgrade_resource_identity(
     request: UpgradeResourceIdentityRequest,
 ) -> pb::upgrade_resource_identity::Request {
@@ -70,7 +70,7 @@ impl From<pb::upgrade_resource_identity::Response> for UpgradeResourceIdentityRe
     }
 }
 
-/// Looks at the real object.
+/// Encodes a refresh request.
 pub(crate) fn read_resource(
     request: ReadResourceRequest,
     types: &Types,
@@ -97,7 +97,7 @@ impl From<pb::read_resource::Response> for ReadResourceResponse {
     }
 }
 
-/// Asks what apply would do.
+/// Encodes a plan request.
 pub(crate) fn plan_resource_change(
     request: PlanResourceChangeRequest,
     types: &Types,
@@ -129,7 +129,7 @@ impl From<pb::plan_resource_change::Response> for PlanResourceChangeResponse {
     }
 }
 
-/// Creates, updates or deletes.
+/// Encodes an apply request.
 pub(crate) fn apply_resource_change(
     request: ApplyResourceChangeRequest,
     types: &Types,
@@ -157,7 +157,7 @@ impl From<pb::apply_resource_change::Response> for ApplyResourceChangeResponse {
     }
 }
 
-/// Finds an existing object.
+/// Encodes an import request.
 pub(crate) fn import_resource_state(
     request: ImportResourceStateRequest,
     types: &Types,
@@ -186,7 +186,7 @@ impl From<pb::import_resource_state::Response> for ImportResourceStateResponse {
     }
 }
 
-/// Asks for the configuration of an existing object.
+/// Encodes a request to generate configuration.
 pub(crate) fn generate_resource_config(
     request: GenerateResourceConfigRequest,
     types: &Types,
@@ -201,7 +201,7 @@ impl From<pb::generate_resource_config::Response> for GenerateResourceConfigResp
     }
 }
 
-/// Takes over the state of another resource type.
+/// Encodes a request to move state from another resource type.
 pub(crate) fn move_resource_state(request: MoveResourceStateRequest) -> pb::move_resource_state::Request {
     pb::move_resource_state::Request {
         source_provider_address: request.source_provider_address,

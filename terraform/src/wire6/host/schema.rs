@@ -1,8 +1,7 @@
-//! A provider's schema.
+//! Decodes a provider's schema.
 //!
-//! A component whose schema makes no sense is left out with a warning that names it and the attribute, so that one mistake
-//! of a provider does not cost the user all of it. The provider's own configuration is nothing to do without: there it is
-//! an error.
+//! An invalid component is skipped with a warning that names the attribute, so the rest of the provider remains usable.
+//! An invalid provider configuration schema is an error.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +17,7 @@ use denobridge_core::{Diagnostic, Diagnostics, limits};
 use super::{diagnostics, server_capabilities};
 use crate::proto::tfplugin6 as pb;
 
-/// The whole schema of a provider. `identities` is its answer to a request of its own, where it knows that one.
+/// Decodes the schema. `identities` comes from a separate RPC, if the provider supports it.
 pub(crate) fn provider_schema(
     response: pb::get_provider_schema::Response,
     identities: BTreeMap<String, pb::ResourceIdentitySchema>,
@@ -35,7 +34,7 @@ pub(crate) fn provider_schema(
         provider,
         provider_meta: reader.component("provider_meta block", "", response.provider_meta, schema),
         resources: reader.components("resource", response.resource_schemas, schema),
-        identities: reader.components("identity of the resource", identities, identity),
+        identities: reader.components("identity schema of resource", identities, identity),
         data_sources: reader.components("data source", response.data_source_schemas, schema),
         ephemeral_resources: reader.components("ephemeral resource", response.ephemeral_resource_schemas, schema),
         list_resources: reader.components("list resource", response.list_resource_schemas, schema),
@@ -52,7 +51,7 @@ pub(crate) fn provider_schema(
 
 const SUMMARY: &str = "Provider has an invalid schema";
 
-/// What is wrong, with the path to it.
+/// An error message that includes the attribute path.
 type Fault = String;
 
 struct Reader<'m> {
@@ -87,7 +86,7 @@ impl Reader<'_> {
         };
         let whose = if name.is_empty() { kind.to_owned() } else { format!("{kind} {name}") };
         let detail = format!(
-            "The {whose} is left out: {fault}. This is a bug in the provider; please report it to its developers."
+            "The {whose} was skipped: {fault}. This is a bug in the provider; please report it to its developers."
         );
         self.messages.push(Diagnostic::warning(SUMMARY, detail));
         None
@@ -98,10 +97,10 @@ fn schema(schema: pb::Schema) -> Result<Schema, Fault> {
     Ok(Schema { version: schema.version, block: block(schema.block.unwrap_or_default(), 0)? })
 }
 
-/// `depth` blocks and attributes are around this one. prost stops before our own limit does.
+/// `depth` counts the enclosing blocks and attributes. prost's recursion limit is reached first.
 fn block(block: pb::schema::Block, depth: usize) -> Result<Block, Fault> {
     if depth > limits::MAX_DEPTH {
-        return Err(format!("it is nested more than {} levels deep", limits::MAX_DEPTH));
+        return Err(format!("the schema is nested more than {} levels deep", limits::MAX_DEPTH));
     }
     let attributes = block.attributes.into_iter().map(|found| attribute(found, depth + 1));
     let blocks = block.block_types.into_iter().map(|found| nested_block(found, depth + 1));
@@ -123,12 +122,12 @@ fn nested_block(nested: pb::schema::NestedBlock, depth: usize) -> Result<NestedB
         NestingMode::List => Nesting::List,
         NestingMode::Set => Nesting::Set,
         NestingMode::Map => Nesting::Map,
-        NestingMode::Invalid => return Err(format!("the block {name} has no nesting mode that we know")),
+        NestingMode::Invalid => return Err(format!("block {name} has an invalid nesting mode")),
     };
     Ok(NestedBlock {
         nesting,
         block: block(nested.block.unwrap_or_default(), depth).map_err(within(&name))?,
-        // A negative bound is none.
+        // A negative bound means no bound.
         min_items: u64::try_from(nested.min_items).unwrap_or(0),
         max_items: u64::try_from(nested.max_items).unwrap_or(0),
         name: name.into(),
@@ -158,14 +157,14 @@ fn attribute(attribute: pb::schema::Attribute, depth: usize) -> Result<Attribute
 fn object(nested: pb::schema::Object, name: &str, depth: usize) -> Result<NestedObject, Fault> {
     use pb::schema::object::NestingMode;
     if depth > limits::MAX_DEPTH {
-        return Err(format!("it is nested more than {} levels deep", limits::MAX_DEPTH));
+        return Err(format!("the schema is nested more than {} levels deep", limits::MAX_DEPTH));
     }
     let nesting = match nested.nesting() {
         NestingMode::Single => Nesting::Single,
         NestingMode::List => Nesting::List,
         NestingMode::Set => Nesting::Set,
         NestingMode::Map => Nesting::Map,
-        NestingMode::Invalid => return Err(format!("the attribute {name} has no nesting mode that we know")),
+        NestingMode::Invalid => return Err(format!("attribute {name} has an invalid nesting mode")),
     };
     let attributes = nested.attributes.into_iter().map(|found| attribute(found, depth + 1).map_err(within(name)));
     Ok(NestedObject { nesting, attributes: attributes.collect::<Result<_, _>>()? })
@@ -189,7 +188,7 @@ fn function(function: pb::Function) -> Result<FunctionSignature, Fault> {
     Ok(FunctionSignature {
         parameters: function.parameters.into_iter().map(parameter).collect::<Result<_, _>>()?,
         variadic: function.variadic_parameter.map(parameter).transpose()?,
-        returns: type_of(&returns.r#type).map_err(within("its result"))?,
+        returns: type_of(&returns.r#type).map_err(within("return value"))?,
         summary: function.summary,
         description: description(function.description, function.description_kind),
         deprecation: deprecation(false, function.deprecation_message),
@@ -207,10 +206,10 @@ fn parameter(parameter: pb::function::Parameter) -> Result<FunctionParameter, Fa
 }
 
 fn type_of(json: &[u8]) -> Result<Type, Fault> {
-    type_json::decode(json).map_err(|error| format!("its type makes no sense ({error})"))
+    type_json::decode(json).map_err(|error| format!("invalid type ({error})"))
 }
 
-/// Puts a name before a fault that is further inside.
+/// Prefixes an error with the name of its parent.
 fn within(name: &str) -> impl Fn(Fault) -> Fault {
     move |fault| format!("{name}: {fault}")
 }
@@ -220,7 +219,7 @@ fn description(text: String, kind: i32) -> Description {
     Description { text, kind: if markdown { DescriptionKind::Markdown } else { DescriptionKind::Plain } }
 }
 
-/// A message alone also says that something is deprecated: functions have no flag.
+/// A message alone also marks a deprecation, because functions have no flag.
 fn deprecation(deprecated: bool, message: String) -> Option<String> {
     (deprecated || !message.is_empty()).then_some(message)
 }
@@ -306,7 +305,7 @@ mod tests {
         assert_eq!(read.schema.resources.keys().map(|name| &**name).collect::<Vec<_>>(), ["x_good"]);
         let said: Vec<_> = read.diagnostics.iter().collect();
         assert_eq!(said.len(), 1);
-        let start = "The resource x_bad is left out: rules: port: its type makes no sense";
+        let start = "The resource x_bad was skipped: rules: port: invalid type";
         assert!(said[0].detail.starts_with(start), "{}", said[0].detail);
         assert!(!read.diagnostics.has_errors());
     }

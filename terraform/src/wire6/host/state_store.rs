@@ -27,7 +27,7 @@ impl From<pb::validate_state_store_config::Response> for ValidateStateStoreConfi
     }
 }
 
-/// Hands a state store its configuration.
+/// Configures a state store.
 pub(crate) fn configure_state_store(
     request: ConfigureStateStoreRequest,
     types: &Types,
@@ -48,12 +48,12 @@ impl From<pb::configure_state_store::Response> for ConfigureStateStoreResponse {
     }
 }
 
-/// Asks for a state.
+/// Reads a state.
 pub(crate) fn read_state_bytes(request: ReadStateBytesRequest) -> pb::read_state_bytes::Request {
     pb::read_state_bytes::Request { type_name: request.type_name.to_string(), state_id: request.state_id }
 }
 
-/// One part of a state, or why there is none.
+/// Converts a state chunk or its error diagnostics.
 pub(crate) fn read_state_chunk(chunk: pb::read_state_bytes::ResponseChunk) -> Result<StateChunk, Diagnostics> {
     if !chunk.diagnostics.is_empty() {
         return Err(diagnostics(chunk.diagnostics));
@@ -62,7 +62,7 @@ pub(crate) fn read_state_chunk(chunk: pb::read_state_bytes::ResponseChunk) -> Re
     Ok(StateChunk { bytes: chunk.bytes, total_length: chunk.total_length, start: range.start, end: range.end })
 }
 
-/// Writes a state. The first chunk says which.
+/// Writes a state. The first chunk identifies it.
 pub(crate) fn write_state_chunks(
     request: WriteStateBytesRequest,
 ) -> impl Stream<Item = pb::write_state_bytes::RequestChunk> + Send + 'static {
@@ -111,7 +111,7 @@ impl From<pb::unlock_state::Response> for UnlockStateResponse {
     }
 }
 
-/// Asks for the names of all states.
+/// Lists the names of all states.
 pub(crate) fn get_states(request: &GetStatesRequest) -> pb::get_states::Request {
     pb::get_states::Request { type_name: request.type_name.to_string() }
 }

@@ -1,4 +1,4 @@
-//! What of a schema is in the messages, and where.
+//! Tests of schema encoding.
 
 use denobridge_core::cty::{Value, json};
 use denobridge_core::provider::ServerCapabilities;
@@ -238,7 +238,7 @@ fn f33_two_conversions_are_equal_to_the_last_byte() {
     let (again_six, again_five) = both(many());
     assert_eq!(six.encode_to_vec(), again_six.encode_to_vec());
     assert_eq!(five.encode_to_vec(), again_five.encode_to_vec());
-    // And what was decoded is encoded as it was: the order is the message's own.
+    // Re-encoding preserves the message's order.
     let bytes = six.encode_to_vec();
     assert_eq!(pb::get_provider_schema::Response::decode(&*bytes).unwrap().encode_to_vec(), bytes);
     let bytes = five.encode_to_vec();

@@ -1,4 +1,4 @@
-//! Each kind of delta, and what is refused.
+//! Tests of each kind of delta, and of invalid deltas.
 
 use denobridge_core::cty::{Marks, Number, Type};
 use denobridge_core::schema::{Attribute, NestedBlock, Nesting};
@@ -249,20 +249,20 @@ fn deltas_that_do_not_fit_say_where_and_what_to_do() {
     let delta = |x: Json, delta: Json| json!({ "x": x, DELTA: { "obj": { "ps": { "x": delta } } } });
     assert_eq!(
         refused(&delta(json!("edited"), json!({ "arr": {} }))),
-        "the output `__pulumi_raw_state_delta` in the stored state does not fit the other outputs at `x`: an array is \
-         required, but this is a string. If the state was edited by hand, take `__pulumi_raw_state_delta` out of the \
-         outputs of this resource too (`pulumi stack export`, edit, `pulumi stack import`): then the other outputs alone \
-         say what the state is"
+        "output `__pulumi_raw_state_delta` in the stored state does not match the other outputs at `x`: expected an \
+         array, found a string\nhint: if you edited the state manually, also remove `__pulumi_raw_state_delta` from \
+         this resource's outputs (`pulumi stack export`, edit, `pulumi stack import`) to rebuild the state from the \
+         remaining outputs"
     );
     for (outputs, expected) in [
-        (delta(json!({}), json!({})), "at `x`: it does not say what this is"),
-        (delta(json!([]), json!({ "arr": { "el": { "1": { "num": {} } } } })), "at `x`: there is no element 1"),
-        (delta(json!(["a"]), json!({ "arr": { "el": { "0": { "num": {} } } } })), "at `x[0]`: a number is required"),
-        (delta(json!("a"), json!({ "map": {} })), "at `x`: an object is required, but this is a string"),
-        (delta(json!("a"), json!({ "asset": { "kind": 1 } })), "at `x`: an asset cannot be a part"),
-        (delta(json!("a"), json!("b")), "at `x`: its content cannot be read"),
+        (delta(json!({}), json!({})), "at `x`: the delta does not specify whether"),
+        (delta(json!([]), json!({ "arr": { "el": { "1": { "num": {} } } } })), "at `x`: index 1 is out of range"),
+        (delta(json!(["a"]), json!({ "arr": { "el": { "0": { "num": {} } } } })), "at `x[0]`: expected a number"),
+        (delta(json!("a"), json!({ "map": {} })), "at `x`: expected an object, found a string"),
+        (delta(json!("a"), json!({ "asset": { "kind": 1 } })), "at `x`: an asset cannot be stored"),
+        (delta(json!("a"), json!("b")), "at `x`: invalid content"),
         (json!({ META: "{\"private_state\":\"%\"}" }), "`private_state` is not base64"),
-        (json!({ META: "{\"schema_version\":\"x\"}" }), "`schema_version` is not a whole number"),
+        (json!({ META: "{\"schema_version\":\"x\"}" }), "`schema_version` is not an integer"),
     ] {
         let message = refused(&outputs);
         assert!(message.contains(expected), "{message}");
@@ -276,7 +276,7 @@ fn properties_that_are_no_attributes_are_ignored() {
     assert_eq!(stored.raw, r#"{"x":"a"}"#);
 }
 
-/// Terraform's names that differ only in what property names cannot say: no recipe tells them apart.
+/// A delta cannot distinguish Terraform names that map to the same property.
 #[test]
 fn a_state_that_no_recipe_rebuilds_is_kept_as_a_whole() {
     let object = Type::object([("a_b", Type::String), ("aB", Type::String)]);

@@ -1,4 +1,4 @@
-//! Whatever the schema and whatever the state: what is written reads back the same.
+//! Round-trip property tests over generated schemas and states.
 
 use denobridge_core::cty::Type;
 use denobridge_core::schema::{Attribute, NestedBlock, Nesting};
@@ -213,14 +213,14 @@ proptest! {
         let kept = Kept { schema_version: version, private: private.into(), ..Kept::default() };
         let written = write(GoBridge, &value, &names, &kept);
         prop_assert_eq!(written.left_out, Vec::<String>::new());
-        // There is always a short way; the state as a whole is only for what nobody has thought of.
+        // The computed delta always suffices. Embedding the entire state is only a fallback.
         prop_assert!(matches!(Delta::read(&written.outputs[DELTA]), Ok(Delta::Object(_))));
         let outputs = wire::decode(Some(wire::encode(&written.outputs))).expect("decodes");
         let stored = read(GoBridge, &outputs, &names).expect("reads");
         prop_assert_eq!(&stored.kept, &kept);
         let read = state(&stored, &names);
         prop_assert!(read == value, "{:?} is not {:?}", read, value);
-        // Nobody has to know about secrets for that.
+        // The round trip does not depend on secret marks.
         let plain = outputs.iter().map(|(name, value)| (name.clone(), value.without_secrets())).collect();
         prop_assert_eq!(super::read(GoBridge, &plain, &names).expect("reads").raw, stored.raw);
     }

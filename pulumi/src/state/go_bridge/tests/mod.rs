@@ -1,4 +1,4 @@
-//! The stored form held to what the Go bridge has written, and to its law: what is written reads back the same.
+//! Tests of round trips and of compatibility with state written by the Go bridge.
 
 mod cases;
 mod generated;

@@ -246,7 +246,11 @@ async fn an_import_may_go_by_identity() {
         assert_eq!(record.acme.last("identity").prior, json!({ "zone_name": "z", "key": "k" }));
     }
     let failure = record.import(r#"{"zone": "z"}"#).await.expect_err("refuses");
-    assert!(failure.message().contains("`zone_name` is missing"), "{}", failure.message());
+    assert!(
+        failure.message().contains("as a resource identity: missing required attribute `zone_name`"),
+        "{}",
+        failure.message()
+    );
     let failure = record.import(r#"{"zone_name": "z", "keys": "z"}"#).await.expect_err("refuses");
     assert!(failure.message().contains("unknown attribute `keys`; did you mean `key`?"), "{}", failure.message());
     assert_eq!(record.import("42").await.expect("imports").id, "42");

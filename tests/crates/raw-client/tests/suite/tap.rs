@@ -267,6 +267,6 @@ async fn a_provider_that_does_not_start_is_no_handshake() {
         assert_eq!(output.status.code(), Some(1));
         assert!(output.stdout.is_empty(), "{output:?}");
         let said = String::from_utf8_lossy(&output.stderr);
-        assert!(said.contains("the provider example/tapped"), "{said}");
+        assert!(said.contains("provider example/tapped"), "{said}");
     }
 }

@@ -63,7 +63,7 @@ async fn a_panic_is_an_answer_and_the_process_lives_on() {
     let mut request = pb::validate_resource_config::Request { type_name: "tiny_bomb".to_owned(), ..Default::default() };
     let said = provider.validate_resource_config(request.clone()).await.unwrap().into_inner().diagnostics;
     assert_eq!(said[0].summary, "The provider panicked");
-    assert!(said[0].detail.ends_with("It said: the bomb went off"), "{}", said[0].detail);
+    assert!(said[0].detail.ends_with("Panic message: the bomb went off"), "{}", said[0].detail);
     request.type_name = "tiny_note".to_owned();
     let said = provider.validate_resource_config(request).await.unwrap().into_inner().diagnostics;
     assert!(said.is_empty(), "{said:?}");

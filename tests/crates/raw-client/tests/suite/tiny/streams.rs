@@ -54,7 +54,7 @@ async fn an_action_tells_its_progress_and_always_completes() {
     assert_eq!((progress.len(), said[0].summary.as_str()), (2, "Action ended without a result"));
     let (progress, said) = invoke(&plugin, "tiny_crash").await;
     assert_eq!((progress.len(), said[0].summary.as_str()), (2, "The provider panicked"));
-    assert!(said[0].detail.ends_with("It said: the bell broke"));
+    assert!(said[0].detail.ends_with("Panic message: the bell broke"));
     let (progress, said) = invoke(&plugin, "tiny_other").await;
     assert_eq!(progress, Vec::<String>::new());
     assert_eq!(texts(&said), [("ERROR", "Action type not found", "This provider has no action type \"tiny_other\".")]);

@@ -198,7 +198,7 @@ async fn a_panic_is_shown_as_what_it_is() {
         let (code, text) = module.run(&["plan", "-input=false"]).await;
         assert_eq!(code, Some(1));
         assert!(text.contains("Error: The provider panicked"), "{text}");
-        assert!(text.contains("It said:\nthe bomb went off"), "{text}");
+        assert!(text.contains("Panic\nmessage: the bomb went off"), "{text}");
         if text.contains(crash) {
             return;
         }

@@ -1,4 +1,4 @@
-//! The way in for the host that started this process, whatever is served behind it.
+//! The socket, TLS setup and handshake shared by the protocol server and the gRPC proxy.
 
 use std::convert::Infallible;
 use std::io::Write as _;
@@ -16,8 +16,8 @@ use super::log::HostLog;
 use super::socket::Listener;
 use super::{ServeError, direct_start_help, ending, handshake, panic, server, started_by_host, tls, variable};
 
-/// A place to listen that the host was not told of yet.
-pub(crate) struct Door {
+/// A listening socket that has not been announced to the host yet.
+pub(crate) struct PluginEndpoint {
     environment: HostEnvironment,
     listener: Listener,
     tls: Option<tls::ServerTls>,
@@ -25,12 +25,11 @@ pub(crate) struct Door {
     connections: OpenConnections,
 }
 
-impl Door {
-    /// Listens as the host wants it. Interrupts are ignored from here on, and panics are printed as hosts expect.
+impl PluginEndpoint {
+    /// Binds a socket using the host's settings. Also ignores interrupts and installs the panic hook.
     ///
     /// # Errors
-    /// No host started this process (the error then says what the program is), the environment is broken, or nothing could
-    /// be listened on.
+    /// The process was not started by a host, the environment is invalid, or binding fails.
     pub(crate) async fn open() -> Result<Self, ServeError> {
         if !started_by_host() {
             let program = std::env::args_os().next().map(std::path::PathBuf::from).unwrap_or_default();
@@ -46,25 +45,25 @@ impl Door {
         Ok(Self { environment, listener, tls, ending, connections })
     }
 
-    /// The protocol versions that the host speaks, in no order; empty when it did not say.
+    /// The host's protocol versions, unordered. Empty if unspecified.
     pub(crate) fn offered(&self) -> &[u32] {
         &self.environment.protocol_versions
     }
 
-    /// Cancelled when it is over, whoever says so.
+    /// Cancelled at shutdown, regardless of the cause.
     pub(crate) fn ending(&self) -> &CancellationToken {
         &self.ending
     }
 
-    /// The log of the host, for the provider of that type.
+    /// The host's log sink for a provider type.
     pub(crate) fn log(provider_type: &str) -> Arc<dyn LogSink> {
         Arc::new(HostLog::from_environment(provider_type, None, variable))
     }
 
-    /// Tells the host where we are and which protocol version it is, and serves it until the end.
+    /// Prints the handshake line and serves requests until shutdown.
     ///
     /// # Errors
-    /// Standard output is closed, or the server failed.
+    /// Stdout is closed, or the server fails.
     pub(crate) async fn serve<S>(self, version: u32, services: S) -> Result<(), ServeError>
     where
         S: Service<http::Request<Body>, Response = http::Response<Body>, Error = Infallible> + Clone + Send + 'static,

@@ -315,7 +315,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
         fs::write(run.path().join("halt.json"), "{").unwrap();
-        assert!(run.halted().unwrap().message.contains("cannot be read"));
+        assert!(run.halted().unwrap().message.contains("failed to read"));
     }
 
     #[test]

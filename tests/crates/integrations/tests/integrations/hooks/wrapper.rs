@@ -196,7 +196,11 @@ async fn m19_a_refusal_at_a_start_holds_for_every_provider() {
     let around = Around::new(&[&fake], "terraform plan").await;
     for address in [super::bed::ADDRESS, OTHER] {
         let plan = around.process(address, HostKind::Terraform);
-        assert_eq!(told(&plan.configure(false).await), ["error [fake] plan-stage-start: not on fridays | "]);
+        assert_eq!(
+            told(&plan.configure(false).await),
+            ["error [fake] plan-stage-start: not on fridays | \
+             If Terraform also reports \"Invalid provider configuration\", this error is the cause."]
+        );
         plan.finish().await;
     }
     around.wrapper.finish().await;
@@ -341,7 +345,7 @@ async fn who_has_read_another_configuration_is_not_answered() {
     let plan =
         Bed::with(engine, super::bed::ADDRESS, Store::default(), Arc::clone(&around.folder), HostKind::Terraform);
     let said = told(&plan.configure(false).await);
-    assert!(said[0].contains("another configuration"), "{said:?}");
+    assert!(said[0].contains("loaded a different integration configuration"), "{said:?}");
     around.wrapper.finish().await;
     assert!(fake.received().is_empty());
 }

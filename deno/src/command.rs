@@ -1,14 +1,14 @@
-//! From what a user writes about a script to Deno's command line:
-//! `DENO run -q [-c CONFIG | --no-config] --no-prompt [PERMISSIONS] SCRIPT`, and `serve` for scripts of the HTTP contract.
+//! Builds Deno's command line from a script's settings:
+//! `DENO run -q [-c CONFIG | --no-config] --no-prompt [PERMISSIONS] SCRIPT`, or `serve` for HTTP scripts.
 
 use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// What a script may do; each entry is a Deno permission without the dashes, such as `read` or `net=example.com:443`.
+/// A script's permissions. Each entry is a Deno permission without dashes, such as `read` or `net=example.com:443`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Permissions {
-    /// Everything, except what `deny` takes away again.
+    /// Grants everything that is not in `deny`.
     pub all: bool,
     /// Grants. Ignored when `all` is set.
     pub allow: Vec<String>,
@@ -16,38 +16,36 @@ pub struct Permissions {
     pub deny: Vec<String>,
 }
 
-/// Permissions that let a script get round all others, when they are given without a list of what they are for: nothing
-/// restricts what a script starts or loads.
+/// Permissions that bypass all others when unscoped, because subprocesses and native libraries are not sandboxed.
 const EVERYTHING: [&str; 3] = ["all", "run", "ffi"];
 
 impl Permissions {
-    /// The entry of `allow` that amounts to `all`, although that was not said.
+    /// Returns an `allow` entry that is equivalent to `all`, unless `all` is set.
     pub fn amounts_to_all(&self) -> Option<&str> {
         if self.all {
             return None;
         }
         let is_denied = |name: &str| self.deny.iter().any(|denied| denied == name || denied == "all");
         let mut entries = self.allow.iter().map(String::as_str);
-        // With a list of programs that it may run, it could put another in the place of one of them.
+        // With unscoped write access, a script could overwrite a program that it may run.
         let runs = !is_denied("run") && self.allow.iter().any(|entry| entry.starts_with("run="));
         entries.find(|entry| (EVERYTHING.contains(entry) || (*entry == "write" && runs)) && !is_denied(entry))
     }
 }
 
-/// Where a script is.
+/// The location of a script.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Location {
-    /// A file on this machine, absolute.
+    /// The absolute path of a local file.
     File(PathBuf),
     /// Anything that Deno itself resolves: `https:`, `jsr:`, `npm:`, `data:`.
     Remote(String),
 }
 
 impl Location {
-    /// Reads a script specifier. Relative paths start from `working_directory`, which is absolute.
+    /// Parses a script specifier, resolving relative paths against the absolute `working_directory`.
     ///
-    /// `file://` addresses become paths, other addresses stay as they are. A single letter before a colon is a Windows
-    /// drive, not a scheme.
+    /// `file://` URLs become paths and other URLs are unchanged. A single letter before a colon is a Windows drive.
     pub fn parse(script: &str, working_directory: &Path) -> io::Result<Self> {
         if let Some((scheme, rest)) = script.split_once("://")
             && scheme.len() > 1
@@ -64,7 +62,7 @@ impl Location {
         std::path::absolute(working_directory.join(script)).map(Self::File)
     }
 
-    /// The file, for a script on this machine.
+    /// The path of a local script.
     pub fn file(&self) -> Option<&Path> {
         match self {
             Self::File(path) => Some(path),
@@ -80,8 +78,8 @@ impl Location {
     }
 }
 
-/// The path in a `file://` address, whose part after the `//` is given: percent-decoded, without host, query and
-/// fragment, and without the slash before a Windows drive letter.
+/// Converts the part of a URL after `file://` to a percent-decoded path. Strips the host, query and fragment, and the
+/// slash before a Windows drive letter.
 fn path_of_file_address(rest: &str) -> PathBuf {
     let rest = rest.split(['?', '#']).next().unwrap_or_default();
     let path = rest.strip_prefix("localhost").filter(|path| path.starts_with('/')).unwrap_or(rest);
@@ -94,12 +92,10 @@ fn path_of_file_address(rest: &str) -> PathBuf {
     }
 }
 
-/// Which Deno configuration a script runs with.
+/// The Deno configuration of a script.
 ///
-/// Without a configured one, nothing is passed and Deno searches for itself: upward from the script's own folder to the
-/// root, `deno.json` before `deno.jsonc` in each, nothing for a remote script. That is the very search that we would
-/// make, and Deno's also finds a `package.json` and the workspace that the folder is a member of, which a configuration
-/// given with `-c` takes away from the script's folder.
+/// By default, Deno searches upward from a local script's directory, preferring `deno.json` to `deno.jsonc`. Unlike
+/// passing the same file with `-c`, this also finds the directory's `package.json` and workspace.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum ConfigurationFile {
     /// Deno's own search.
@@ -110,11 +106,11 @@ pub enum ConfigurationFile {
     Off,
 }
 
-/// How users say that they want no configuration, whatever Deno would find.
+/// The `config_file` value that disables configuration discovery.
 pub const NO_CONFIG: &str = "/dev/null";
 
 impl ConfigurationFile {
-    /// Reads the `config_file` setting; `/dev/null` is how users say that they want none.
+    /// Parses the `config_file` setting. `/dev/null` disables the configuration.
     pub fn parse(setting: Option<&str>, working_directory: &Path) -> io::Result<Self> {
         match setting {
             None | Some("") => Ok(Self::Discovered),
@@ -123,8 +119,8 @@ impl ConfigurationFile {
         }
     }
 
-    /// What to pass for a script. `deno run` searches from the script's folder, `deno serve` from the working directory, which
-    /// may hold the configuration of something else; so for that we make the search ourselves.
+    /// Resolves the configuration for `mode`. `deno serve` searches from the working directory, which may belong to
+    /// another project, so denobridge searches from the script's directory as `deno run` does.
     pub fn in_mode(&self, mode: Mode, location: &Location) -> Self {
         if mode == Mode::Run || *self != Self::Discovered {
             return self.clone();
@@ -132,13 +128,13 @@ impl ConfigurationFile {
         location.file().and_then(Path::parent).and_then(Self::search).map_or(Self::Off, Self::File)
     }
 
-    /// The file that Deno takes for a script in that folder: there or above, in the order in which it looks.
+    /// Finds the nearest configuration file in `folder` or its ancestors, in Deno's search order.
     pub fn search(folder: &Path) -> Option<PathBuf> {
         let mut files = folder.ancestors().flat_map(|folder| ["deno.json", "deno.jsonc"].map(|name| folder.join(name)));
         files.find(|file| file.is_file())
     }
 
-    /// What Deno is told of it.
+    /// The corresponding Deno arguments.
     pub fn arguments(&self) -> Vec<OsString> {
         match self {
             Self::Discovered => Vec::new(),
@@ -151,9 +147,9 @@ impl ConfigurationFile {
 /// How Deno runs a script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mode {
-    /// As a program that speaks over its standard streams.
+    /// As a program that communicates over stdin and stdout.
     Run,
-    /// As a server on a free port of this machine, which nobody else's machine can reach.
+    /// As an HTTP server on a free loopback port.
     Serve,
 }
 
@@ -166,12 +162,12 @@ pub fn arguments(
 ) -> Vec<OsString> {
     let words: &[&str] = match mode {
         Mode::Run => &["run", "-q"],
-        // Not quiet: what Deno prints names the port.
+        // No `-q`: the port is read from Deno's output.
         Mode::Serve => &["serve", "--host", "127.0.0.1", "--port", "0"],
     };
     let mut arguments: Vec<OsString> = words.iter().map(Into::into).collect();
     arguments.extend(configuration.arguments());
-    // Standard input carries the calls: a question asked there could never be answered.
+    // Stdin carries requests, so a prompt would hang.
     arguments.push("--no-prompt".into());
     arguments.extend(permissions.flags(Path::new(".")));
     arguments.push(location.argument());

@@ -1,22 +1,22 @@
-//! What scripts get of our own environment.
+//! Selects the environment variables that scripts inherit.
 
 use std::env;
 use std::ffi::OsStr;
 use std::process::Command;
 
-/// The variables of our own environment that a script's process gets.
+/// The environment variables that a script's process inherits.
 ///
-/// A script can read none of them without the permission `env`; what it may run gets them all.
+/// A script needs the `env` permission to read them, but its subprocesses inherit them all.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub enum Inherited {
-    /// All.
+    /// All variables.
     #[default]
     All,
-    /// Those that Deno itself needs, and these. A name that ends with `*` stands for all that start so.
+    /// The listed variables and those that Deno needs. A trailing `*` matches any suffix.
     Only(Vec<String>),
 }
 
-/// What Deno needs to find its caches, the network and its own temporary files, on every platform.
+/// The variables that Deno needs for caching, networking and temporary files, on all platforms.
 const NEEDED: [&str; 23] = [
     "APPDATA",
     "COMSPEC",
@@ -57,8 +57,9 @@ fn is_passed(name: &OsStr, names: &[String]) -> bool {
 }
 
 /// Whether Deno itself needs the variable.
+#[doc(hidden)]
 pub fn is_needed(name: &OsStr) -> bool {
-    // Proxies are written in either case on Unix, and Windows knows no case.
+    // Proxy variables use either case on Unix, and Windows ignores case.
     let name = name.to_str().map(str::to_ascii_uppercase);
     name.is_some_and(|name| NEEDED.iter().any(|pattern| fits(&name, pattern)))
 }

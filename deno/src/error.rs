@@ -1,9 +1,8 @@
-//! What can go wrong with a script, in words that a user can act on.
+//! Script errors and their user-facing messages.
 //!
-//! Each error has three parts, made to go into a diagnostic: [`summary`](ScriptError::summary) (what failed),
-//! [`detail`](ScriptError::detail) (what was seen, what the script said) and [`advice`](ScriptError::advice) (what to do).
-//! Which resource and which operation it was is for the caller to add. Texts from the script have had the secrets of the
-//! call taken out.
+//! Each error provides a [`summary`](ScriptError::summary), a [`detail`](ScriptError::detail) and optional
+//! [`advice`](ScriptError::advice) for a diagnostic. The caller adds the resource and operation. The call's secrets are
+//! already redacted from script output.
 
 mod advice;
 
@@ -17,171 +16,175 @@ use std::path::PathBuf;
 use std::process::ExitStatus;
 use std::time::Duration;
 
-/// A call to a script that gave no result. Displayed as all its parts.
+/// A failed script call. `Display` prints the summary, detail and advice.
 #[derive(Debug, Clone, thiserror::Error)]
 pub struct ScriptError {
     /// The script as the user wrote it.
     pub script: String,
-    /// What was called; absent when the script did not get as far.
+    /// The method, or `None` if the script failed before the call.
     pub method: Option<String>,
-    /// What happened.
+    /// The cause of the failure.
     pub kind: ScriptErrorKind,
 }
 
-/// What happened.
+/// The cause of the failure.
 #[derive(Debug, Clone)]
 pub enum ScriptErrorKind {
-    /// There is no Deno to run it with.
+    /// No usable Deno is available.
     Deno(Box<FindError>),
-    /// No file is at the script's path.
+    /// The script file does not exist.
     Missing {
-        /// Where it was looked for.
+        /// The resolved path.
         path: PathBuf,
     },
-    /// The operating system did not start Deno, or a path is unusable.
+    /// Deno could not be spawned.
     NotStarted {
         /// The Deno executable.
         program: PathBuf,
-        /// The operating system's words.
+        /// The operating system error.
         reason: String,
     },
-    /// The script's path is that of a folder.
+    /// The script path is a directory.
     Folder {
-        /// Which.
+        /// The resolved path.
         path: PathBuf,
     },
-    /// No script is named.
+    /// The script path is empty.
     NoPath,
-    /// The component's `transport` is none.
+    /// The `transport` setting is invalid.
     UnknownTransport(UnknownTransport),
-    /// The script's or the configuration file's path makes no sense.
+    /// The path of the script or its configuration file is invalid.
     UnusablePath {
-        /// Why.
+        /// The underlying error.
         reason: String,
     },
-    /// The process ended before it answered `health`.
+    /// The process exited before responding to `health`.
     EndedAtStart {
-        /// How it ended.
+        /// The exit status.
         exit: Exit,
-        /// What it wrote.
+        /// Recent output.
         output: Box<Output>,
     },
-    /// `health` was not answered in time.
+    /// `health` timed out.
     StartTimeout {
         /// [`Limits::start`](super::Limits::start).
         limit: Duration,
-        /// What it wrote.
+        /// Recent output.
         output: Box<Output>,
     },
-    /// `health` was answered with something else than `{"ok": true}`.
+    /// `health` did not return `{"ok": true}`.
     NotHealthy {
-        /// The answer.
+        /// The response.
         answer: String,
     },
-    /// `GET /health` was answered with another status than 200 or 204.
+    /// `GET /health` returned a status other than 200 or 204.
     NotServing {
-        /// Which.
+        /// The HTTP status code.
         status: u16,
     },
-    /// The script did not take its configuration.
+    /// `configure` failed.
     NotConfigured {
-        /// What came of `configure`.
+        /// The error from `configure`.
         reason: Box<ScriptErrorKind>,
     },
-    /// The process ended during the call.
+    /// The process exited during the call.
     Ended {
-        /// How it ended.
+        /// The exit status.
         exit: Exit,
-        /// What it wrote.
+        /// Recent output.
         output: Box<Output>,
-        /// An answer that had begun.
+        /// A partially received response.
         unfinished: Option<Box<Begun>>,
     },
-    /// The script closed its standard output and went on without it.
+    /// The script closed stdout without exiting.
     OutputClosed {
-        /// What it wrote.
+        /// Recent output.
         output: Box<Output>,
     },
-    /// The call was not answered in time.
+    /// The call timed out.
     CallTimeout {
-        /// The limit.
+        /// The timeout.
         limit: Duration,
-        /// Whether the limit came with the call, instead of being [`Limits::call`](super::Limits::call).
+        /// Whether the call overrode [`Limits::call`](super::Limits::call) with its own timeout.
         of_call: bool,
-        /// Whether it had been cancelled before, and this was the time that it had left.
+        /// Whether the call was already cancelled when it timed out.
         cancelled: bool,
-        /// What it wrote.
+        /// Recent output.
         output: Box<Output>,
-        /// An answer that had begun.
+        /// A partially received response.
         unfinished: Option<Box<Begun>>,
     },
-    /// The script answered with an error.
+    /// The script returned an error.
     Refused {
-        /// The answer's error object.
+        /// The error object of a JSON-RPC response.
         error: Box<RpcError>,
-        /// The uncaught error from the script's stderr, when the answer says no more than "Internal error".
+        /// The uncaught exception from stderr, if the response is only "Internal error".
         uncaught: Option<String>,
     },
-    /// Deno did not let the script do something.
+    /// Deno denied a permission.
     PermissionDenied {
         /// The permission that is missing.
         denied: Box<Denied>,
-        /// Deno's words.
+        /// Deno's error message.
         message: String,
-        /// The object that the answer names all the same.
+        /// The object ID in the response, if any.
         object: Option<Box<str>>,
     },
-    /// The answer is no JSON.
+    /// The response is not valid JSON.
     BrokenAnswer {
-        /// The line on which it stops being JSON.
+        /// The line that contains the syntax error.
         line: String,
-        /// What is wrong with the line.
+        /// The parse error.
         reason: String,
-        /// The object that it names before that.
+        /// The object ID, if it precedes the syntax error.
         object: Option<Box<str>>,
     },
-    /// The answer is longer than the limit.
+    /// The response exceeds the size limit.
     TooLarge {
         /// [`Limits::message_bytes`](super::Limits::message_bytes).
         limit: usize,
-        /// The object that it names near its start.
+        /// The object ID, if it is near the start of the response.
         object: Option<Box<str>>,
     },
-    /// The other machine does not let us in.
+    /// The remote server denied access.
     NotAdmitted {
-        /// HTTP's status.
+        /// The HTTP status code.
         status: u16,
     },
-    /// Nobody answers at the script's address.
+    /// The connection to the script failed.
     Unreachable {
-        /// Where.
+        /// The script's URL.
         address: String,
-        /// What was tried and what came of it.
+        /// The underlying error.
         reason: String,
-        /// Whether it is on another machine.
+        /// Whether the script runs on a remote server.
         is_remote: bool,
     },
-    /// The caller gave up.
+    /// The call was cancelled.
     Cancelled {
-        /// How long the call was waited for all the same.
+        /// The grace period that elapsed after cancellation.
         grace: Duration,
     },
     /// The pool has been shut down.
     ShutDown,
 }
 
-/// An answer that was not complete.
+/// A partially received response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Begun {
-    /// Its beginning, without texts.
+    /// The start of the response, with values redacted.
     pub excerpt: String,
-    /// The object that it names.
+    /// The object ID in the response, if any.
     pub object: Option<String>,
 }
 
 impl ScriptErrorKind {
-    /// The `id` in the result of an answer that cannot be read as a whole or says that the call failed: what a `create` has
-    /// made all the same.
+    /// Wraps an error response. The caller must redact it with the secrets of its own call.
+    pub(crate) fn refused(error: RpcError) -> Self {
+        Self::Refused { error: Box::new(error), uncaught: None }
+    }
+
+    /// The object ID recovered from a malformed or failed response. A failed `create` may still have created the object.
     pub fn object(&self) -> Option<&str> {
         match self {
             Self::BrokenAnswer { object, .. }
@@ -195,14 +198,13 @@ impl ScriptErrorKind {
         }
     }
 
-    /// Whether the script is one of the older contract, which serves HTTP: run as a program it ends at once with success,
-    /// and Deno remarks on it.
+    /// Detects an HTTP script. Under `deno run`, it exits successfully at once and Deno suggests `deno serve`.
     pub(super) fn is_http_script(&self) -> bool {
         matches!(self, Self::EndedAtStart { exit: Exit { code: Some(0), .. }, output }
             if output.stderr.iter().any(|line| line.contains("deno serve")))
     }
 
-    /// The same without [`object`](Self::object), for calls that the answer may not be for.
+    /// Removes [`object`](Self::object), for calls that the response may not belong to.
     pub(super) fn without_object(mut self) -> Self {
         match &mut self {
             Self::BrokenAnswer { object, .. } | Self::TooLarge { object, .. } => *object = None,
@@ -215,12 +217,12 @@ impl ScriptErrorKind {
     }
 }
 
-/// How a process ended.
+/// The exit status of a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Exit {
-    /// The exit code, unless a signal ended it.
+    /// The exit code, unless a signal terminated the process.
     pub code: Option<i32>,
-    /// The signal that ended it.
+    /// The terminating signal.
     pub signal: Option<i32>,
 }
 
@@ -244,28 +246,29 @@ impl fmt::Display for Exit {
     }
 }
 
-/// The last of what a process wrote beside its answers.
+/// Recent output of a process, excluding responses.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Output {
     /// Lines of standard error.
     pub stderr: Vec<String>,
-    /// Lines of standard output that are no answers.
+    /// Lines of standard output that are not responses.
     pub stdout: Vec<String>,
 }
 
 impl Output {
-    /// The text of both, indented, for a message; empty when nothing was written.
+    /// Formats both streams for an error message. Empty if there was no output.
+    #[doc(hidden)]
     pub fn quoted(&self) -> String {
         let stderr = without_backtrace(&self.stderr);
         let part = |title: &str, lines: &[String]| match lines {
             [] => String::new(),
             lines => format!("\n\n{title}:\n  {}", lines.join("\n  ")),
         };
-        part("Its standard error ends with", &stderr) + &part("Beside answers, its standard output has", &self.stdout)
+        part("Recent stderr output", &stderr) + &part("Unexpected stdout output", &self.stdout)
     }
 }
 
-/// Without the backtrace of Deno's own code, which RUST_BACKTRACE in the environment adds and no user can read.
+/// Removes Deno's internal backtrace, which `RUST_BACKTRACE` enables and which does not help users.
 fn without_backtrace(lines: &[String]) -> Vec<String> {
     let is_frame = |line: &str| line.split_once(": ").is_some_and(|(number, _)| number.trim().parse::<u32>().is_ok());
     let mut kept = Vec::new();
@@ -280,133 +283,140 @@ fn without_backtrace(lines: &[String]) -> Vec<String> {
 }
 
 impl ScriptError {
-    /// Whether the script says that it does not have the method: how optional methods are found out.
+    /// Whether the script does not implement the method. Used to detect optional methods.
     pub fn is_method_not_found(&self) -> bool {
         matches!(&self.kind, ScriptErrorKind::Refused { error, .. } if error.code == METHOD_NOT_FOUND)
     }
 
-    /// Whether the caller gave up.
+    /// Whether the call was cancelled.
     pub fn is_cancelled(&self) -> bool {
         matches!(self.kind, ScriptErrorKind::Cancelled { .. })
     }
 
-    /// What failed, as a title: no full stop.
+    /// The diagnostic summary, without a trailing period.
     pub fn summary(&self) -> String {
         use ScriptErrorKind as Kind;
         let script = redact_urls(&self.script);
         match &self.kind {
             Kind::Deno(error) => error.summary().to_owned(),
             Kind::Missing { .. } => format!("Script {script} does not exist"),
-            Kind::NoPath => "No script is named".to_owned(),
+            Kind::NoPath => "Missing script path".to_owned(),
             Kind::UnknownTransport(_) => "Unknown transport".to_owned(),
-            Kind::UnusablePath { .. } => format!("Script {script:?} is not a usable path"),
+            Kind::UnusablePath { .. } => format!("Invalid script path {script:?}"),
             Kind::NotStarted { .. }
             | Kind::EndedAtStart { .. }
             | Kind::StartTimeout { .. }
             | Kind::NotServing { .. }
             | Kind::NotHealthy { .. } => {
-                format!("Script {script} did not start")
+                format!("Script {script} failed to start")
             }
-            Kind::NotConfigured { .. } => format!("Script {script} did not take the provider's configuration"),
-            Kind::Ended { .. } => format!("Script {script} ended without an answer"),
-            Kind::OutputClosed { .. } => format!("Script {script} closed its output without an answer"),
-            Kind::CallTimeout { .. } => format!("Script {script} did not answer in time"),
+            Kind::NotConfigured { .. } => format!("Failed to configure script {script}"),
+            Kind::Ended { .. } => format!("Script {script} exited unexpectedly"),
+            Kind::OutputClosed { .. } => format!("Script {script} closed stdout unexpectedly"),
+            Kind::CallTimeout { .. } => format!("Script {script} timed out"),
             Kind::Refused { .. } if self.is_method_not_found() => {
                 format!("Script {script} does not implement {}", self.method.as_deref().unwrap_or("the method"))
             }
             Kind::Refused { .. } => format!("Script {script} reported an error"),
-            Kind::PermissionDenied { .. } => format!("Script {script} lacks a permission"),
-            Kind::BrokenAnswer { .. } => format!("Script {script} gave an answer that is not JSON"),
-            Kind::TooLarge { .. } => format!("Script {script} gave an answer that is too large"),
+            Kind::PermissionDenied { .. } => format!("Script {script} is missing a permission"),
+            Kind::BrokenAnswer { .. } => format!("Script {script} returned invalid JSON"),
+            Kind::TooLarge { .. } => format!("Script {script} exceeded the response size limit"),
             Kind::Unreachable { .. } => format!("Script {script} cannot be reached"),
-            Kind::NotAdmitted { .. } => format!("Script {script} refuses our token"),
-            Kind::Folder { .. } => format!("Script {script} is a folder"),
+            Kind::NotAdmitted { .. } => format!("Authentication failed for script {script}"),
+            Kind::Folder { .. } => format!("Script {script} is a directory"),
             Kind::Cancelled { .. } => format!("The call to script {script} was cancelled"),
             Kind::ShutDown => format!("Script {script} was not called"),
         }
     }
 
-    /// The same error as one of `configure`.
+    /// Attributes `reason` to the `configure` method.
     fn of_configure(&self, reason: &ScriptErrorKind) -> Self {
         Self { script: self.script.clone(), method: Some("configure".to_owned()), kind: reason.clone() }
     }
 
-    /// What was seen.
+    /// The diagnostic detail, including relevant script output.
     pub fn detail(&self) -> String {
         use ScriptErrorKind as Kind;
         let method = self.method.as_deref().unwrap_or("health");
         let detail = match &self.kind {
-            Kind::Deno(error) => format!("To run {}: {error}.", self.script),
-            Kind::Missing { path } => format!("There is no file {}.", path.display()),
+            Kind::Deno(error) => format!("Failed to run {}: {error}.", self.script),
+            Kind::Missing { path } => format!("The file {} was not found.", path.display()),
             Kind::NoPath => "`path` is empty.".to_owned(),
             Kind::UnknownTransport(unknown) => format!("{unknown}."),
-            Kind::UnusablePath { reason } => format!("The path of the script or of its configuration: {reason}."),
-            Kind::NotStarted { program, reason } => format!("Could not run {}: {reason}.", program.display()),
+            Kind::UnusablePath { reason } => {
+                format!("Failed to resolve the script or its configuration file: {reason}.")
+            }
+            Kind::NotStarted { program, reason } => format!("Failed to run {}: {reason}.", program.display()),
             Kind::EndedAtStart { exit, output } => {
-                format!("It ended with {exit} before it answered the first message, \"health\".{}", output.quoted())
+                format!("The process terminated with {exit} before responding to \"health\".{}", output.quoted())
             }
             Kind::StartTimeout { limit, output } => {
-                format!("It did not answer the first message, \"health\", within {limit:?}.{}", output.quoted())
+                format!("The initial \"health\" request timed out after {limit:?}.{}", output.quoted())
             }
             Kind::NotHealthy { answer } => {
-                format!("It answered the first message, \"health\", with {answer} instead of {{\"ok\": true}}.")
+                format!("Invalid \"health\" response: expected {{\"ok\": true}}, found {answer}.")
             }
             Kind::NotServing { status } => {
-                format!("It answered the first request, GET /health, with status {status} instead of 204.")
+                format!("GET /health returned status {status}; expected 204.")
             }
             Kind::NotConfigured { reason } => self.of_configure(reason).detail(),
             Kind::Ended { exit, output, unfinished } => {
-                format!("It ended with {exit} during \"{method}\".{}{}", begun(unfinished), output.quoted())
-            }
-            Kind::OutputClosed { output } => {
-                format!("It closed its standard output during \"{method}\" and went on running.{}", output.quoted())
-            }
-            Kind::CallTimeout { limit, output, unfinished, .. } => {
                 format!(
-                    "\"{method}\" took longer than {limit:?} and was given up.{}{}",
+                    "The process terminated with {exit} during \"{method}\".{}{}",
                     begun(unfinished),
                     output.quoted()
                 )
             }
+            Kind::OutputClosed { output } => {
+                format!(
+                    "The process closed stdout during \"{method}\" without responding or exiting.{}",
+                    output.quoted()
+                )
+            }
+            Kind::CallTimeout { limit, output, unfinished, .. } => {
+                format!("\"{method}\" did not complete within {limit:?}.{}{}", begun(unfinished), output.quoted())
+            }
             Kind::Refused { error, uncaught } => refused(method, error, uncaught.as_deref()),
             Kind::PermissionDenied { message, .. } => match &self.method {
-                Some(method) => format!("During \"{method}\": {message}."),
-                None => format!("During its start: {message}."),
+                Some(method) => format!("\"{method}\" failed: {message}."),
+                None => format!("Startup failed: {message}."),
             },
             Kind::BrokenAnswer { line, reason, .. } => {
-                format!("The answer to \"{method}\" stops being JSON on this line ({reason}):\n  {line}")
+                format!("Failed to parse the response to \"{method}\" ({reason}):\n  {line}")
             }
             Kind::TooLarge { limit, .. } => {
-                format!("The answer to \"{method}\" is longer than the limit of {limit} bytes.")
+                format!("The response to \"{method}\" exceeds the limit of {limit} bytes.")
             }
-            Kind::Cancelled { .. } if self.method.is_none() => "It had not been called yet.".to_owned(),
+            Kind::Cancelled { .. } if self.method.is_none() => {
+                "The operation was cancelled before the script was called.".to_owned()
+            }
             Kind::Cancelled { grace: Duration::ZERO } => {
-                format!("\"{method}\" was still running; whether it took effect is not known.")
+                format!("\"{method}\" was still running and may have made changes.")
             }
             Kind::Cancelled { grace } => {
-                format!("\"{method}\" was still running {grace:?} later; whether it took effect is not known.")
+                format!("\"{method}\" was still running {grace:?} after cancellation and may have made changes.")
             }
             Kind::ShutDown => "The provider is shutting down.".to_owned(),
-            Kind::Unreachable { address, reason, .. } => format!("Calling {address} failed: {reason}."),
-            Kind::NotAdmitted { status } => format!("Its address answered with status {status}."),
-            Kind::Folder { path } => format!("{} is a folder, not a file.", path.display()),
+            Kind::Unreachable { address, reason, .. } => format!("The request to {address} failed: {reason}."),
+            Kind::NotAdmitted { status } => format!("The server returned status {status}."),
+            Kind::Folder { path } => format!("{} is a directory, not a file.", path.display()),
         };
         redact_urls(&detail)
     }
 }
 
 fn begun(unfinished: &Option<Box<Begun>>) -> String {
-    unfinished.as_ref().map_or_else(String::new, |begun| format!(" Its answer was not complete:\n  {}", begun.excerpt))
+    unfinished.as_ref().map_or_else(String::new, |begun| format!(" The response was incomplete:\n  {}", begun.excerpt))
 }
 
 fn refused(method: &str, error: &RpcError, uncaught: Option<&str>) -> String {
     let message = if error.message.is_empty() { "no message" } else { &error.message };
     let mut text = format!("\"{method}\" failed: {message} (code {})", error.code);
     if let Some(uncaught) = uncaught {
-        text.push_str(&format!("\nIts standard error says: {uncaught}"));
+        text.push_str(&format!("\nUncaught exception: {uncaught}"));
     }
     if let Some(data) = &error.data {
-        text.push_str(&format!("\nIt adds: {data}"));
+        text.push_str(&format!("\nError data: {data}"));
     }
     text
 }
@@ -415,7 +425,7 @@ impl fmt::Display for ScriptError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}: {}", self.summary(), self.detail())?;
         match self.advice() {
-            Some(advice) => write!(formatter, "\n\n{advice}"),
+            Some(advice) => write!(formatter, "\nhint: {advice}"),
             None => Ok(()),
         }
     }

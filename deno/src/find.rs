@@ -1,7 +1,7 @@
-//! Finds the Deno executable that is on this machine.
+//! Finds a local Deno executable.
 //!
-//! In order: the path that the user configured, the environment variable [`ENVIRONMENT_VARIABLE`], then `deno` on PATH.
-//! Nothing is started here: whether a path is a Deno of the right version is for [`Deno`](super::Deno) to find out.
+//! The search order is the configured path, [`ENVIRONMENT_VARIABLE`], then `deno` on PATH. This module runs nothing;
+//! [`Deno`](super::Deno) checks the version.
 
 use super::version::{MINIMUM, MINIMUM_REASON};
 use semver::Version;
@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 /// Names the Deno executable when the configuration does not.
 pub const ENVIRONMENT_VARIABLE: &str = "DENOBRIDGE_DENO";
 
-/// Where to look for Deno. [`DenoSource::from_environment`] is what a provider uses; tests fill the fields themselves.
+/// The locations to search for Deno. Providers use [`DenoSource::from_environment`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct DenoSource {
     /// The path from the configuration; a bare name such as `deno` is looked up on PATH.
@@ -23,152 +23,143 @@ pub struct DenoSource {
     pub search_path: Option<OsString>,
 }
 
-/// Why there is no Deno to run.
+/// The reason that no usable Deno is available.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FindError {
-    /// A path was given and nothing executable is there.
-    #[error("{origin} names {path:?}, which is not an executable file")]
+    /// The specified path is not an executable file.
+    #[error("{origin} is set to {path:?}, which is not an executable file")]
     NotExecutable {
-        /// What gave the path: the setting or the environment variable.
+        /// The setting or environment variable that specified the executable.
         origin: &'static str,
         /// The path as given.
         path: String,
     },
-    /// A bare name was given and PATH has no such program.
-    #[error("{origin} names the program {name:?}, which is not on PATH")]
+    /// The specified program is not on PATH.
+    #[error("{origin} is set to {name:?}, which is not on PATH")]
     NotOnPath {
-        /// What gave the name: the setting or the environment variable.
+        /// The setting or environment variable that specified the executable.
         origin: &'static str,
         /// The name as given.
         name: String,
     },
-    /// Nothing was given and `deno` is not on PATH.
-    #[error("no program named \"deno\" is on PATH")]
+    /// No path was specified and `deno` is not on PATH.
+    #[error("\"deno\" was not found on PATH")]
     Missing,
-    /// The configuration names a Deno that is not known yet.
-    #[error("`deno_binary_path` is not known before apply")]
+    /// The configured path is unknown until apply.
+    #[error("`deno_binary_path` is unknown until apply")]
     Unknown,
-    /// The version asked for is no version.
-    #[error("`deno_version` is {given:?}, which is neither a version nor a range of versions: {reason}")]
+    /// The version constraint is invalid.
+    #[error("invalid `deno_version` {given:?}: expected a version or version range: {reason}")]
     InvalidVersion {
         /// The setting.
         given: String,
-        /// What is wrong with it.
+        /// The parse error.
         reason: String,
     },
-    /// A program that was given is something else.
-    #[error("{}, which is no Deno: {reason}", named(*origin, path))]
+    /// The executable is not Deno.
+    #[error("{path:?} (from {}) is not a Deno executable: {reason}", origin.unwrap_or("PATH"))]
     NotDeno {
-        /// What gave the path: the setting or the environment variable; `None` for a program that was found.
+        /// The setting or environment variable that specified the path. `None` if it was discovered.
         origin: Option<&'static str>,
         /// The program.
         path: PathBuf,
-        /// How it shows.
+        /// The reason that the version check failed.
         reason: String,
     },
-    /// A Deno that is too old for any script.
-    #[error("{} is Deno {version}. Scripts need {MINIMUM} or newer, since {MINIMUM_REASON}", path.display())]
+    /// Deno is older than the minimum supported version.
+    #[error("{} is Deno {version}, but {MINIMUM} or newer is required because {MINIMUM_REASON}", path.display())]
     TooOld {
         /// The program.
         path: PathBuf,
         /// Its version.
         version: Version,
     },
-    /// The environment names a Deno, and the configuration another version.
-    #[error("`deno_version` asks for {wish}, and {} (from the environment variable {ENVIRONMENT_VARIABLE}) is Deno {version}", path.display())]
+    /// The Deno that the environment specifies does not match the configured version.
+    #[error("`deno_version` requires {wish}, but {} (from {ENVIRONMENT_VARIABLE}) is Deno {version}", path.display())]
     OtherVersion {
-        /// What was asked for.
+        /// The requested Deno version.
         wish: String,
         /// The program.
         path: PathBuf,
         /// Its version.
         version: Version,
     },
-    /// None on this machine will do, and none may be downloaded.
-    #[error("no Deno on this machine is {wish}{found}, and `deno_download` is false")]
+    /// No local Deno matches, and downloads are disabled.
+    #[error("Deno {wish} is not installed{found}, and `deno_download` is false")]
     NotAllowed {
-        /// What was asked for.
+        /// The requested Deno version.
         wish: String,
-        /// What there is instead.
+        /// A description of the rejected executable, if any.
         found: String,
     },
-    /// None on this machine will do, and none could be downloaded.
-    #[error("no Deno on this machine is {wish}{found}, and it could not be downloaded: {reason}")]
+    /// No local Deno matches, and the download failed.
+    #[error("Deno {wish} is not installed{found}, and the download failed: {reason}")]
     NotInstalled {
-        /// What was asked for.
+        /// The requested Deno version.
         wish: String,
-        /// What there is instead.
+        /// A description of the rejected executable, if any.
         found: String,
-        /// Why not.
+        /// The underlying error.
         reason: String,
-        /// What to do.
+        /// The suggested fix.
         advice: &'static str,
     },
 }
 
 impl FindError {
-    /// What failed, as a title.
+    /// The diagnostic summary, without a trailing period.
     pub fn summary(&self) -> &'static str {
         match self {
             Self::NotExecutable { .. } | Self::NotOnPath { .. } | Self::Missing => "Deno was not found",
-            Self::Unknown => "Deno is not known yet",
-            Self::InvalidVersion { .. } => "Invalid version of Deno",
-            Self::NotDeno { .. } => "A program that is no Deno",
+            Self::Unknown => "Unknown Deno path",
+            Self::InvalidVersion { .. } => "Invalid Deno version",
+            Self::NotDeno { .. } => "Invalid Deno executable",
             Self::TooOld { .. } => "Deno is too old",
-            Self::OtherVersion { .. } | Self::NotAllowed { .. } => "Deno has another version",
+            Self::OtherVersion { .. } | Self::NotAllowed { .. } => "No matching Deno version",
             Self::NotInstalled { .. } => "Deno could not be downloaded",
         }
     }
 
-    /// What the user can do.
+    /// The suggested fix, in full sentences.
     pub fn advice(&self) -> String {
         let text = match self {
             Self::NotExecutable { .. } | Self::NotOnPath { .. } => {
-                "Correct the path, or leave it out to use the \"deno\" that is on PATH."
+                "Correct the path, or unset it to use \"deno\" from PATH."
             }
             Self::Missing => {
                 "Install Deno 2 (https://docs.deno.com/runtime/getting_started/installation/), or set \
                  `deno_binary_path` in the provider configuration or the environment variable DENOBRIDGE_DENO to its path."
             }
-            Self::Unknown => {
-                "Give the provider a path that is known while planning, or apply what it depends on first."
-            }
+            Self::Unknown => "Use a path that is known during planning, or apply its dependencies first.",
             Self::InvalidVersion { .. } => {
-                "Write a release such as \"v2.1.4\", a range such as \"^2.1\" or \">=2.1, <2.4\", or \"latest\"."
+                "Use a version such as \"v2.1.4\", a range such as \"^2.1\" or \">=2.1, <2.4\", or \"latest\"."
             }
             Self::NotDeno { origin, .. } => {
-                let what = origin.map_or_else(|| "PATH".to_owned(), sentence);
+                let origin = origin.unwrap_or("PATH");
                 return format!(
-                    "{what} must lead to the executable of Deno itself, such as /usr/local/bin/deno, not to a folder, an \
-                     archive or another program. Correct it, or leave it out to use the \"deno\" that is on PATH, or else a \
-                     downloaded one."
+                    "Point {origin} to the Deno executable, such as /usr/local/bin/deno. If no path is set, \
+                     denobridge uses \"deno\" from PATH or downloads it."
                 );
             }
-            Self::TooOld { .. } => "Run `deno upgrade`, or leave the path out to have a newer one downloaded.",
+            Self::TooOld { .. } => "Run `deno upgrade`, or unset the path to download a newer version.",
             Self::OtherVersion { .. } => "Change `deno_version`, or unset DENOBRIDGE_DENO.",
             Self::NotAllowed { .. } => {
-                "Install that version of Deno and put it on PATH, set `deno_binary_path` to where it is, or allow the \
-                 download with `deno_download = true`."
+                "Install a matching Deno and add it to PATH or set `deno_binary_path`, or set `deno_download = true`."
             }
-            Self::NotInstalled { advice, .. } => advice,
+            Self::NotInstalled { advice, .. } => return sentence(advice),
         };
         text.to_owned()
     }
 }
 
-/// A path and what gave it, to begin a sentence with.
-fn named(origin: Option<&str>, path: &Path) -> String {
-    format!("{} names {path:?}", origin.unwrap_or("PATH"))
-}
-
-/// A setting's name at the start of a sentence.
-fn sentence(origin: &str) -> String {
-    let mut characters = origin.chars();
-    characters.next().map_or_else(String::new, |first| first.to_uppercase().chain(characters).collect())
+/// Converts a lowercase hint to a sentence.
+fn sentence(hint: &str) -> String {
+    let (first, rest) = hint.split_at_checked(1).unwrap_or(("", hint));
+    format!("{}{}.", first.to_uppercase(), rest.trim_end_matches('.'))
 }
 
 impl DenoSource {
-    /// Looks where this process's environment says, after `configured` (empty counts as absent).
+    /// Reads the environment. A non-empty `configured` path takes precedence.
     pub fn from_environment(configured: Option<&str>) -> Self {
         Self {
             configured: configured.filter(|path| !path.is_empty()).map(str::to_owned),
@@ -177,10 +168,9 @@ impl DenoSource {
         }
     }
 
-    /// The executable to run.
+    /// Returns the executable to run.
     ///
-    /// A place that was given and does not fit is an error, never a reason to go on with the next one: a user who names
-    /// a Deno does not want another version in silence.
+    /// An invalid explicit path is an error, because a fallback could silently select a different version.
     pub fn find(&self) -> Result<PathBuf, FindError> {
         match self.given() {
             Some((path, origin)) => self.resolve(path, origin),
@@ -188,7 +178,7 @@ impl DenoSource {
         }
     }
 
-    /// The path that was given, and by what.
+    /// The explicitly specified path and its origin.
     pub(super) fn given(&self) -> Option<(&OsStr, &'static str)> {
         let configured = self.configured.as_deref().map(|path| (OsStr::new(path), "`deno_binary_path`"));
         let variable = self.variable.as_deref().map(|path| (path, "the environment variable DENOBRIDGE_DENO"));
@@ -203,41 +193,14 @@ impl DenoSource {
         }
         // Absolute, because scripts may be started in another working directory.
         let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-        executable(absolute).ok_or_else(|| FindError::NotExecutable { origin, path: shown() })
+        which::which(absolute).map_err(|_| FindError::NotExecutable { origin, path: shown() })
     }
 
     fn on_path(&self, name: &OsStr) -> Option<PathBuf> {
-        let folders = self.search_path.as_deref()?;
-        env::split_paths(folders)
-            .filter(|folder| !folder.as_os_str().is_empty())
-            .find_map(|folder| executable(std::path::absolute(folder).ok()?.join(name)))
+        // `absolute` rejects empty entries, which would otherwise mean the working directory.
+        let mut folders = env::split_paths(self.search_path.as_deref()?).flat_map(std::path::absolute);
+        folders.find_map(|folder| which::which(folder.join(name)).ok())
     }
-}
-
-/// The path itself, or with the platform's suffix for executables, if it is a file that may be executed.
-fn executable(path: PathBuf) -> Option<PathBuf> {
-    if is_executable(&path) {
-        return Some(path);
-    }
-    let suffix = env::consts::EXE_SUFFIX;
-    if suffix.is_empty() {
-        return None;
-    }
-    let mut with_suffix = path.into_os_string();
-    with_suffix.push(suffix);
-    let with_suffix = PathBuf::from(with_suffix);
-    is_executable(&with_suffix).then_some(with_suffix)
-}
-
-#[cfg(unix)]
-fn is_executable(path: &Path) -> bool {
-    use std::os::unix::fs::PermissionsExt;
-    path.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.permissions().mode() & 0o111 != 0)
-}
-
-#[cfg(not(unix))]
-fn is_executable(path: &Path) -> bool {
-    path.is_file()
 }
 
 #[cfg(test)]

@@ -1,10 +1,8 @@
-//! Cuts a script's standard output into JSON values and everything else.
+//! Splits a script's stdout into JSON values and stray text.
 //!
-//! Scripts should write one JSON-RPC message a line and nothing more. Real ones pretty-print, put several messages on a
-//! line, leave blank lines, and call `console.log`. So this follows the grammar of JSON byte by byte: a value ends where
-//! its brackets close, whatever the lines are, and the first byte that cannot go on a value tells the exact line where
-//! something else was written into it. Each byte is looked at once, however the pipe cuts the output, so a message of
-//! many megabytes costs no more than its length.
+//! Scripts should write one JSON-RPC message per line. In practice they pretty-print, put several messages on a line, and
+//! call `console.log`. The framer therefore follows the JSON grammar: a value ends where its brackets close, and the
+//! first invalid byte identifies the corrupted line. Scanning is linear however the output is chunked.
 
 mod excerpt;
 mod lenient;
@@ -14,46 +12,46 @@ use serde_json::Value;
 
 pub(crate) use salvage::object_id;
 
-/// Stray lines longer than this are handed on in pieces.
+/// Longer stray lines are emitted in pieces.
 const STRAY_PIECE: usize = super::stderr::LONGEST_LINE;
-/// An answer behind other text on the same line starts like this (as every JSON-RPC library writes it).
+/// Identifies a response after other text on the same line. JSON-RPC libraries write this field first.
 const ANSWER_START: &[u8] = b"{\"jsonrpc\"";
-/// Members that tell a damaged message from a printed object, which is dropped as stray text.
+/// Fields that distinguish a malformed message from a printed object, which is stray text.
 const MESSAGE_MEMBERS: [&[u8]; 4] = [b"\"jsonrpc\"", b"\"result\"", b"\"error\"", b"\"id\""];
 
-/// One thing that a script wrote.
+/// A unit of script output.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Frame {
     /// A whole JSON object or array.
     Value(Value),
-    /// A line that is no JSON.
+    /// A line that is not JSON.
     Stray(String),
-    /// A message that is damaged.
+    /// A malformed message.
     Broken {
-        /// The whole line on which it stops being JSON.
+        /// The line that contains the syntax error.
         line: String,
-        /// What is wrong with it.
+        /// The parse error.
         reason: String,
-        /// The start of the message, up to the place of the damage: enough to look for its id.
+        /// The start of the message, for recovering the request ID.
         head: String,
-        /// The `id` of the object in its result, if that came before the damage.
+        /// The object ID, if it precedes the syntax error.
         object: Option<String>,
     },
     /// A message longer than the limit. Nothing follows it.
     TooLarge {
-        /// The `id` of the object in its result, if that is near its start.
+        /// The object ID, if it is near the start of the response.
         object: Option<String>,
     },
 }
 
-/// Tells whether a value is an answer that somebody waits for.
+/// Tests whether a value is the response to a pending call.
 type IsAwaited = Box<dyn Fn(&Value) -> bool + Send>;
 
-/// Takes bytes in any pieces and gives frames.
+/// An incremental frame decoder.
 pub(crate) struct Framer {
-    /// What is not yet handed on; starts at the first byte of a line or value.
+    /// Unconsumed input, from the first byte of a line or value.
     buffer: Vec<u8>,
-    /// How much of `buffer` has been looked at.
+    /// The number of bytes of `buffer` already scanned.
     seen: usize,
     state: State,
     grammar: Grammar,
@@ -62,33 +60,32 @@ pub(crate) struct Framer {
 }
 
 enum State {
-    /// Between values: white space, or the first byte of something.
+    /// Between values.
     Between,
-    /// In a line that is no JSON.
+    /// In a line that is not JSON.
     Stray,
     /// In a value.
     Value,
-    /// Waiting for the end of the line on which the value went wrong, at this index. The parser's reason is there when
-    /// the brackets fit and something between them does not.
+    /// Waiting for the end of the line that has a syntax error at this offset. Holds the parser's message if the brackets
+    /// were balanced but the content was invalid.
     Damaged(usize, Option<String>),
     /// A message was too long; the rest is dropped.
     Lost,
 }
 
 impl Framer {
-    /// `longest` is the greatest length of a message, in bytes.
+    /// `longest` is the maximum message size in bytes.
     pub(crate) fn new(longest: usize) -> Self {
         let (state, grammar) = (State::Between, Grammar::default());
         Self { buffer: Vec::new(), seen: 0, state, grammar, longest, is_awaited: Box::new(|_| false) }
     }
 
-    /// An answer for which `is_awaited` holds is found on its line, also when text before it has begun a value that does not
-    /// end there.
+    /// Recovers a response that satisfies `is_awaited` even if earlier output opened a value and never closed it.
     pub(crate) fn awaiting(self, is_awaited: impl Fn(&Value) -> bool + Send + 'static) -> Self {
         Self { is_awaited: Box::new(is_awaited), ..self }
     }
 
-    /// Takes the next bytes and returns what they complete.
+    /// Returns the frames that `bytes` completes.
     pub(crate) fn push(&mut self, bytes: &[u8]) -> Vec<Frame> {
         self.buffer.extend_from_slice(bytes);
         let mut frames = Vec::new();
@@ -96,17 +93,17 @@ impl Framer {
         frames
     }
 
-    /// The output has ended: what is left is stray text, or a broken message.
+    /// Flushes the remainder at EOF, as stray text or a malformed message.
     pub(crate) fn finish(&mut self) -> Vec<Frame> {
         let mut frames = Vec::new();
         while self.step(&mut frames, true) {}
         frames
     }
 
-    /// A message that has begun and not ended yet, for errors that say what was being waited for.
+    /// An excerpt of the partially received message, for errors.
     pub(crate) fn unfinished(&self) -> Option<String> {
         let open = matches!(self.state, State::Value | State::Damaged(..)) && looks_like_message(&self.buffer);
-        // Asked after every piece of a long message, so it must not look at all of it.
+        // This runs after every chunk, so it must not scan the whole message.
         let sound = if let State::Damaged(at, _) = self.state { at } else { self.seen };
         open.then(|| excerpt::beginning(self.head(), sound))
     }
@@ -120,7 +117,7 @@ impl Framer {
         &self.buffer[..self.buffer.len().min(HEAD)]
     }
 
-    /// Goes on by one state; false when more bytes are needed.
+    /// Advances the state machine. Returns `false` if it needs more input.
     fn step(&mut self, frames: &mut Vec<Frame>, ended: bool) -> bool {
         match &mut self.state {
             State::Between => self.begin(),
@@ -142,7 +139,7 @@ impl Framer {
         let blank = self.buffer.iter().take_while(|byte| is_space(byte)).count();
         self.drop_front(blank);
         if self.buffer.starts_with(b"\xEF\xBB\xBF") {
-            self.drop_front(3); // the byte order mark of a text file that was copied through
+            self.drop_front(3); // a byte order mark copied from a text file
         }
         match self.buffer.first() {
             None => return false,
@@ -157,7 +154,7 @@ impl Framer {
 
     fn stray(&mut self, frames: &mut Vec<Frame>, ended: bool) -> bool {
         let end = find(&self.buffer[self.seen..], b"\n").map(|index| self.seen + index);
-        // The start of an answer may be cut by the pipe, so look again from a little before what was seen.
+        // The start of a response may span two chunks, so overlap the previous scan.
         let from = self.seen.saturating_sub(ANSWER_START.len());
         let stop = end.unwrap_or(self.buffer.len());
         if let Some(index) = find(&self.buffer[from..stop], ANSWER_START) {
@@ -175,7 +172,7 @@ impl Framer {
                 true
             }
             None if ended || self.buffer.len() > STRAY_PIECE => {
-                // A cut answer start at the very end stays for the next look.
+                // Retain the last bytes, which may start a response.
                 let cut = if ended { stop } else { stop - ANSWER_START.len() };
                 frames.push(Frame::Stray(text(&self.buffer[..cut])));
                 self.drop_front(cut);
@@ -190,7 +187,7 @@ impl Framer {
 
     fn value(&mut self, frames: &mut Vec<Frame>, ended: bool) -> bool {
         let line_end = find(&self.buffer[self.seen..], b"\n").map(|index| self.seen + index);
-        // Nearly every message is a line of its own: then its end need not be looked for byte by byte.
+        // Fast path: almost every message is exactly one line.
         if let Some(end) = line_end.filter(|end| self.seen == 0 && *end <= self.longest)
             && let Ok(value) = serde_json::from_slice(&self.buffer[..end])
         {
@@ -214,7 +211,7 @@ impl Framer {
                     self.drop_front(self.seen);
                     self.state = State::Between;
                 }
-                // The brackets fit and something between them does not: a number such as `01`, text that is no UTF-8.
+                // The brackets are balanced but the content is invalid, such as `01` or invalid UTF-8.
                 Err(error) => {
                     self.seen = index_of(&self.buffer, error.line(), error.column()).min(self.seen - 1);
                     self.state = State::Damaged(self.seen, Some(reason(&error)));
@@ -246,7 +243,7 @@ impl Framer {
             return true;
         }
         let line_start = self.buffer[..at].iter().rposition(|byte| *byte == b'\n').map_or(0, |i| i + 1);
-        // Judged by what came before the damage: a brace that was printed alone must not swallow the answer after it.
+        // Only consider input before the error, so a stray brace cannot swallow the next response.
         let judged = if line_start == 0 { end } else { at };
         if looks_like_message(&self.buffer[..judged]) {
             frames.push(Frame::Broken {
@@ -265,8 +262,8 @@ impl Framer {
         true
     }
 
-    /// Gives up a value when the line that ends at the index `end` has an answer that somebody waits for: what comes before
-    /// it was text, such as half an object that was printed. False when it has none.
+    /// If the line ending at `end` holds an awaited response, emits everything before it as stray text and returns
+    /// `true`.
     fn cut_before_answer(&mut self, end: usize, frames: &mut Vec<Frame>) -> bool {
         let Some(start) = self.answer_on_line(end) else { return false };
         let before = self.buffer[..start].split(|byte| *byte == b'\n').map(text);
@@ -276,14 +273,14 @@ impl Framer {
         true
     }
 
-    /// Where an answer begins that somebody waits for and that ends with its line: where the line does, or behind other text.
+    /// The offset of an awaited response that extends to the end of the line.
     fn answer_on_line(&self, end: usize) -> Option<usize> {
         let line_start = self.buffer[..end].iter().rposition(|byte| *byte == b'\n').map_or(0, |index| index + 1);
         let line = self.buffer[line_start..end].trim_ascii_end();
         if !line.ends_with(b"}") {
             return None;
         }
-        // Where the value itself begins there is no text before it.
+        // Skip the start of the current value, which has no text before it.
         let start = match line_start > 0 && line.starts_with(b"{") {
             true => 0,
             false => 1 + find(&line[1..], ANSWER_START)?,
@@ -295,17 +292,17 @@ impl Framer {
     fn drop_front(&mut self, count: usize) {
         self.buffer.drain(..count);
         self.seen = 0;
-        // The space of a message of many megabytes is not kept for the process's life.
+        // Release the memory of a large message.
         if self.buffer.is_empty() && self.buffer.capacity() > 1 << 20 {
             self.buffer = Vec::new();
         }
     }
 }
 
-/// How much of a broken message is kept for finding its id.
+/// The number of leading bytes to search for an ID.
 const HEAD: usize = 4 << 10;
 
-/// The damaged part of a text that should be JSON, its values left out, and what is wrong with it.
+/// Returns a redacted excerpt of invalid JSON, and the parse error.
 pub(crate) fn damage(text: &[u8], error: &serde_json::Error) -> (String, String) {
     let at = index_of(text, error.line(), error.column()).min(text.len());
     (excerpt::around(text, at), reason(error))
@@ -334,7 +331,7 @@ fn index_of(bytes: &[u8], line: usize, column: usize) -> usize {
     start + column.saturating_sub(1)
 }
 
-/// The parser's words without its position, which counts from the start of the message.
+/// The parse error without its position, which is relative to the message.
 fn reason(error: &serde_json::Error) -> String {
     let text = error.to_string();
     text.split(" at line ").next().unwrap_or_default().to_owned()
@@ -342,11 +339,11 @@ fn reason(error: &serde_json::Error) -> String {
 
 fn reason_at(bytes: &[u8], at: usize) -> String {
     if at >= bytes.len() {
-        return "it ends before the message is complete".to_owned();
+        return "unexpected end of input".to_owned();
     }
     match serde_json::from_slice::<serde::de::IgnoredAny>(bytes) {
         Err(error) => reason(&error),
-        Ok(_) => "it is not JSON".to_owned(),
+        Ok(_) => "invalid JSON".to_owned(),
     }
 }
 
@@ -356,8 +353,7 @@ enum Verdict {
     Invalid,
 }
 
-/// Follows the grammar of JSON as far as is needed to find the end of a value and the first byte that cannot be part of
-/// it. What numbers and literals look like inside is left to serde_json.
+/// Tracks enough JSON syntax to find a value's end or first invalid byte. serde_json validates numbers and literals.
 #[derive(Default)]
 struct Grammar {
     /// The open brackets, outermost first; true for an object.
@@ -413,7 +409,7 @@ impl Grammar {
         (bytes.len(), Verdict::More)
     }
 
-    /// A byte outside of texts and literals; false when it cannot stand here.
+    /// Consumes a byte outside strings and literals. Returns `false` if it is invalid here.
     fn between(&mut self, byte: u8) -> bool {
         use Expect::{Colon, CommaOrEnd, Name, NameOrEnd, Value, ValueOrEnd};
         let in_object = self.open.last().copied().unwrap_or(false);

@@ -1,24 +1,18 @@
-//! Running scripts in Deno: find it, start it, speak JSON-RPC with it, keep it warm, and leave nothing behind.
+//! Finds or installs Deno, runs scripts in pooled processes, and calls them over JSON-RPC or HTTP.
 //!
-//! [`Pool::call`] is what others use; everything else here serves it. A script is told apart by its [`ScriptSpec`], a call
-//! gives the answer's JSON or a [`ScriptError`] that is fit to be shown.
+//! Start at [`Pool::call`], which takes a [`ScriptSpec`] and returns the JSON result or a user-facing [`ScriptError`].
 //!
-//! ```text
-//! Pool ─► Entry (one script: its processes, its waiting calls) ─► Process ─► children
-//!           └─ program  which Deno: find, version, install
-//!                                                                   ├─ frames, message   its stdout
-//!                                                                   ├─ stderr            its stderr
-//!                                                                   └─ script_log        whose log its lines are in
-//! ```
+//! - [`pool`] reuses processes and decides when to start more.
+//! - [`program`] selects the Deno executable, using [`find`], [`version`] and [`install`].
+//! - [`command`] and [`permission`] build the command line.
+//! - [`process`] runs one script on a [`denobridge_process::rpc`] session, with the lenient framing in `frames`.
 //!
-//! Beside the published contract, a script may
-//! - answer `health` with `"concurrent": true` beside `"ok": true`: it then gets calls while others are still running,
-//! - answer `health` with `"cancel": true`: it is then told by the notification `$/cancelRequest`, whose param `id` names the
-//!   call, when nobody waits for a call any more,
-//! - answer `health` with `"configure": true`: it then gets one call of `configure` before any other,
-//! - send the notification `reportId` during `create`, so that the object is stored even if the call fails, and
-//! - add `requestId`, the `id` of the call, to the params of `invokeProgress` and `reportId`; with several calls
-//!   running it must.
+//! Scripts can use these extensions to the published contract:
+//! - Return `"concurrent": true` from `health` to receive concurrent calls.
+//! - Return `"cancel": true` from `health` to receive `$/cancelRequest` with the `id` of a cancelled call.
+//! - Return `"configure": true` from `health` to receive `configure` before any other call.
+//! - Send `reportId` during `create`, so the object is stored even if the call fails.
+//! - Add `requestId` to `invokeProgress` and `reportId` to identify the call. Concurrent calls require it.
 
 pub mod command;
 mod configure;
@@ -27,34 +21,33 @@ pub mod error;
 pub mod find;
 mod frames;
 pub mod http;
+#[doc(hidden)]
 pub mod imports;
 pub mod install;
+#[doc(hidden)]
 pub mod library;
 pub mod limits;
 pub mod log;
 pub mod message;
+#[doc(hidden)]
 pub mod object_id;
 pub mod permission;
 pub mod pool;
 pub mod process;
 pub mod program;
 mod script_log;
+#[doc(hidden)]
 pub mod stderr;
 pub mod version;
 
 #[cfg(test)]
-mod bad_scripts;
-#[cfg(test)]
-mod faults;
-#[cfg(test)]
-pub(crate) mod testing;
+mod tests;
 
 pub use command::Permissions;
 pub use configure::Configuration;
 pub use environment::Inherited;
 pub use error::{ScriptError, ScriptErrorKind};
 pub use find::{DenoSource, FindError};
-pub use http::causes;
 pub use http::{Remote, Transport, UnknownTransport};
 pub use limits::Limits;
 pub use log::{LogLevel, LogSink, NoLog};

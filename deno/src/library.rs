@@ -62,7 +62,7 @@ pub fn files() -> Vec<(PathBuf, &'static [u8])> {
 
 /// The folder of the copy in the user's cache.
 pub fn cached_folder() -> io::Result<PathBuf> {
-    let cache = cache_folder().ok_or_else(|| io::Error::other("the user has no cache folder"))?;
+    let cache = cache_folder().ok_or_else(|| io::Error::other("failed to locate the user's cache directory"))?;
     Ok(without_dots(&std::path::absolute(cache)?).join("script-sdk").join(&*DIGEST))
 }
 

@@ -1,7 +1,6 @@
-//! Every time limit, size and count of running scripts, in one place.
+//! Timeouts and resource limits for scripts.
 //!
-//! Each has the name of the setting that changes it ([`setting`]), so that an error which says that a limit was hit can
-//! also say what to turn.
+//! [`setting`] holds the name of each limit, so errors can tell users which one to raise.
 
 use std::time::Duration;
 
@@ -23,24 +22,23 @@ pub mod setting {
     pub const PROCESSES: &str = "max_processes_per_script";
 }
 
-/// What a script may take, in time, memory and processes.
+/// Timeouts and resource limits for a script.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limits {
-    /// From spawning Deno to the answer to `health`. A first start may download the script's dependencies, hence 60 s.
+    /// The timeout from spawning Deno to the `health` response. Defaults to 60s, to allow for dependency downloads.
     pub start: Duration,
-    /// From sending a call to its answer; `None` waits until the caller cancels. Default 30 min: longer than any API call
-    /// that a script makes, short enough that a script which hangs does not hold a run for ever.
+    /// The call timeout. `None` waits until cancellation. Defaults to 30 minutes, which allows for slow APIs but stops a
+    /// hung script from blocking a run forever.
     pub call: Option<Duration>,
-    /// From sending `shutdown` to the end of the process; then it is killed. Default 5 s.
+    /// The time between sending `shutdown` and killing the process. Defaults to 5s.
     pub stop: Duration,
-    /// How long a process without calls is kept. Default 60 s.
+    /// The time after which an idle process is stopped. Defaults to 60s.
     pub idle: Duration,
-    /// From looking for a Deno to download until it is unpacked. Default 5 min: an archive is about 50 MB.
+    /// The timeout for resolving, downloading and unpacking Deno (about 50 MB). Defaults to 5 minutes.
     pub download: Duration,
-    /// The longest message that is read from a script, in bytes. Default 256 MiB, the limit that Terraform and Pulumi set
-    /// for the messages that it would go into.
+    /// The maximum size of a message from a script, in bytes. Defaults to 256 MiB, the limit of Terraform and Pulumi.
     pub message_bytes: usize,
-    /// How many processes of one script run at once. Default 16, above Terraform's default parallelism of 10.
+    /// The maximum number of processes per script. Defaults to 16, above Terraform's default parallelism of 10.
     pub processes: usize,
 }
 

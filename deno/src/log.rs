@@ -1,23 +1,22 @@
-//! Where the words of a script go: its stderr, its stray output, and our own remarks about it.
+//! Log levels and sinks for script output and process events.
 
-/// How much a line matters.
+/// The severity of a log line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LogLevel {
-    /// Command lines, starts and ends of processes, and what scripts write to stderr without a level.
+    /// Command lines, process events, and stderr output without a level.
     Debug,
-    /// Progress that belongs to no call, and what scripts say at this level.
+    /// Progress that belongs to no call, and informational script output.
     Info,
-    /// Something that the script should not have done and that was got over, and what scripts say at this level.
+    /// Recoverable protocol errors, and warnings from scripts.
     Warning,
-    /// What scripts say at this level. That an operation failed is told by its error.
+    /// Errors that scripts log. A failed operation is reported through its result instead.
     Error,
 }
 
-/// Tells the level of each line that a script writes for people.
+/// Determines the level of each line of script output.
 ///
-/// A line may start with a priority in the form that systemd's daemons use: `<3>` for an error, `<4>` for a warning, `<5>`
-/// and `<6>` for information, `<7>` for debugging. The authoring library starts what `console.*` prints so. The further
-/// lines of what was printed at once carry none: indented ones and closing brackets go with the line before them.
+/// A line may start with a systemd priority: `<3>` error, `<4>` warning, `<5>` or `<6>` info, `<7>` debug. The script SDK
+/// adds one to `console.*` output. Indented lines and closing brackets inherit the level of the previous line.
 #[derive(Debug, Default)]
 pub(crate) struct Levels {
     last: Option<LogLevel>,
@@ -48,7 +47,7 @@ fn priority(line: &str) -> Option<(LogLevel, &str)> {
     Some((level, text.strip_prefix(' ').unwrap_or(text)))
 }
 
-/// Takes the log lines of scripts, for a provider as a whole or for one call. Called from several tasks, so it must not block.
+/// Receives script logs for a provider or a single call. Several tasks call it, so it must not block.
 pub trait LogSink: Send + Sync + 'static {
     /// One line, without its line end. `script` is the script as the user wrote it.
     fn log(&self, level: LogLevel, script: &str, message: &str);

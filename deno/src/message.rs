@@ -1,4 +1,4 @@
-//! JSON-RPC messages: what we write, and what the JSON values that a script writes mean.
+//! Encodes JSON-RPC messages for scripts and interprets the messages that they send.
 
 use super::object_id;
 use denobridge_core::mask::Secrets;
@@ -7,34 +7,34 @@ use serde_json::{Map, Value, json};
 
 /// JSON-RPC's code for a method that does not exist.
 pub const METHOD_NOT_FOUND: i64 = -32601;
-/// JSON-RPC's code for an error inside the other side; what libraries answer for an uncaught exception.
+/// JSON-RPC's code for an internal error, which libraries return for uncaught exceptions.
 pub const INTERNAL_ERROR: i64 = -32603;
 
-/// The error object of an answer.
+/// The error object of a JSON-RPC response.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RpcError {
     /// JSON-RPC's or the script's own code.
     pub code: i64,
-    /// The script's words.
+    /// The error message.
     pub message: String,
-    /// Whatever the script adds.
+    /// Additional data from the script.
     pub data: Option<Value>,
-    /// The `id` in a result that the answer has beside the error: an object that was made all the same.
+    /// The `id` from a result sent alongside the error, which identifies an object that was still created.
     pub object: Option<Box<str>>,
 }
 
 /// A message from a script.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Message {
-    /// An answer to one of our calls; without an id when the script could not read the call.
-    Answer { id: Option<u64>, outcome: Result<Value, RpcError> },
-    /// A call of the script's own. `id` is there when it wants an answer.
+    /// A response. `id` is absent if the script could not parse the request.
+    Response { id: Option<u64>, outcome: Result<Value, RpcError> },
+    /// A request from the script, or a notification if `id` is absent.
     Call { id: Option<Value>, method: String, params: Value },
-    /// A JSON value that is no message.
+    /// A JSON value that is not a message.
     Other(Value),
 }
 
-/// A call, of params that are not copied to be sent.
+/// A request that borrows its params.
 #[derive(Serialize)]
 struct Request<'p> {
     jsonrpc: &'static str,
@@ -43,29 +43,26 @@ struct Request<'p> {
     params: &'p Value,
 }
 
-/// One line to the script. `params` must be an object.
+/// Encodes a request. `params` must be an object.
 pub(crate) fn request(id: u64, method: &str, params: &Value) -> Vec<u8> {
     line(&Request { jsonrpc: "2.0", id, method, params })
 }
 
-/// A message that wants no answer.
+/// Encodes a notification.
 pub(crate) fn notification(method: &str, params: &Value) -> Vec<u8> {
     line(&json!({ "jsonrpc": "2.0", "method": method, "params": params }))
 }
 
-/// An answer to a call of the script's.
-pub(crate) fn answer(id: &Value, outcome: Result<Value, RpcError>) -> Vec<u8> {
-    match outcome {
-        Ok(result) => line(&json!({ "jsonrpc": "2.0", "id": id, "result": result })),
-        Err(error) => line(&json!({
-            "jsonrpc": "2.0", "id": id, "error": { "code": error.code, "message": error.message }
-        })),
-    }
+/// Encodes the response to a request from the script: null, or an error for an unknown method.
+pub(crate) fn response(id: &Value, unknown_method: Option<&str>) -> Vec<u8> {
+    let Some(method) = unknown_method else { return line(&json!({ "jsonrpc": "2.0", "id": id, "result": null })) };
+    let error = json!({ "code": METHOD_NOT_FOUND, "message": format!("Method not found: {method}") });
+    line(&json!({ "jsonrpc": "2.0", "id": id, "error": error }))
 }
 
 fn line(message: &impl Serialize) -> Vec<u8> {
     let mut line = Vec::with_capacity(256);
-    // Memory takes everything, and what a message is made of can all be written.
+    // Serializing JSON values to memory cannot fail.
     let written = serde_json::to_writer(&mut line, message);
     debug_assert!(written.is_ok());
     line.push(b'\n');
@@ -82,8 +79,8 @@ pub(crate) fn messages(value: Value) -> Vec<Message> {
     }
 }
 
-/// Reads one message, as leniently as its meaning stays clear: `jsonrpc` may be missing, ids may be texts, and an answer
-/// without `result` (what a handler that returns `undefined` comes to) is null.
+/// Parses a message leniently: `jsonrpc` is optional, IDs may be strings, and a missing `result` (from a handler that
+/// returned `undefined`) is null.
 fn message(value: Value) -> Message {
     let Value::Object(mut members) = value else { return Message::Other(value) };
     if let Some(Value::String(method)) = members.get("method") {
@@ -98,17 +95,17 @@ fn message(value: Value) -> Message {
         Some(error) => {
             let object =
                 members.get("result").and_then(|result| result.get("id")).and_then(object_id::parse).map(Into::into);
-            return Message::Answer { id, outcome: Err(RpcError { object, ..read_error(error) }) };
+            return Message::Response { id, outcome: Err(RpcError { object, ..read_error(error) }) };
         }
     }
     match members.swap_remove("result") {
-        Some(result) => Message::Answer { id, outcome: Ok(result) },
-        None if id.is_some() => Message::Answer { id, outcome: Ok(Value::Null) },
+        Some(result) => Message::Response { id, outcome: Ok(result) },
+        None if id.is_some() => Message::Response { id, outcome: Ok(Value::Null) },
         None => Message::Other(Value::Object(members)),
     }
 }
 
-/// The id of the call that a value is an answer to.
+/// The request ID, if `value` is a response.
 pub(crate) fn answered(value: &Value) -> Option<u64> {
     let is_answer = value.get("method").is_none() && (value.get("result").is_some() || value.get("error").is_some());
     if is_answer { value.get("id").and_then(read_id) } else { None }
@@ -140,6 +137,7 @@ fn read_error(error: Value) -> RpcError {
 }
 
 /// The values that a script's response declares sensitive.
+#[doc(hidden)]
 pub fn response_secrets(result: &Value) -> Secrets {
     let mut secrets = Secrets::default();
     let fields = ["/sensitiveState", "/sensitiveResult", "/state/sensitive", "/result/sensitive"];
@@ -152,7 +150,7 @@ mod tests {
     use super::*;
 
     fn ok(id: u64, result: Value) -> Message {
-        Message::Answer { id: Some(id), outcome: Ok(result) }
+        Message::Response { id: Some(id), outcome: Ok(result) }
     }
 
     #[test]
@@ -164,19 +162,19 @@ mod tests {
         let error = |message: &str, data| RpcError { code: -32000, message: message.into(), data, object: None };
         assert_eq!(
             message(json!({"id": 1, "error": {"code": -32000, "message": "no", "data": {"x": 1}}})),
-            Message::Answer { id: Some(1), outcome: Err(error("no", Some(json!({"x": 1})))) }
+            Message::Response { id: Some(1), outcome: Err(error("no", Some(json!({"x": 1})))) }
         );
         assert_eq!(
             message(json!({"id": 1, "error": {"code": -32000, "message": "no"}, "result": {"id": "x"}})),
-            Message::Answer { id: Some(1), outcome: Err(RpcError { object: Some("x".into()), ..error("no", None) }) }
+            Message::Response { id: Some(1), outcome: Err(RpcError { object: Some("x".into()), ..error("no", None) }) }
         );
         assert_eq!(
             message(json!({"id": null, "error": {"code": -32000, "message": "no"}})),
-            Message::Answer { id: None, outcome: Err(error("no", None)) }
+            Message::Response { id: None, outcome: Err(error("no", None)) }
         );
         assert_eq!(
             message(json!({"id": 1, "error": "no"})),
-            Message::Answer {
+            Message::Response {
                 id: Some(1),
                 outcome: Err(RpcError { code: INTERNAL_ERROR, message: "no".into(), data: None, object: None })
             }

@@ -8,21 +8,24 @@ mod rule;
 mod validate;
 mod variables;
 
+#[doc(hidden)]
 pub use flags::DEFAULT_IMPORT_HOSTS;
+#[doc(hidden)]
 pub use rule::Rule;
 
-/// A refusal by Deno's permission check.
+/// A permission error from Deno.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Denied {
     /// The permission, such as `write`.
     pub permission: String,
-    /// What it was wanted for: a path, a host with port, a variable's name. Deno does not always say.
+    /// The path, host and port, or variable name, if Deno reports one.
     pub target: Option<String>,
 }
 
 impl Denied {
     /// Finds a refusal such as `NotCapable: Requires write access to "/a", run again with the --allow-write flag`
     /// (Deno 1 named the error `PermissionDenied`).
+    #[doc(hidden)]
     pub fn find(text: &str) -> Option<Self> {
         let mut rest = text;
         while let Some(index) = rest.find("Requires ") {
@@ -51,8 +54,8 @@ impl Denied {
         Some(Self { permission: permission.to_owned(), target })
     }
 
-    /// The entry for `permissions.allow`. Deno separates targets by commas and has no way to write one within a target: a
-    /// file with a comma in its name is permitted with its folder.
+    /// The `permissions.allow` entry that grants access. Deno cannot escape commas in a target, so a path that contains
+    /// one is widened to its parent directory.
     pub fn allow_entry(&self) -> String {
         let mut target = self.target.as_deref();
         while let Some(path) = target.filter(|path| path.contains(',')) {
@@ -64,7 +67,7 @@ impl Denied {
         }
     }
 
-    /// Deno's flag for the same.
+    /// The equivalent Deno flag.
     pub fn flag(&self) -> String {
         format!("--allow-{}", self.allow_entry())
     }

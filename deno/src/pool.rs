@@ -1,12 +1,12 @@
-//! Keeps scripts running between calls.
+//! Reuses script processes across calls.
 //!
-//! A process is kept for each distinct [`ScriptSpec`] and used again. By default a process serves one call at a time, as
-//! scripts written for other hosts expect. When calls have to wait, another process is started only once waiting has cost
-//! more than a start would: 200 quick calls are served by one process, ten slow ones side by side (the rule is in
-//! `pool::pace`). A script that answers `health` with `"concurrent": true` has all its calls sent to one process at once.
+//! Each distinct [`ScriptSpec`] has its own processes. By default, a process serves one call at a time, as scripts for
+//! other hosts expect. The pool starts another only when queueing costs more than startup: 200 fast calls share a
+//! process, and ten slow calls run in parallel (see `pool::pace`). A script that returns `"concurrent": true` from
+//! `health` receives all calls in one process.
 //!
-//! A process ends when it has been idle for [`Limits::idle`], when its script has changed, when a call on it was given up
-//! or timed out, or with the pool. Calls that run while their script changes finish on the old process.
+//! A process stops after [`Limits::idle`], when its script changes, after a cancelled or timed-out call, or with the
+//! pool. Calls that are running when the script changes finish on the old process.
 
 mod entry;
 mod pace;
@@ -36,36 +36,36 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-/// All that tells one running script from another.
+/// A script and its settings. Calls with equal specs share processes.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct ScriptSpec {
     /// The Deno to run it with.
     pub deno: Deno,
-    /// The script as the user wrote it: a path, a `file://` or other address, `jsr:…` or `npm:…`.
+    /// The script as the user wrote it: a path, a URL, `jsr:…` or `npm:…`.
     pub script: String,
     /// The `config_file` setting; see [`ConfigurationFile`](super::command::ConfigurationFile).
     pub config_file: Option<String>,
-    /// What the script may do.
+    /// The script's permissions.
     pub permissions: Permissions,
-    /// Where relative paths start and where the script runs; `None` is our own working directory.
+    /// The working directory and base for relative paths. Defaults to the current directory.
     pub working_directory: Option<PathBuf>,
-    /// What the script gets of our own environment.
+    /// The environment variables to inherit.
     pub inherited: Inherited,
-    /// Set on top of it.
+    /// Additional variables, which override inherited ones.
     pub environment: Vec<(OsString, OsString)>,
     /// A digest of the provider configuration that the script can see, so that providers configured differently never
     /// share a process.
     pub configuration_digest: String,
-    /// A process of its own for each call.
+    /// Whether each call starts a new process.
     pub fresh: bool,
-    /// How the script is spoken to.
+    /// The transport used to call a script.
     pub transport: Transport,
-    /// Where it runs if its address is below that.
+    /// The server that runs the script, if the script's URL is under its base URL.
     pub remote: Option<Arc<Remote>>,
 }
 
 impl ScriptSpec {
-    /// A script with everything else left at its default.
+    /// Creates a spec with default settings.
     pub fn new(deno: impl Into<Deno>, script: impl Into<String>) -> Self {
         Self {
             deno: deno.into(),
@@ -83,16 +83,16 @@ impl ScriptSpec {
     }
 }
 
-/// How a pool works.
+/// The settings of a pool.
 #[derive(Clone)]
 pub struct PoolOptions {
-    /// Time, size and number.
+    /// Timeouts and resource limits.
     pub limits: Limits,
-    /// Where what scripts write goes that is of no call, or of one without a log of its own.
+    /// Receives output that belongs to no call, or to a call without its own log.
     pub log: Arc<dyn LogSink>,
-    /// Kills what is left when we are killed.
+    /// Kills remaining processes if denobridge is killed.
     pub watcher: Arc<Watcher>,
-    /// What scripts are told that want to be configured.
+    /// Sent to scripts that request the provider configuration.
     pub configuration: Arc<Configuration>,
 }
 
@@ -104,25 +104,25 @@ impl Default for PoolOptions {
     }
 }
 
-/// Running scripts. Dropping it kills them; [`shutdown`](Self::shutdown) lets them end by themselves.
+/// A pool of script processes. Dropping it kills them; [`shutdown`](Self::shutdown) stops them gracefully.
 pub struct Pool {
     shared: entry::PoolShared,
-    /// Looked into for each call; the keys come from configurations, so nobody can choose ones that collide to any use.
+    /// Read on every call. Keys come from the user's configuration, so hash flooding is not a concern.
     entries: Mutex<FxHashMap<ScriptSpec, Arc<Entry>>>,
     healthy: remote::Healthy,
 }
 
 impl Pool {
-    /// A pool without processes.
+    /// Creates an empty pool.
     pub fn new(options: PoolOptions) -> Self {
         let shared = entry::PoolShared { options, closed: CancellationToken::new(), tasks: TaskTracker::new() };
         Self { shared, entries: Mutex::default(), healthy: Mutex::default() }
     }
 
-    /// Calls a method of a script, which is started if need be.
+    /// Calls a method, starting the script if necessary.
     ///
-    /// `params` is sent as it is and must be an object. The result is the answer's `result`, null if it has none.
-    /// Dropping the future gives the call up, as cancelling does.
+    /// `params` must be an object and is sent unchanged. Returns the response's `result`, or null if it has none.
+    /// Dropping the future cancels the call.
     pub async fn call(
         &self,
         spec: &ScriptSpec,
@@ -134,6 +134,7 @@ impl Pool {
     }
 
     /// Like [`call`](Self::call), and stores an ID that the script reports in `reported_id`.
+    #[doc(hidden)]
     pub async fn call_tracking_id(
         &self,
         spec: &ScriptSpec,
@@ -151,7 +152,7 @@ impl Pool {
             return outcome.map_err(|kind| error(Some(method.to_owned()), kind));
         }
         let entry = self.entry(spec).map_err(|kind| error(None, kind))?;
-        // Most often a process is free: then nobody need be told of a cancellation to come.
+        // A process is usually free, so polling for it first avoids registering for cancellation.
         let lease = tokio::select! {
             biased;
             lease = self.admitted(&entry, options.log.as_ref()), if !self.is_off(options) => lease,
@@ -168,6 +169,7 @@ impl Pool {
     /// Whether a script requests the provider's configuration. Starts the script if necessary.
     ///
     /// Returns `false` if the script fails before it can ask; calling it reports that error.
+    #[doc(hidden)]
     pub async fn requests_configuration(&self, spec: &ScriptSpec) -> bool {
         if spec.remote.as_ref().is_some_and(|remote| remote.endpoint(&spec.script).is_some()) {
             return false;
@@ -179,12 +181,12 @@ impl Pool {
         }
     }
 
-    /// Whether a call must not begin any more.
+    /// Whether the call is cancelled or the pool is closed.
     fn is_off(&self, options: &CallOptions) -> bool {
         options.cancel.is_cancelled() || self.shared.closed.is_cancelled()
     }
 
-    /// A process that is there for another call. One that has gone is replaced: a new one is always there for its first.
+    /// Leases a live process, replacing any that exited. A new process always accepts its first call.
     async fn admitted(
         &self,
         entry: &Arc<Entry>,
@@ -208,24 +210,24 @@ impl Pool {
         Ok(entry)
     }
 
-    /// How many processes there are, those that are starting included.
+    /// The number of running and starting processes.
     pub fn process_count(&self) -> usize {
         let entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
         entries.values().map(|entry| entry.process_count()).sum()
     }
 
-    /// How many of them can take calls. One that has ended by itself stays among them until somebody needs a process.
+    /// The number of processes that accept calls. An exited process stays in the pool until the next call.
     #[cfg(test)]
-    fn usable_count(&self) -> usize {
+    pub(crate) fn usable_count(&self) -> usize {
         let entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
         entries.values().map(|entry| entry.usable_count()).sum()
     }
 
-    /// Ends all scripts side by side: each is asked by `shutdown` and killed after [`Limits::stop`]. Further calls fail.
+    /// Sends `shutdown` to all scripts concurrently and kills them after [`Limits::stop`]. Later calls fail.
     pub async fn shutdown(&self) {
         self.shared.closed.cancel();
         {
-            // Under the lock to the end: who else asks for the end meanwhile, and finds no entries, waits for these too.
+            // Hold the lock throughout, so a concurrent shutdown that finds no entries also waits for these.
             let mut entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
             entries.drain().for_each(|(_, entry)| entry.stop_all());
         }

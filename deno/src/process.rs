@@ -1,9 +1,8 @@
-//! One running script: started, spoken to over its standard streams, stopped, and always reaped.
+//! The lifecycle of one script process: startup, calls and shutdown.
 
-mod input;
+mod decode;
 mod served;
 mod shared;
-mod tasks;
 
 use super::configure::Configuration;
 use super::environment::Inherited;
@@ -18,6 +17,7 @@ use super::permission::Denied;
 use super::script_log::ScriptLog;
 use denobridge_core::mask::Secrets;
 use denobridge_process::children::Watcher;
+use denobridge_process::rpc::{self, Launched};
 use serde_json::{Value, json};
 use shared::{InFlight, Pending, Shared};
 use std::ffi::OsString;
@@ -26,115 +26,111 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
-use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
-/// Receives the messages of `invokeProgress`, in order and before the call's answer. Must not block.
+/// Receives `invokeProgress` messages in order, before the call returns. Must not block.
 pub type ProgressSink = Arc<dyn Fn(String) + Send + Sync>;
 
-/// What comes with a call beside its parameters.
+/// Options for a single call.
 #[derive(Clone, Default)]
 pub struct CallOptions {
-    /// Gives the call up; its process is then not used again.
+    /// Cancels the call and retires its process.
     pub cancel: CancellationToken,
-    /// How long the call may still take to be answered once it is given up. A call that changes something is not cut off
-    /// in the middle: what it has made would be lost.
+    /// How long to wait for a response after cancellation. Interrupting a change could lose track of a created object.
     pub grace: Duration,
-    /// A time limit for this call instead of [`Limits::call`].
+    /// Overrides [`Limits::call`].
     pub time_limit: Option<Duration>,
-    /// Where what the script writes during the call goes, instead of [`PoolOptions::log`](super::PoolOptions::log).
+    /// Receives script output during the call, instead of [`PoolOptions::log`](super::PoolOptions::log).
     pub log: Option<Arc<dyn LogSink>>,
-    /// Where the call's progress goes.
+    /// Receives progress messages.
     pub progress: Option<ProgressSink>,
-    /// The members of the params for which the user has given nothing. JSON-RPC scripts get the empty object that is there;
-    /// scripts of the HTTP contract expect null.
+    /// The params that the user omitted. JSON-RPC scripts receive an empty object, and HTTP scripts receive null.
     pub left_out: Vec<&'static str>,
-    /// Values that must not show up in logs and errors, whatever the script prints. Those under four bytes are not looked
-    /// for: they would black out everything.
+    /// Values to redact from logs and errors. Values under four bytes are ignored, because they would match too much.
     pub secrets: Secrets,
 }
 
 impl CallOptions {
-    /// Ends when a call is to be waited for no longer because it was cancelled.
+    /// Completes once the call is cancelled and its grace period has elapsed.
     pub(crate) async fn given_up(&self, log: &ScriptLog, method: &str) {
         self.cancel.cancelled().await;
         if !self.grace.is_zero() {
             let grace = self.grace;
-            log.write(LogLevel::Info, &format!("cancelled; \"{method}\" has {grace:?} to come to an end"));
+            log.write(LogLevel::Info, &format!("cancelled; waiting up to {grace:?} for \"{method}\" to finish"));
             tokio::time::sleep(grace).await;
         }
     }
 }
 
-/// What to start.
+/// The command and settings for a new process.
 pub(crate) struct Launch {
     pub(crate) program: PathBuf,
     pub(crate) arguments: Vec<OsString>,
     pub(crate) working_directory: PathBuf,
     pub(crate) permissions: super::Permissions,
-    /// What it gets of our own environment.
+    /// The environment variables to inherit.
     pub(crate) inherited: Inherited,
-    /// Set on top of it.
+    /// Additional variables, which override inherited ones.
     pub(crate) environment: Vec<(OsString, OsString)>,
-    /// What the script is told if it wants to be configured.
+    /// Sent to scripts that request the provider configuration.
     pub(crate) configuration: Arc<Configuration>,
 }
 
-/// What a script says of itself in its answer to `health`.
+/// The capabilities that a script declares in its `health` response.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Announced {
-    /// It serves several calls at once.
+pub(crate) struct Capabilities {
+    /// Whether the script accepts concurrent calls.
     concurrent: bool,
-    /// It wants to be told the provider's configuration.
+    /// Whether the script requests the provider configuration.
     configure: bool,
-    /// It wants to be told when a call is given up.
+    /// Whether the script requests cancellation notifications.
     cancel: bool,
 }
 
-impl Announced {
+impl Capabilities {
     fn read(answer: &Value) -> Self {
         let says = |member| answer.get(member) == Some(&Value::Bool(true));
         Self { concurrent: says("concurrent"), configure: says("configure"), cancel: says("cancel") }
     }
 }
 
-/// How a script is spoken to.
-enum Speech {
+/// The transport used to call a script.
+enum Channel {
     /// JSON-RPC over its standard streams.
-    Messages,
-    /// HTTP, at an address of its own.
+    Stdio,
+    /// HTTP on a loopback port.
     Http { endpoint: Endpoint, longest: usize },
 }
 
-/// A script that has answered `health`. Dropping it kills it.
+/// A script process that passed its health check. Dropping it kills the process.
 pub(crate) struct Process {
     shared: Arc<Shared>,
-    speech: Speech,
-    /// From spawning to the answer to `health`.
+    channel: Channel,
+    /// The time from spawning to the `health` response.
     pub(crate) start_time: Duration,
-    /// Whether the script says that it serves several calls at once: `"concurrent": true` in its answer to `health`.
+    /// Whether the script accepts concurrent calls.
     pub(crate) concurrent: bool,
     /// Whether the script requested the provider's configuration.
     pub(crate) configured: bool,
-    /// How many calls it has been given, `health` and `shutdown` apart.
+    /// The number of calls, excluding `health` and `shutdown`.
     calls: AtomicU32,
 }
 
-/// What a script is told first: that the lines it prints may say their level.
+/// Declares that log lines may carry a level prefix.
 fn health_params() -> Value {
     json!({ "logLevels": true })
 }
 
-/// How long an "Internal error" waits for the line on stderr that says which; the two pipes are not in step.
+/// How long to wait for the stderr line that explains an "Internal error". The two pipes are not synchronized.
 const UNCAUGHT_WAIT: Duration = Duration::from_millis(500);
 
 impl Process {
-    fn new(shared: Arc<Shared>, speech: Speech, announced: Announced, start_time: Duration) -> Self {
+    fn new(shared: Arc<Shared>, channel: Channel, announced: Capabilities, start_time: Duration) -> Self {
         let concurrent = announced.concurrent;
-        Self { shared, speech, start_time, concurrent, configured: announced.configure, calls: AtomicU32::new(0) }
+        Self { shared, channel, start_time, concurrent, configured: announced.configure, calls: AtomicU32::new(0) }
     }
 
-    /// Starts Deno and waits for the answer to `health`.
+    /// Starts Deno and waits for the `health` response.
     pub(crate) async fn start(
         launch: Launch,
         limits: &Limits,
@@ -143,17 +139,17 @@ impl Process {
     ) -> Result<Self, ScriptErrorKind> {
         let began = Instant::now();
         let shared = spawn(&launch, limits, log, watcher, true).await?;
-        // From here on, dropping this kills the process, also when the caller gives up during the start.
-        let mut process = Self::new(shared, Speech::Messages, Announced::default(), Duration::ZERO);
+        // From here on, cancelling startup drops and kills the process.
+        let mut process = Self::new(shared, Channel::Stdio, Capabilities::default(), Duration::ZERO);
         match process.ready(&launch.configuration, limits.start).await {
             Ok(announced) => {
                 process.concurrent = announced.concurrent;
                 process.configured = announced.configure;
-                process.shared.tells_cancelled(announced.cancel);
+                process.shared.supports_cancel.store(announced.cancel, Ordering::SeqCst);
                 process.start_time = began.elapsed();
                 let ready = format!("ready after {:?}", process.start_time);
-                process.shared.log.write_of_process(LogLevel::Debug, &ready);
-                process.shared.log.concerns_nobody();
+                process.shared.log.lifecycle(LogLevel::Debug, &ready);
+                process.shared.log.detach_caller();
                 Ok(process)
             }
             Err(kind) => {
@@ -164,17 +160,17 @@ impl Process {
         }
     }
 
-    /// Waits until the script can be called, and returns what it says of itself.
-    async fn ready(&self, configuration: &Configuration, limit: Duration) -> Result<Announced, ScriptErrorKind> {
+    /// Waits until the script accepts calls, and returns its capabilities.
+    async fn ready(&self, configuration: &Configuration, limit: Duration) -> Result<Capabilities, ScriptErrorKind> {
         let announced = self.health(limit).await?;
         self.configure(announced, configuration, limit).await?;
         Ok(announced)
     }
 
-    /// Tells the script the provider's configuration if it wants to know.
+    /// Sends the provider configuration if the script requested it.
     async fn configure(
         &self,
-        announced: Announced,
+        announced: Capabilities,
         configuration: &Configuration,
         limit: Duration,
     ) -> Result<(), ScriptErrorKind> {
@@ -185,7 +181,7 @@ impl Process {
         Ok(())
     }
 
-    async fn health(&self, limit: Duration) -> Result<Announced, ScriptErrorKind> {
+    async fn health(&self, limit: Duration) -> Result<Capabilities, ScriptErrorKind> {
         let answer = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await.map_err(
             |kind| match kind {
                 ScriptErrorKind::Ended { exit, output, .. } => ScriptErrorKind::EndedAtStart { exit, output },
@@ -194,20 +190,15 @@ impl Process {
             },
         )?;
         if answer.get("ok") == Some(&Value::Bool(true)) {
-            return Ok(Announced::read(&answer));
+            return Ok(Capabilities::read(&answer));
         }
-        let mut answer = self.shared.log.masked(&answer.to_string());
-        if let Some((cut, _)) = answer.char_indices().nth(200) {
-            answer.truncate(cut);
-            answer.push('…');
-        }
-        Err(ScriptErrorKind::NotHealthy { answer })
+        Err(ScriptErrorKind::NotHealthy { answer: self.shared.excerpt(&answer.to_string()) })
     }
 
-    /// Calls a method. `default_limit` holds when the options have none.
+    /// Calls a method. `default_limit` applies if `options` has no timeout.
     ///
-    /// When the call is given up, times out, or its future is dropped, the process is marked as used up; one that serves
-    /// a single call at a time is killed, for nothing else would stop it.
+    /// A cancelled, timed-out or dropped call retires the process. A non-concurrent process is also killed, because
+    /// nothing else would stop it.
     pub(crate) async fn call(
         &self,
         method: &str,
@@ -229,20 +220,15 @@ impl Process {
     ) -> Result<Value, ScriptErrorKind> {
         let short_secrets = self.shared.log.begin_call(&options.secrets);
         let mark = self.shared.stderr.mark();
-        let limit = options.time_limit.or(default_limit);
-        let outcome = match &self.speech {
-            Speech::Messages => {
-                let (reply, answer) = oneshot::channel();
-                let pending = Pending { reply, progress: options.progress.clone(), reported_id };
-                let call = InFlight::send(&self.shared, method, params, pending, !self.concurrent)?;
-                // The sender is dropped with the reason already recorded.
-                let answer = async { answer.await.unwrap_or_else(|_| Err(self.shared.why_ended())) };
-                self.wait(call, answer, method, options, limit, default_limit).await
+        let outcome = match &self.channel {
+            Channel::Stdio => {
+                let pending = Pending { progress: options.progress.clone(), reported_id };
+                let mut call = self.shared.send(method, params, pending)?;
+                self.wait(Some(call.id), call.response(), method, options, default_limit).await
             }
-            Speech::Http { endpoint, longest } => {
-                let call = InFlight::over_http(&self.shared, !self.concurrent);
+            Channel::Http { endpoint, longest } => {
                 let answer = self.request(endpoint, *longest, method, params, options);
-                self.wait(call, answer, method, options, limit, default_limit).await
+                self.wait(None, answer, method, options, default_limit).await
             }
         };
         match outcome {
@@ -258,36 +244,35 @@ impl Process {
         }
     }
 
-    /// Waits for an answer for as long as somebody wants it and it may take.
+    /// Waits for the response, cancellation or the timeout.
     async fn wait(
         &self,
-        mut call: InFlight<'_>,
+        id: Option<u64>,
         answer: impl Future<Output = Result<Value, ScriptErrorKind>>,
         method: &str,
         options: &CallOptions,
-        limit: Option<Duration>,
         default_limit: Option<Duration>,
     ) -> Result<Value, ScriptErrorKind> {
+        let mut call = InFlight { shared: &self.shared, id, exclusive: !self.concurrent, done: false };
         let given_up = async {
             options.cancel.cancelled().await;
-            call.tell_cancelled();
+            call.notify_cancelled();
             options.given_up(&self.shared.log, method).await;
         };
         let outcome = tokio::select! {
             biased;
             answer = answer => answer,
             () = given_up => return Err(ScriptErrorKind::Cancelled { grace: options.grace }),
-            limit = expiry(limit) => {
+            limit = expiry(options.time_limit.or(default_limit)) => {
                 let of_call = Some(limit) != default_limit;
                 return Err(self.shared.timed_out(limit, of_call, options.cancel.is_cancelled()));
             }
         };
-        call.done();
+        call.done = true;
         outcome
     }
 
-    /// Finds out more about an error: the uncaught exception that a library hides behind "Internal error", and refusals
-    /// by Deno's permission check.
+    /// Refines an error by detecting permission errors and the uncaught exception behind an "Internal error".
     async fn explain(&self, kind: ScriptErrorKind, mark: u64) -> ScriptErrorKind {
         match kind {
             ScriptErrorKind::Refused { error, .. } => {
@@ -327,78 +312,63 @@ impl Process {
         }
     }
 
-    /// Counts a call, and says whether the process is there for it.
+    /// Counts a call and returns whether the process can serve it.
     ///
-    /// Scripts for hosts that start a process for each call may end by themselves after the first one. A call that
-    /// reaches such a script while it is ending would fail, and nobody could say whether it was carried out. So before
-    /// the second call the process is asked for its health once more: either it answers, or it is gone.
+    /// Scripts written for one-process-per-call hosts may exit after their first call. A call that raced with that exit
+    /// would have an unknown outcome, so another health check precedes the second call.
     pub(crate) async fn admit(&self, limit: Duration) -> bool {
-        let once = self.calls.fetch_add(1, Ordering::Relaxed) == 1 && matches!(self.speech, Speech::Messages);
+        let once = self.calls.fetch_add(1, Ordering::Relaxed) == 1 && matches!(self.channel, Channel::Stdio);
         if !once || self.concurrent {
             return true;
         }
         let asked = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await;
         if let Err(kind) = &asked {
-            self.shared.log.write(LogLevel::Debug, &format!("gone after its first call: {kind:?}"));
+            self.shared.log.write(LogLevel::Debug, &format!("health check failed after the first call: {kind:?}"));
         }
         self.is_usable()
     }
 
-    /// Serves a call of whoever listens at `caller` from now on. Returns the number to [`release`](Self::release) it by.
+    /// Routes output to `caller`. Returns a handle for [`release`](Self::release).
     pub(crate) fn serve_for(&self, caller: Option<&Arc<dyn LogSink>>) -> u64 {
         self.shared.log.serve(caller)
     }
 
-    /// That call has ended.
+    /// Marks a call as finished.
     pub(crate) fn release(&self, number: u64) {
         self.shared.log.release(number, !self.concurrent);
     }
 
-    /// Whether it can take another call.
+    /// Whether the process accepts another call.
     pub(crate) fn is_usable(&self) -> bool {
         self.shared.is_usable()
     }
 
-    /// Asks the script to end, and kills it when it does not within `grace`. Returns when it has been reaped.
+    /// Sends `shutdown` and waits until the process is reaped, killing it after `grace`.
     ///
-    /// A script may answer `shutdown`, exit, or do both in any order; the end of its input is the last hint.
+    /// A script may respond, exit, or do both in either order. Closing stdin is the last request to exit.
     pub(crate) async fn stop(&self, grace: Duration) {
-        self.shared.log.concerns_nobody();
-        if matches!(self.speech, Speech::Http { .. }) {
-            // That contract knows no other end.
+        self.shared.log.detach_caller();
+        if matches!(self.channel, Channel::Http { .. }) {
+            // The HTTP contract has no shutdown request.
             self.shared.kill();
             self.shared.ended().await;
-            self.shared.log.write_of_process(LogLevel::Debug, "ended");
+            self.shared.log.lifecycle(LogLevel::Debug, "exited");
             return;
         }
-        let began = Instant::now();
-        let (reply, answer) = oneshot::channel();
-        self.shared.set_ending();
-        let pending = Pending { reply, progress: None, reported_id: None };
-        match InFlight::send(&self.shared, "shutdown", &json!({}), pending, false) {
-            Ok(mut call) => {
-                // Whatever comes back, the script has heard it.
-                tokio::select! {
-                    _ = answer => {}
-                    () = tokio::time::sleep(grace / 2) => {}
-                    _ = self.shared.ended() => {}
-                }
-                call.done();
-                self.shared.close_input();
-            }
-            // It can no longer be spoken to.
+        // Unlike adding to an `Instant`, this cannot overflow.
+        let deadline = tokio::time::sleep(grace).deadline();
+        self.shared.stopping.store(true, Ordering::SeqCst);
+        let mut call = self.shared.send("shutdown", &json!({}), Pending::default());
+        match &mut call {
+            // Any response, even an error, shows that the script received the request.
+            Ok(call) => drop(tokio::time::timeout(grace / 2, call.response()).await),
             Err(_) => self.shared.kill(),
         }
-        let left = grace.saturating_sub(began.elapsed());
-        if tokio::time::timeout(left, self.shared.ended()).await.is_err() {
-            self.shared
-                .log
-                .warn(&format!("did not end within {grace:?} of \"shutdown\" (`{}`) and was killed", setting::STOP));
-            self.shared.kill();
-        }
+        let warning = format!("did not exit within {grace:?} of \"shutdown\" (`{}`); killing it", setting::STOP);
+        self.shared.session.shut_down(deadline, None, |_| self.shared.log.warn(&warning)).await;
         match self.shared.ended().await {
-            Exit { code: Some(0), .. } => self.shared.log.write_of_process(LogLevel::Debug, "ended"),
-            exit => self.shared.log.write_of_process(LogLevel::Debug, &format!("ended with {exit}")),
+            Exit { code: Some(0), .. } => self.shared.log.lifecycle(LogLevel::Debug, "exited"),
+            exit => self.shared.log.lifecycle(LogLevel::Debug, &format!("terminated with {exit}")),
         }
     }
 }
@@ -409,7 +379,7 @@ impl Drop for Process {
     }
 }
 
-/// Starts Deno, which may speak in `messages` on its standard output, or in lines for the log.
+/// Starts Deno. Stdout carries JSON-RPC if `messages` is set, and log lines otherwise.
 async fn spawn(
     launch: &Launch,
     limits: &Limits,
@@ -420,7 +390,7 @@ async fn spawn(
     log.add_secrets(&launch.configuration.secrets);
     let command_line = launch.arguments.join(&OsString::from(" "));
     let starting = format!("starting {} {}", launch.program.display(), command_line.display());
-    log.write_of_process(LogLevel::Debug, &starting);
+    log.lifecycle(LogLevel::Debug, &starting);
     let mut command = Command::new(&launch.program);
     command
         .args(&launch.arguments)
@@ -435,12 +405,20 @@ async fn spawn(
         .await
         .map_err(|error| ScriptErrorKind::NotStarted { program: launch.program.clone(), reason: error.to_string() })?;
     if let Some(error) = &spawned.unwatched {
-        log.warn(&format!("what the script starts may outlive the provider: its watcher did not start: {error}"));
+        log.warn(&format!("failed to start the process watcher; subprocesses may outlive the provider: {error}"));
     }
-    Ok(tasks::attach(spawned, log, limits.message_bytes, messages))
+    let shared = Arc::new(Shared::new(log));
+    let process = Launched { child: spawned.child, group: Box::new(spawned.group) };
+    if messages {
+        let stdout = decode::messages(Arc::clone(&shared), limits.message_bytes);
+        rpc::attach(Arc::clone(&shared), process, stdout, decode::log_lines());
+    } else {
+        rpc::attach(Arc::clone(&shared), process, decode::log_lines(), decode::log_lines());
+    }
+    Ok(shared)
 }
 
-/// Ends when the limit has passed, with the limit; never without one.
+/// Sleeps for `limit` and returns it. Never completes for `None`.
 pub(crate) async fn expiry(limit: Option<Duration>) -> Duration {
     match limit {
         Some(limit) => {
@@ -451,7 +429,7 @@ pub(crate) async fn expiry(limit: Option<Duration>) -> Duration {
     }
 }
 
-/// What the scripts' library prints for an exception whose message it keeps from the answer.
+/// Parses the line that the script library logs for an exception that it omits from the response.
 fn uncaught_error(line: &str) -> Option<String> {
     line.strip_prefix("uncaught error").map(|rest| rest.trim_start_matches([':', ' ']).to_owned())
 }

@@ -1,4 +1,4 @@
-//! Which Deno runs the scripts: decided when the first of them is to run, so that a plugin starts without looking.
+//! Selects the Deno executable on first use, so plugin startup does not wait for it.
 
 use super::find::{DenoSource, FindError};
 use super::install::{Cache, InUse, Installer, Source, cache_folder};
@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::OnceCell;
 
-/// A Deno, found or yet to be found. Clones find it together, once.
+/// A lazily located Deno executable. Clones share the result.
 #[derive(Debug, Clone)]
 pub struct Deno(Arc<Inner>);
 
@@ -20,23 +20,23 @@ struct Inner {
     found: OnceCell<Result<Found, FindError>>,
 }
 
-/// Where to look for a Deno, and what will do.
+/// The search locations and version requirements for Deno.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Search {
-    /// The places on this machine.
+    /// The local search locations.
     pub source: DenoSource,
-    /// The version asked for.
+    /// The requested Deno version.
     pub version: VersionWish,
-    /// Where to download from; `None` when that is not allowed.
+    /// The download source, or `None` if downloads are disabled.
     pub download: Option<Source>,
-    /// Where downloads are kept; `None` when there is no place for them.
+    /// The download cache directory, if there is one.
     pub cache: Option<PathBuf>,
-    /// How long an installation may take.
+    /// The installation timeout.
     pub download_limit: Duration,
 }
 
 impl Search {
-    /// What the environment of this process says, with nothing configured.
+    /// Creates the default search from environment variables.
     pub fn from_environment() -> Self {
         Self {
             source: DenoSource::from_environment(None),
@@ -50,7 +50,7 @@ impl Search {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 enum Wanted {
-    /// This one, without a question.
+    /// Uses this executable without validating it.
     At(PathBuf),
     Search(Search),
     Nothing(String),
@@ -64,7 +64,7 @@ struct Found {
 }
 
 impl From<PathBuf> for Deno {
-    /// This very program, which is not looked at before it is started.
+    /// Uses this executable without validating it.
     fn from(program: PathBuf) -> Self {
         Self::wanting(Wanted::At(program))
     }
@@ -83,10 +83,10 @@ impl From<Search> for Deno {
 }
 
 impl From<FindError> for Deno {
-    /// None: every script fails with this.
+    /// Makes every script fail with `error`.
     fn from(error: FindError) -> Self {
         let deno = Self::wanting(Wanted::Nothing(error.to_string()));
-        // The cell is new, so it takes the value.
+        // Setting a new cell cannot fail.
         let _ = deno.0.found.set(Err(error));
         deno
     }
@@ -97,18 +97,17 @@ impl Deno {
         Self(Arc::new(Inner { wanted, found: OnceCell::new() }))
     }
 
-    /// The executable. The first call looks for it, and downloads it if need be; a failure is not tried again, since
-    /// every script of a run would wait for it anew.
+    /// Returns the executable, locating or downloading it on the first call. Failures are cached, so each script in a run
+    /// does not wait for another attempt.
     ///
     /// # Errors
-    /// There is none that will do.
+    /// No suitable Deno is available.
     pub async fn locate(&self) -> Result<PathBuf, FindError> {
         let found = self.0.found.get_or_init(|| self.0.find()).await;
         found.as_ref().map(|found| found.program.clone()).map_err(Clone::clone)
     }
 
-    /// The executable that [`locate`](Self::locate) would look at first. Nothing is started for it, so it may turn out to be of
-    /// a version that will not do.
+    /// The executable that [`locate`](Self::locate) would try first. Its version is not checked.
     pub fn candidate(&self) -> Option<PathBuf> {
         match &self.0.wanted {
             Wanted::At(program) => Some(program.clone()),
@@ -120,7 +119,7 @@ impl Deno {
     }
 }
 
-// By what is wanted, whether or not it has been found yet.
+// Compares the requirements, regardless of whether the search has run.
 impl PartialEq for Deno {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0) || self.0.wanted == other.0.wanted
@@ -169,7 +168,7 @@ impl Search {
                 None => self.download(rejected).await,
             },
             (on_path, true) => match (self.download(rejected).await, on_path) {
-                // The newest as far as this machine knows is better than none.
+                // Fall back to a local version.
                 (Err(_), Some((program, _))) => Ok(Found { program, _in_use: None }),
                 (Err(error), None) => self.installed().map(Found::from).ok_or(error),
                 (downloaded, _) => downloaded,
@@ -177,7 +176,7 @@ impl Search {
         }
     }
 
-    /// The Deno that the user names, which is never passed over for another.
+    /// Validates an explicitly specified Deno. There is no fallback.
     async fn given(&self) -> Result<Found, FindError> {
         let program = self.source.find()?;
         let version = version_of(&program).await.map_err(|error| match error {
@@ -190,10 +189,10 @@ impl Search {
         if self.source.configured.is_none() && !self.version.accepts(&version) && version >= MINIMUM {
             return Err(FindError::OtherVersion { wish: self.version.to_string(), path: program, version });
         }
-        old_enough(program, version).map(|(program, _)| Found { program, _in_use: None })
+        require_minimum(program, version).map(|(program, _)| Found { program, _in_use: None })
     }
 
-    /// The version of a program, if it will do; otherwise what it is.
+    /// Returns the program's version if it matches, or else the reason for rejecting it.
     async fn fits(&self, program: &Path) -> Result<Version, String> {
         let version = version_of(program).await.map_err(|error| error.to_string())?;
         match self.version.accepts(&version) && version >= MINIMUM {
@@ -202,7 +201,7 @@ impl Search {
         }
     }
 
-    /// The newest of the downloaded versions that will do.
+    /// The newest matching version in the cache.
     fn installed(&self) -> Option<InUse> {
         let cache = Cache::new(self.cache.as_deref()?);
         let versions = cache.versions().into_iter();
@@ -216,7 +215,7 @@ impl Search {
         let found = rejected.map(|found| format!(" ({found})")).unwrap_or_default();
         let Some(source) = &self.download else { return Err(FindError::NotAllowed { wish, found }) };
         if let Some(version) = self.version.exact().filter(|version| *version < MINIMUM) {
-            return Err(FindError::TooOld { path: "the release".into(), version });
+            return Err(FindError::TooOld { path: "the requested release".into(), version });
         }
         let installed = match &self.cache {
             None => Err(super::install::InstallError::NoFolder),
@@ -238,7 +237,7 @@ impl From<InUse> for Found {
     }
 }
 
-fn old_enough(program: PathBuf, version: Version) -> Result<(PathBuf, Version), FindError> {
+fn require_minimum(program: PathBuf, version: Version) -> Result<(PathBuf, Version), FindError> {
     if version < MINIMUM {
         return Err(FindError::TooOld { path: program, version });
     }

@@ -1,7 +1,7 @@
-//! One process's way to the log: without the secrets that the process has been given, and to whom its lines concern.
+//! Redacts a process's output and routes it to the right log.
 //!
-//! A process that serves one call at a time writes what it writes because of that call. With several at once nobody knows
-//! whose a line is, and it goes to the log of the provider as a whole rather than under the name of the wrong resource.
+//! Output belongs to the running call. With concurrent calls, it goes to the provider's log, so it is never attributed to
+//! the wrong resource.
 
 use super::log::{LogLevel, LogSink};
 use super::message::RpcError;
@@ -28,17 +28,17 @@ struct Known {
     short: Secrets,
 }
 
-/// Whose calls the process serves.
+/// The logs of the running calls.
 #[derive(Default)]
 struct Callers {
     serving: Vec<(u64, Arc<dyn LogSink>)>,
     last_number: u64,
-    /// Who gets the lines that come while no call is served; the provider if it is not known.
+    /// Receives output between calls. Defaults to the provider's log.
     idle: Option<Arc<dyn LogSink>>,
 }
 
 impl ScriptLog {
-    /// The log of a process that is started for whoever listens at `starter`.
+    /// Creates a log whose startup output goes to `starter`.
     pub(crate) fn new(script: &str, provider: Arc<dyn LogSink>, starter: Option<Arc<dyn LogSink>>) -> Self {
         let callers = Callers { idle: starter.clone(), ..Callers::default() };
         let starter = starter.unwrap_or_else(|| Arc::clone(&provider));
@@ -50,7 +50,7 @@ impl ScriptLog {
         self.callers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The process serves a call from now on. Returns the number to [`release`](Self::release) it by.
+    /// Routes output to `caller`. Returns a handle for [`release`](Self::release).
     pub(crate) fn serve(&self, caller: Option<&Arc<dyn LogSink>>) -> u64 {
         let caller = Arc::clone(caller.unwrap_or(&self.provider));
         let mut callers = self.callers();
@@ -60,7 +60,7 @@ impl ScriptLog {
         number
     }
 
-    /// The call has ended. If it was the only one (`exclusive`), what the process goes on to write concerns it until the next.
+    /// Marks a call as finished. An `exclusive` call still receives output until the next call starts.
     pub(crate) fn release(&self, number: u64, exclusive: bool) {
         let mut callers = self.callers();
         let Some(index) = callers.serving.iter().position(|(other, _)| *other == number) else { return };
@@ -68,8 +68,8 @@ impl ScriptLog {
         callers.idle = exclusive.then_some(caller);
     }
 
-    /// What comes now concerns nobody in particular, unless a call is served: the process has started, or is to end.
-    pub(crate) fn concerns_nobody(&self) {
+    /// Routes output between calls to the provider's log. Used after startup and before shutdown.
+    pub(crate) fn detach_caller(&self) {
         self.callers().idle = None;
     }
 
@@ -109,7 +109,7 @@ impl ScriptLog {
         error
     }
 
-    /// A line that the process has written, or a remark on what it has.
+    /// Logs process output or a message about it.
     pub(crate) fn write(&self, level: LogLevel, message: &str) {
         let sink = {
             let callers = self.callers();
@@ -122,8 +122,8 @@ impl ScriptLog {
         sink.as_ref().unwrap_or(&self.provider).log(level, &self.script, &self.masked(message));
     }
 
-    /// A remark on the life of the process.
-    pub(crate) fn write_of_process(&self, level: LogLevel, message: &str) {
+    /// Logs a lifecycle event.
+    pub(crate) fn lifecycle(&self, level: LogLevel, message: &str) {
         self.starter.log(level, &self.script, &self.masked(message));
     }
 
@@ -136,7 +136,7 @@ impl ScriptLog {
 mod tests {
     use super::*;
     use crate::log::NoLog;
-    use crate::testing::Recorded;
+    use crate::tests::Recorded;
 
     #[test]
     fn what_an_error_adds_stays_json_without_secrets() {
@@ -161,7 +161,7 @@ mod tests {
         let log = ScriptLog::new("s.ts", sink(provider), Some(sink(first)));
         let line = |text: &str| log.write(LogLevel::Info, text);
         line("starts");
-        log.concerns_nobody();
+        log.detach_caller();
         line("between");
         let one = log.serve(Some(&sink(first)));
         line("of the first");
@@ -175,7 +175,7 @@ mod tests {
         line("of nobody");
         log.release(unknown, false);
         line("idle");
-        log.write_of_process(LogLevel::Info, "ended");
+        log.lifecycle(LogLevel::Info, "ended");
         let lines = |recorded: &Arc<Recorded>| recorded.at(LogLevel::Info).join(", ").replace("s.ts: ", "");
         assert_eq!(lines(provider), "between, of one of two, of nobody, idle");
         assert_eq!(lines(first), "starts, of the first, ended");

@@ -1,4 +1,4 @@
-//! Which versions of Deno will do, and which version a program is.
+//! Deno version constraints and detection.
 
 use super::find::FindError;
 use semver::{Comparator, Op, Version, VersionReq};
@@ -10,31 +10,30 @@ use std::time::Duration;
 
 /// The oldest Deno that scripts run on.
 pub const MINIMUM: Version = Version::new(2, 0, 0);
-/// Why not an older one, to go after "since".
-pub const MINIMUM_REASON: &str =
-    "the contract's libraries are written for Deno 2, and older ones know neither its lock files nor `jsr:` workspaces";
+/// The reason for [`MINIMUM`], as a clause for error messages.
+pub const MINIMUM_REASON: &str = "the script libraries use Deno 2 lock files and `jsr:` workspaces";
 
-/// How long a program may take to say its version.
-const ANSWER: Duration = Duration::from_secs(10);
+/// The timeout for `deno --version`.
+const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The version that a user asks for.
+/// The requested Deno version.
 #[derive(Debug, Clone, Default)]
 pub enum VersionWish {
-    /// Whatever is there, from [`MINIMUM`] on.
+    /// [`MINIMUM`] or newer.
     #[default]
     Any,
     /// The newest release.
     Latest,
-    /// Those that fit, and the words of the user.
+    /// A constraint and its original text.
     Matching(VersionReq, String),
 }
 
 impl VersionWish {
-    /// Reads the `deno_version` setting: a release's tag (`v2.1.4`, also without its `v`), a range as Cargo knows them
-    /// (`^2.1`, `>=2.1, <2.4`), `latest`, or nothing.
+    /// Parses `deno_version`: a version (`v2.1.4` or `2.1.4`), a Cargo-style range (`^2.1`, `>=2.1, <2.4`), `latest`, or
+    /// an empty value.
     ///
     /// # Errors
-    /// It is none of these.
+    /// The value has none of these formats.
     pub fn parse(setting: Option<&str>) -> Result<Self, FindError> {
         let text = setting.unwrap_or_default().trim();
         match text {
@@ -57,7 +56,7 @@ impl VersionWish {
             .map_err(|error| FindError::InvalidVersion { given: text.to_owned(), reason: error.to_string() })
     }
 
-    /// Whether a version will do. `latest` cannot be told without asking, so any does.
+    /// Whether `version` matches. `latest` accepts any supported version, because resolving it requires a request.
     pub fn accepts(&self, version: &Version) -> bool {
         match self {
             Self::Any | Self::Latest => *version >= MINIMUM,
@@ -65,7 +64,7 @@ impl VersionWish {
         }
     }
 
-    /// The one version that will do, if there is only one.
+    /// The version, if the constraint is exact.
     pub fn exact(&self) -> Option<Version> {
         let Self::Matching(VersionReq { comparators }, _) = self else { return None };
         match comparators.as_slice() {
@@ -87,7 +86,7 @@ impl fmt::Display for VersionWish {
     }
 }
 
-// By the user's words: the requirement follows from them.
+// Compares the original text, which determines the constraint.
 impl PartialEq for VersionWish {
     fn eq(&self, other: &Self) -> bool {
         self.to_string() == other.to_string()
@@ -102,21 +101,22 @@ impl Hash for VersionWish {
     }
 }
 
-/// Asks a program for its version, and whether it is a Deno at all.
+/// Runs `--version` to verify that `program` is Deno, and returns its version.
+#[doc(hidden)]
 pub async fn version_of(program: &Path) -> Result<Version, FindError> {
     let no_deno = |reason: String| FindError::NotDeno { origin: None, path: program.to_owned(), reason };
     let mut command = tokio::process::Command::new(program);
     command.arg("--version").stdin(Stdio::null()).kill_on_drop(true);
-    let output = tokio::time::timeout(ANSWER, command.output()).await;
-    let output = output.map_err(|_| no_deno(format!("`--version` gave no answer within {ANSWER:?}")))?;
+    let output = tokio::time::timeout(VERSION_TIMEOUT, command.output()).await;
+    let output = output.map_err(|_| no_deno(format!("`--version` timed out after {VERSION_TIMEOUT:?}")))?;
     let output = output.map_err(|error| no_deno(error.to_string()))?;
     let text = String::from_utf8_lossy(&output.stdout);
     read_version(&text).ok_or_else(|| {
         let line = text.lines().next().unwrap_or_default().chars().take(80).collect::<String>();
         no_deno(if line.is_empty() {
-            format!("`--version` said nothing and ended with {}", super::error::Exit::from(output.status))
+            format!("`--version` printed nothing and terminated with {}", super::error::Exit::from(output.status))
         } else {
-            format!("`--version` said {line:?}")
+            format!("`--version` printed {line:?}")
         })
     })
 }
@@ -127,7 +127,7 @@ fn read_version(text: &str) -> Option<Version> {
     if words.next() != Some("deno") {
         return None;
     }
-    // A canary build names its commit behind a plus sign, which is a semantic version too.
+    // Canary builds append `+COMMIT`, which is valid semver.
     Version::parse(words.next()?).ok()
 }
 

@@ -1,13 +1,13 @@
-//! What all that keep files for others have in common.
+//! Atomic file writes and path normalization.
 
 use std::io::{self, Write as _};
 use std::path::{Component, Path, PathBuf};
 
-/// Writes a file that others may be reading: aside, in its folder, which must be there, and renamed.
+/// Writes a file atomically by renaming a temporary file. The parent directory must exist.
 pub fn write_atomically(path: &Path, content: &[u8]) -> io::Result<()> {
-    let mut aside = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(Path::new(".")))?;
-    aside.write_all(content)?;
-    aside.persist(path).map(drop).map_err(|error| error.error)
+    let mut temporary = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(Path::new(".")))?;
+    temporary.write_all(content)?;
+    temporary.persist(path).map(drop).map_err(|error| error.error)
 }
 
 /// Writes a file atomically unless it already has this content, and creates its folder. Returns whether it wrote.
@@ -23,15 +23,14 @@ pub fn write_if_changed(path: &Path, content: &[u8]) -> io::Result<bool> {
     temporary.persist(path).map(|_| true).map_err(|error| error.error)
 }
 
-/// Copies a file to where others may be reading: aside, in the folder, which must be there, and renamed. Who may read the
-/// copy is who may read the file.
+/// Copies a file atomically, preserving its permissions. The destination directory must exist.
 pub fn copy_atomically(from: &Path, to: &Path) -> io::Result<()> {
-    let aside = tempfile::NamedTempFile::new_in(to.parent().unwrap_or(Path::new(".")))?.into_temp_path();
-    std::fs::copy(from, &aside)?;
-    aside.persist(to).map_err(|error| error.error)
+    let temporary = tempfile::NamedTempFile::new_in(to.parent().unwrap_or(Path::new(".")))?.into_temp_path();
+    std::fs::copy(from, &temporary)?;
+    temporary.persist(to).map_err(|error| error.error)
 }
 
-/// The path without `.` and `..`, as text: links are not looked at. What leads out of the root stays there.
+/// Removes `.` and `..` without resolving symbolic links. `..` at the root is ignored.
 pub fn without_dots(path: &Path) -> PathBuf {
     let mut plain = PathBuf::new();
     for component in path.components() {

@@ -1,4 +1,11 @@
-//! Child processes that exit with their parent, and atomic file writes.
+//! Process and file utilities that the other denobridge crates share.
+//!
+//! - [`children`] starts child processes that cannot outlive denobridge.
+//! - [`rpc`] runs a JSON-RPC session over a child's standard streams, for both scripts and integrations.
+//! - [`files`] writes files atomically.
+//!
+//! Only the items that `denobridge` and `denobridge-integrations` re-export are a stable API.
 
 pub mod children;
 pub mod files;
+pub mod rpc;

@@ -1,7 +1,6 @@
-//! Starts integrations so that they end with us: programs, and scripts with the Deno that runs all scripts.
+//! Spawns integration programs and Deno scripts that cannot outlive denobridge.
 //!
-//! What the file says of other files is meant from where it is, whatever folder the host works in: programs and scripts are
-//! found from its folder, and work there.
+//! The directory of the configuration file is their working directory and the base for relative paths.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -11,30 +10,30 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use denobridge_integrations::configuration::{Integration, Program};
-use denobridge_integrations::process::{Launched, Launcher, ProcessGroup};
+use denobridge_integrations::process::{Launched, Launcher};
 use futures::future::BoxFuture;
 use serde_json::Value as Json;
 
 use denobridge_deno::command::{ConfigurationFile, Location, Mode};
 use denobridge_deno::imports::script_arguments;
 use denobridge_deno::{Deno, Permissions, Search, environment};
-use denobridge_process::children::{self, Group, Watcher};
+use denobridge_process::children::{self, Watcher};
 
 /// Starts integrations.
 pub struct ProcessLauncher {
     watcher: Arc<Watcher>,
-    /// What runs scripts; looked for when the first is started.
+    /// Located when the first script starts.
     deno: Deno,
 }
 
 impl ProcessLauncher {
-    /// Whose processes this watcher knows. Scripts run with the Deno that the environment says.
+    /// Creates a launcher that registers processes with `watcher` and locates Deno from the environment.
     #[must_use]
     pub fn new(watcher: Arc<Watcher>) -> Self {
         Self { watcher, deno: Search::from_environment().into() }
     }
 
-    /// The same with this Deno.
+    /// Overrides the Deno executable.
     #[must_use]
     pub fn with_deno(mut self, deno: Deno) -> Self {
         self.deno = deno;
@@ -51,7 +50,7 @@ impl Launcher for ProcessLauncher {
                 Program::Script { script, permissions } => {
                     let deno = deno.locate().await.map_err(|error| {
                         let advice = error.advice();
-                        io::Error::other(format!("{error}. {advice}"))
+                        io::Error::other(format!("{error}\nhint: {advice}"))
                     })?;
                     self::script(&deno, script, permissions, &integration.directory)?
                 }
@@ -67,20 +66,13 @@ impl Launcher for ProcessLauncher {
             let spawned = spawned.map_err(|error| io::Error::new(error.kind(), format!("{name}: {error}")))?;
             if let Some(error) = spawned.unwatched {
                 eprintln!(
-                    "denobridge: what the integration {} starts may outlive this plugin, since it cannot be watched: {error}",
+                    "denobridge: failed to start the process watcher; subprocesses of integration {} may outlive \
+                     the plugin: {error}",
                     integration.name
                 );
             }
-            Ok(Launched { child: spawned.child, group: Box::new(LaunchedGroup(spawned.group)) })
+            Ok(Launched { child: spawned.child, group: Box::new(spawned.group) })
         })
-    }
-}
-
-struct LaunchedGroup(Group);
-
-impl ProcessGroup for LaunchedGroup {
-    fn ask_to_end(&self) {
-        self.0.terminate();
     }
 }
 
@@ -88,14 +80,14 @@ impl ProcessGroup for LaunchedGroup {
 fn program(words: &[String], directory: &Path) -> io::Result<Command> {
     let (program, arguments) = words.split_first().ok_or_else(|| io::Error::other("the command is empty"))?;
     let path = Path::new(program);
-    // Any other is found in PATH.
+    // A bare name is looked up on PATH.
     let is_path = path.components().nth(1).is_some() || matches!(path.components().next(), Some(Component::CurDir));
     let mut command = Command::new(if is_path { directory.join(path) } else { path.to_owned() });
     command.args(arguments);
     Ok(command)
 }
 
-/// The command of a script, as for any other script.
+/// Builds the Deno command in the same way as for provider scripts.
 fn script(deno: &Path, script: &str, permissions: &Json, directory: &Path) -> io::Result<Command> {
     let location = Location::parse(script, directory)?;
     let permissions = permissions_of(permissions);
@@ -105,7 +97,7 @@ fn script(deno: &Path, script: &str, permissions: &Json, directory: &Path) -> io
     Ok(command)
 }
 
-/// Permissions as they are written in the file: `"all"`, `"none"`, a list of what is allowed, or a table.
+/// Parses `"all"`, `"none"`, a list of grants, or a table.
 fn permissions_of(given: &Json) -> Permissions {
     let list = |entries: &Json| {
         let entries = entries.as_array().into_iter().flatten();
@@ -122,8 +114,8 @@ fn permissions_of(given: &Json) -> Permissions {
     }
 }
 
-/// What a process gets of the environment. Deno gets what it needs itself, too, also where the file lists what is inherited:
-/// a script can read none of it without permission.
+/// Builds the process's environment. Deno always receives the variables that it needs, even with an allowlist, because a
+/// script cannot read them without permission.
 fn environment_of(integration: &Integration, ours: Vec<(OsString, OsString)>) -> BTreeMap<OsString, OsString> {
     let mut needed = BTreeMap::new();
     if matches!(integration.program, Program::Script { .. }) && integration.environment.only.is_some() {

@@ -1,20 +1,19 @@
-//! Shows where a message is damaged without showing what is in it.
+//! Shows the location of a syntax error without revealing values.
 //!
-//! The values of an answer may be secrets that nobody has marked yet, so texts and numbers are left out, member names and
-//! very short ones apart: what is wrong shows in the structure. Behind the damage nobody knows what is a text and what stands
-//! between two. There nothing is shown from the next quote on; and if the damage follows a text, whose end may be a quote
-//! inside of it, nothing at all.
+//! A response may contain secrets that are not marked yet, so excerpts show only structure, field names and very short
+//! values. String boundaries are unreliable after the error, so the excerpt stops at the next quote. If the error
+//! directly follows a string, that string may contain an unescaped quote, so the excerpt stops at once.
 
 use super::text;
 
-/// How much is shown on each side of the damage.
+/// The number of bytes shown on each side of the error.
 const AROUND: usize = 80;
-/// Texts of up to this length are shown, quotes included: `"2.0"`, and ids.
+/// Strings up to this length, including quotes, are shown. This covers `"2.0"` and request IDs.
 const SHORT_TEXT: usize = 5;
 /// Numbers of up to this length are shown.
 const SHORT_NUMBER: usize = 3;
 
-/// The part of `line` around the index `at`, where it stops being JSON, with dots where something is left out.
+/// An excerpt of `line` around the error at offset `at`. Ellipses mark omissions.
 pub(super) fn around(line: &[u8], at: usize) -> String {
     let (shown, at) = Shown::of(line, at);
     window(&shown, at.saturating_sub(AROUND), at + AROUND)
@@ -25,7 +24,7 @@ pub(super) fn beginning(head: &[u8], at: usize) -> String {
     window(&Shown::of(head, at).0, 0, 2 * AROUND)
 }
 
-/// The index behind a text that begins at `start`: behind its closing quote, or the end of the line.
+/// The offset after the string that begins at `start`, or the end of the line if it is unterminated.
 pub(super) fn end_of_text(line: &[u8], start: usize) -> usize {
     let mut escaped = false;
     let close = line[start + 1..].iter().position(|byte| {
@@ -44,16 +43,16 @@ fn window(shown: &str, start: usize, end: usize) -> String {
     format!("{}{}{}", dots(start > 0), shown[start..end].trim(), dots(end < shown.len()))
 }
 
-/// What of a line may be shown.
+/// The redacted form of a line.
 #[derive(Default)]
 struct Shown {
     kept: String,
-    /// Whether the last token is a text.
+    /// Whether the last token is a string.
     after_text: bool,
 }
 
 impl Shown {
-    /// And where the index `at` is in it.
+    /// Returns the redacted line and the offset in it that corresponds to `at`.
     fn of(line: &[u8], at: usize) -> (String, usize) {
         let at = at.min(line.len());
         let mut shown = Self::default();
@@ -62,7 +61,7 @@ impl Shown {
             let before = shown.kept.len();
             index = shown.sound(line, index, at);
             if index > at {
-                // The damage is in this token.
+                // The error is in this token.
                 if !shown.after_text {
                     shown.in_doubt(line, index);
                 }
@@ -74,7 +73,7 @@ impl Shown {
         (shown.kept, shown_at)
     }
 
-    /// Adds the token at `index`, before the damage, and returns the index behind it.
+    /// Appends the token at `index`, which starts before the error, and returns the next offset.
     fn sound(&mut self, line: &[u8], index: usize, at: usize) -> usize {
         if line[index] != b'"' {
             let next = end_of_word(line, index);
@@ -93,7 +92,7 @@ impl Shown {
         next
     }
 
-    /// Adds what follows the damage, as far as it is certain to be in no text.
+    /// Appends input after the error, as long as it cannot be part of a string.
     fn in_doubt(&mut self, line: &[u8], at: usize) {
         if self.after_text && at < line.len() {
             return self.kept.push('…');
@@ -123,7 +122,7 @@ impl Shown {
     }
 }
 
-/// The index behind a number, a word, or else a single character that starts at `start`.
+/// The offset after the number, word or single character at `start`.
 fn end_of_word(line: &[u8], start: usize) -> usize {
     let is_part =
         |byte: &u8| byte.is_ascii_alphanumeric() || !byte.is_ascii() || matches!(byte, b'-' | b'+' | b'.' | b'_');

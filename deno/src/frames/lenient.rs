@@ -1,20 +1,19 @@
-//! Reads JSON that JavaScript writes and serde_json refuses, so that an answer is not lost for a part of it.
+//! Parses JSON that JavaScript produces but serde_json rejects, so one bad value does not lose a whole response.
 
 use serde_json::Value;
 
-/// How deep arrays and objects are read. Deeper than any value that can be stored, so that whoever takes the value apart
-/// finds it too deep and can say which; shallow enough for every recursion over it.
+/// The maximum nesting depth. It exceeds that of any storable value, so conversion can report which value is too deep,
+/// but is low enough for safe recursion.
 const DEEPEST: usize = 192;
 
-/// One JSON value. As every other parser of JSON in use here does it, half a surrogate pair (`"\ud800"`, which is how
-/// `JSON.stringify` writes a text that was cut in the middle of a character) is the replacement character U+FFFD. What is
-/// nested deeper than [`DEEPEST`] is null.
+/// Parses one value. A lone surrogate (`"\ud800"`, which `JSON.stringify` emits for a split character) becomes U+FFFD, as
+/// in the hosts' parsers. Values nested deeper than [`DEEPEST`] become null.
 pub(super) fn parse(bytes: &[u8]) -> Result<Value, serde_json::Error> {
     serde_json::from_slice(bytes).or_else(|error| {
         let mended = mend(bytes);
         let mut deserializer = serde_json::Deserializer::from_slice(&mended);
         deserializer.disable_recursion_limit();
-        // The first error counts: it knows the place in what the script wrote.
+        // Report the first error, whose position refers to the original input.
         serde::Deserialize::deserialize(&mut deserializer).map_err(|_| error)
     })
 }
@@ -53,8 +52,7 @@ fn mend(bytes: &[u8]) -> Vec<u8> {
     mended
 }
 
-/// How long the escape at the start of `bytes` is, the other half of a surrogate pair included, and whether it is half a
-/// pair.
+/// Returns the length of the leading escape or surrogate pair, and whether it is a lone surrogate.
 fn escape(bytes: &[u8]) -> (usize, bool) {
     match (unit(bytes), unit(bytes.get(6..).unwrap_or_default())) {
         (Some(0xD800..=0xDBFF), Some(0xDC00..=0xDFFF)) => (12, false),

@@ -1,13 +1,13 @@
-//! Finds the id of an object in the beginning of an answer that cannot be read as a whole.
+//! Recovers the object ID from a truncated or malformed response.
 
-use super::super::object_id;
 use super::excerpt::end_of_text;
+use crate::object_id;
 
 const ID_PATH: [&[u8]; 2] = [br#""result""#, br#""id""#];
 
-/// The string or number at `result.id` of a message of which only the beginning is there: the object that a `create` has made.
+/// Finds `result.id`, the ID of a created object, in the start of a message.
 pub(crate) fn object_id(head: &[u8]) -> Option<String> {
-    // The name of the member that is open at each level; empty in an array.
+    // The current field name at each level. Empty in an array.
     let mut names: Vec<&[u8]> = Vec::new();
     let mut index = 0;
     while let Some(&byte) = head.get(index) {
@@ -18,7 +18,7 @@ pub(crate) fn object_id(head: &[u8]) -> Option<String> {
                 let token = &head[index..next];
                 match head[next..].trim_ascii_start().first() {
                     Some(b':') => *names.last_mut()? = token,
-                    // What has no end may have been longer.
+                    // The string may be truncated.
                     None => return None,
                     Some(_) if names == ID_PATH => {
                         return serde_json::from_slice(token).ok();

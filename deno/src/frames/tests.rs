@@ -68,7 +68,7 @@ fn stray_lines_before_between_and_after() {
 #[test]
 fn printed_objects_are_stray() {
     assert_eq!(frames("{ a: 1 }\n{\"id\":1}\n"), [stray("{ a: 1 }"), Frame::Value(json!({"id": 1}))]);
-    // Nothing that was printed may swallow the answer after it.
+    // Stray output must not swallow the next response.
     assert_eq!(frames("{\n{\"id\":1}\n"), [stray("{"), Frame::Value(json!({"id": 1}))]);
     assert_eq!(
         frames("{\n  a: {\n    b: 1\n  }\n}\n{\"id\":1}\n"),
@@ -93,7 +93,7 @@ fn half_a_value_keeps_no_answer_that_somebody_waits_for() {
     }
     let pretty = format!("{{\n  \"a\": [\n{answer}\r\nafter\n");
     assert_eq!(frames(&pretty), [stray("{"), stray("  \"a\": ["), value(), stray("after")]);
-    // What nobody waits for may be part of a value.
+    // A response that is not awaited may be part of a value.
     let part = "[{\"id\":1},\n{\"jsonrpc\":\"2.0\",\"id\":2}\n]";
     assert_eq!(frames(part), [Frame::Value(serde_json::from_str(part).unwrap())]);
 }
@@ -114,7 +114,7 @@ fn damaged_answers() {
     let line = "{\"id\":1,\"result\":\"two\nlines\"}";
     assert_eq!(broken(&frames(&format!("{line}\n"))[0]).0, "{\"id\":1,\"result\":\"…");
     let line = "{\"id\":1,\"result\":{\"a\":";
-    assert_eq!(broken(&frames(line)[0]), (line, "it ends before the message is complete"));
+    assert_eq!(broken(&frames(line)[0]), (line, "unexpected end of input"));
     let line = format!("{{\"id\":1,\"result\":[{}1,]}}", "1,".repeat(5000));
     let frames = frames(&line);
     assert_eq!(broken(&frames[0]).0, format!("…{}1,]}}", "1,".repeat(39)));
@@ -127,7 +127,7 @@ fn values_of_a_damaged_answer_are_not_shown() {
     let shown = r#"{"jsonrpc":"2.0","id":"1","result":{"key": "…","other":"…",oops} "…"#;
     assert_eq!(broken(&frames[0]).0, shown);
     for (line, shown) in [
-        // A quote that is not escaped ends the text too early, and from there on texts and what is between them change places.
+        // An unescaped quote ends the string early and inverts all later string boundaries.
         (r#"{"id":1,"result":{"t":"some "quoted" text","x":1,"key":"SECRET"}}"#, r#"{"id":1,"result":{"t":"…"…"#),
         (r#"{"id":1,"result":{"t":"a":"SECRET"}}"#, r#"{"id":1,"result":{"t":"a"…"#),
         (r#"{"id":1,"result":{"t":"a","b", "SECRET"}}"#, r#"{"id":1,"result":{"t":"a","b"…"#),

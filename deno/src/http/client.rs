@@ -1,19 +1,18 @@
 //! Calls scripts over HTTP.
 
-use super::super::error::ScriptErrorKind;
-use super::super::frames;
-use super::super::message::RpcError;
-use super::super::process::CallOptions;
 use super::contract::Request;
-use denobridge_core::url::redact_urls;
+use crate::error::ScriptErrorKind;
+use crate::frames;
+use crate::message::RpcError;
+use crate::process::CallOptions;
+use denobridge_download::causes;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use reqwest::{Client, Response, StatusCode, Url};
 use serde_json::Value;
-use std::error::Error;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// How long to wait for a connection. What comes after is bounded by the limit of the call.
+/// The connection timeout. The call timeout covers the rest of the request.
 const CONNECT: Duration = Duration::from_secs(20);
 
 /// The clients of this process, which keep connections open between calls.
@@ -34,7 +33,7 @@ fn client(kept: &OnceLock<Client>, builder: reqwest::ClientBuilder) -> Result<Cl
     Ok(kept.get_or_init(|| client).clone())
 }
 
-/// Where a script answers.
+/// The HTTP endpoint of a script.
 #[derive(Clone)]
 pub(crate) struct Endpoint {
     client: Client,
@@ -43,11 +42,11 @@ pub(crate) struct Endpoint {
     is_remote: bool,
 }
 
-/// An answer to `/health`.
+/// The response to `/health`.
 pub(crate) enum Health {
-    /// It serves, and this is what it says of itself.
+    /// The script is ready and declares these capabilities.
     Ready(Value),
-    /// It does not serve yet, or not at all.
+    /// The script is not ready.
     Status(u16),
 }
 
@@ -57,7 +56,7 @@ impl Endpoint {
         Ok(Self { client: client(&REMOTE, Client::builder())?, address, token, is_remote: true })
     }
 
-    /// A script of ours, served on a port of this machine, where no proxy may come between.
+    /// A local script on a loopback port. Proxies are bypassed.
     pub(crate) fn local(port: u16) -> Result<Self, ScriptErrorKind> {
         let address = Url::parse(&format!("http://127.0.0.1:{port}/"));
         let address = address.map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
@@ -74,7 +73,7 @@ impl Endpoint {
 
     fn at(&self, path: &str) -> Url {
         let mut address = self.address.clone();
-        // A query stays: it may say which of the host's scripts is meant.
+        // Preserve the query, which may select the script.
         let base = address.path().trim_end_matches('/').to_owned();
         address.set_path(&format!("{base}/{path}"));
         address
@@ -88,7 +87,11 @@ impl Endpoint {
             });
             request = match value {
                 Ok(value) => request.header(AUTHORIZATION, value),
-                Err(_) => return Err(self.unreachable("the token has characters that no header can have".to_owned())),
+                Err(_) => {
+                    return Err(
+                        self.unreachable("the token contains characters that are invalid in an HTTP header".to_owned())
+                    );
+                }
             };
         }
         request.send().await.map_err(|error| self.unreachable(causes(&error)))
@@ -98,12 +101,12 @@ impl Endpoint {
         ScriptErrorKind::Unreachable { address: self.address.to_string(), reason, is_remote: self.is_remote }
     }
 
-    /// Asks whether the script serves.
+    /// Runs the health check.
     pub(crate) async fn health(&self, longest: usize) -> Result<Health, ScriptErrorKind> {
         let response = self.send(self.client.get(self.at("health"))).await?;
         match response.status() {
             StatusCode::OK | StatusCode::NO_CONTENT => {
-                // What it says is optional, so whatever else is there is no mistake.
+                // The body is optional, so invalid JSON is ignored.
                 let text = self.text(response, longest).await?;
                 Ok(Health::Ready(serde_json::from_str(&text).unwrap_or_default()))
             }
@@ -111,7 +114,7 @@ impl Endpoint {
         }
     }
 
-    /// Calls a method, with parameters and result as JSON-RPC scripts have them.
+    /// Calls a method. The params and result use the JSON-RPC format.
     pub(crate) async fn call(
         &self,
         method: &str,
@@ -125,7 +128,7 @@ impl Endpoint {
         let status = response.status().as_u16();
         if !response.status().is_success() {
             let body = self.text(response, longest).await?;
-            return Err(refused(request.error(status, &body, &options.secrets)));
+            return Err(ScriptErrorKind::refused(request.error(status, &body, &options.secrets)));
         }
         if request.is_streamed() {
             self.stream(response, options, longest).await?;
@@ -150,7 +153,7 @@ impl Endpoint {
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 
-    /// Hands on the lines of progress as they come.
+    /// Forwards progress lines as they arrive.
     async fn stream(
         &self,
         mut response: Response,
@@ -174,7 +177,7 @@ impl Endpoint {
     }
 }
 
-/// How much of an answer is looked through for an id.
+/// The number of leading bytes to search for an ID.
 const HEAD: usize = 4 << 10;
 
 fn report(line: &[u8], options: &CallOptions) -> Result<(), ScriptErrorKind> {
@@ -183,10 +186,10 @@ fn report(line: &[u8], options: &CallOptions) -> Result<(), ScriptErrorKind> {
         return Ok(());
     }
     let event: Value = serde_json::from_str(&text).map_err(|error| broken(&text, &error))?;
-    // An action that fails on its way can only say so in a line: the status has been sent.
+    // The status is already sent, so an action reports failure in the stream.
     if let Some(error) = event.get("error") {
         let message = error.as_str().map_or_else(|| error.to_string(), str::to_owned);
-        return Err(refused(RpcError { code: 500, message, data: None, object: None }));
+        return Err(ScriptErrorKind::refused(RpcError { code: 500, message, data: None, object: None }));
     }
     let message = match event.get("message") {
         Some(Value::String(message)) => message.clone(),
@@ -199,29 +202,13 @@ fn report(line: &[u8], options: &CallOptions) -> Result<(), ScriptErrorKind> {
     Ok(())
 }
 
-fn refused(error: RpcError) -> ScriptErrorKind {
-    ScriptErrorKind::Refused { error: Box::new(error), uncaught: None }
-}
-
 fn broken(text: &str, error: &serde_json::Error) -> ScriptErrorKind {
     let (line, reason) = frames::damage(text.as_bytes(), error);
     ScriptErrorKind::BrokenAnswer { line, reason, object: object(text.as_bytes()) }
 }
 
-/// The `id` in an answer that cannot be read as a whole: the object that a `create` has made.
+/// Recovers the ID of a created object from a truncated or malformed response.
 fn object(body: &[u8]) -> Option<Box<str>> {
     let result = [br#"{"result":"#, &body[..body.len().min(HEAD)]].concat();
     frames::object_id(&result).map(Into::into)
-}
-
-/// All causes of an error, outermost first; the error itself, which names the address, where it has none.
-pub fn causes(error: &reqwest::Error) -> String {
-    let mut reason = String::new();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        reason.push_str(if reason.is_empty() { "" } else { ": " });
-        reason.push_str(&error.to_string());
-        cause = error.source();
-    }
-    redact_urls(&if reason.is_empty() { error.to_string() } else { reason })
 }

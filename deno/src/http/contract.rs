@@ -1,30 +1,30 @@
-//! What the methods and answers of the JSON-RPC contract are in the HTTP contract.
+//! Translates between JSON-RPC calls and the HTTP contract.
 
-use super::super::message::{METHOD_NOT_FOUND, RpcError};
+use crate::message::{METHOD_NOT_FOUND, RpcError};
 use denobridge_core::mask::Secrets;
 use serde_json::{Map, Value, json};
 
-/// A request that stands for a call.
+/// The HTTP request for a call.
 #[derive(Debug, PartialEq)]
 pub(super) struct Request {
-    /// Below the script's address, without a slash.
+    /// Relative to the script's URL, without a leading slash.
     pub(super) path: String,
     pub(super) body: Value,
     kind: Kind,
 }
 
-/// What the answer is the answer to.
+/// Determines how the response is interpreted.
 #[derive(Debug, Clone, PartialEq)]
 enum Kind {
     /// Its body is the result.
     Plain,
-    /// The body is what the data source found.
+    /// The body is the result of a data source.
     Lookup,
-    /// Nothing in the answer but that it is done.
+    /// The body is ignored.
     Done {
         optional: bool,
     },
-    /// No content means that the state stays.
+    /// Status 204 leaves the state unchanged.
     Update {
         state: Value,
         sensitive: Value,
@@ -39,12 +39,12 @@ enum Kind {
     Invoke,
 }
 
-/// Members that the contract does not have, left out when there is nothing in them.
+/// Fields that the original contract lacks. They are omitted when null.
 const NEWER: [&str; 6] =
     ["writeOnlyProps", "nextWriteOnlyProps", "sensitiveState", "currentSensitiveState", "unknownPaths", "config"];
 
 impl Request {
-    /// `left_out` are the members of the params that stand for nothing.
+    /// `left_out` lists the params to send as null.
     pub(super) fn new(method: &str, params: &Value, left_out: &[&str]) -> Self {
         let mut members = params.as_object().cloned().unwrap_or_default();
         for name in left_out {
@@ -52,12 +52,12 @@ impl Request {
                 *member = Value::Null;
             }
         }
-        // A script that asks for the configuration knows both parts of it.
+        // A script that requests the configuration expects both fields.
         let is_older = method != "configure";
         members.retain(|name, value| !(value.is_null() && is_older && NEWER.contains(&name.as_str())));
         let private = members.get("privateData").cloned().unwrap_or_default();
         let (path, body, kind) = match method {
-            // Only an object has an id; what is looked up has none.
+            // Resources have an ID, and data sources do not.
             "read" if members.contains_key("id") => {
                 members.retain(|name, _| matches!(name.as_str(), "id" | "props"));
                 ("read", Value::Object(members), Kind::Plain)
@@ -80,7 +80,7 @@ impl Request {
         Self { path: path.to_owned(), body, kind }
     }
 
-    /// Whether the answer is lines of progress.
+    /// Whether the response is a stream of progress lines.
     pub(super) fn is_streamed(&self) -> bool {
         self.kind == Kind::Invoke
     }
@@ -92,7 +92,7 @@ impl Request {
         )
     }
 
-    /// The result of a successful answer. `body` is null when there is none.
+    /// Converts a successful response. `body` is null if it was empty.
     pub(super) fn result(&self, status: u16, body: Value) -> Value {
         match &self.kind {
             Kind::Plain | Kind::MigrateState => body,
@@ -107,10 +107,10 @@ impl Request {
         }
     }
 
-    /// The error of an answer that is no success.
+    /// Converts an error response.
     pub(super) fn error(&self, status: u16, body: &str, secrets: &Secrets) -> RpcError {
         if status == NOT_FOUND && self.is_optional() {
-            let message = format!("there is no /{}", self.path);
+            let message = format!("route /{} not found", self.path);
             return RpcError { code: METHOD_NOT_FOUND, message, data: None, object: None };
         }
         let parsed: Option<Value> = serde_json::from_str(body).ok();
@@ -120,11 +120,11 @@ impl Request {
             Some(other) => other.to_string(),
             None => secrets.mask(body).trim().chars().take(LONGEST_BODY).collect(),
         };
-        let mut message = if said.is_empty() { format!("/{} answered with status {status}", self.path) } else { said };
+        let mut message = if said.is_empty() { format!("/{} returned status {status}", self.path) } else { said };
         if status == UNPROCESSABLE && matches!(self.kind, Kind::Update { .. }) {
             message.push_str(
-                "\nThis change cannot be made in place: the object has to be replaced. To have that planned, let \
-                 \"/modify-plan\" answer `requiresReplacement: true`.",
+                "\nThe resource cannot be updated in place. To plan a replacement, return `requiresReplacement: \
+                 true` from \"/modify-plan\".",
             );
         }
         RpcError { code: status.into(), message, data: None, object: None }
@@ -134,10 +134,10 @@ impl Request {
 const NO_CONTENT: u16 = 204;
 const NOT_FOUND: u16 = 404;
 const UNPROCESSABLE: u16 = 422;
-/// How much is shown of an error that is no JSON.
+/// The maximum number of characters shown from a non-JSON error body.
 const LONGEST_BODY: usize = 2000;
 
-/// The id is `""` on a creation, and what there is none of is left out.
+/// Sends `""` as the ID on create, and omits other null fields.
 fn modify_plan(members: Map<String, Value>) -> Map<String, Value> {
     // The state is sent whenever the props are, null or not.
     let has_current = members.get("currentProps").is_some_and(|props| !props.is_null());

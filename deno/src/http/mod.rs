@@ -1,8 +1,7 @@
-//! The older contract: a script exports `fetch`, and each method of the life cycle is a POST to a path of its own.
+//! The older HTTP contract: a script exports `fetch`, and each lifecycle method is a POST to its own path.
 //!
-//! Such a script runs here under `deno serve`, on a port of the loopback interface (for a socket in a private folder Deno
-//! would want the permissions to read and write it), or anywhere else behind an address ([`Remote`]). Callers need not know: they name methods and give parameters as JSON-RPC scripts get them, `contract`
-//! says what becomes of both.
+//! Scripts run on a [`Remote`] server, or under `deno serve` on a loopback port (a Unix socket would require read and
+//! write permissions). Callers always use JSON-RPC methods and params, which `contract` translates.
 
 mod client;
 mod contract;
@@ -13,10 +12,9 @@ use super::error::ScriptErrorKind;
 use reqwest::Url;
 use std::fmt;
 
-pub use client::causes;
 pub(crate) use client::{Endpoint, Health};
 
-/// How a script is spoken to.
+/// The transport used to call a script.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum Transport {
     /// JSON-RPC, unless the script turns out to be written for `deno serve`.
@@ -28,18 +26,16 @@ pub enum Transport {
     Http,
 }
 
-/// A `transport` that is none.
+/// An invalid `transport` value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "`transport` is {0:?}; it can be \"auto\" (the script tells), \"jsonrpc\" or \"http\" (the script is for `deno serve`)"
-)]
+#[error("invalid `transport` {0:?}: expected \"auto\", \"jsonrpc\" or \"http\" (for `deno serve` scripts)")]
 pub struct UnknownTransport(pub String);
 
 impl Transport {
-    /// Reads a `transport` setting; `None` where nothing is set.
+    /// Parses a `transport` setting. Returns `None` if it is unset.
     ///
     /// # Errors
-    /// It is none of the words.
+    /// The value is not a supported transport.
     pub fn parse(setting: Option<&str>) -> Result<Option<Self>, UnknownTransport> {
         match setting {
             None | Some("") => Ok(None),
@@ -51,36 +47,36 @@ impl Transport {
     }
 }
 
-/// Where scripts run on another machine.
+/// A server that hosts remote scripts.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Remote {
     base: Url,
     token: Option<String>,
 }
 
-/// Why an address cannot be that of remote scripts; reads on after the setting's name.
+/// An invalid remote URL. The message follows the name of the setting.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RemoteError {
-    /// It cannot be read.
-    #[error("is no address: {0}")]
+    /// The URL cannot be parsed.
+    #[error("is not a valid URL: {0}")]
     Malformed(String),
-    /// The token and the props would travel in clear.
-    #[error("must start with https://, except on this machine (localhost): props and token would travel in clear")]
+    /// The token and props would be sent in plaintext.
+    #[error("must start with https:// unless the host is localhost, to avoid sending props and the token in plaintext")]
     NotPrivate,
 }
 
 impl Remote {
-    /// Scripts below an address. `token` is sent there as a bearer token.
+    /// Matches scripts under the base URL `address`. Requests carry `token` as a bearer token.
     ///
     /// # Errors
-    /// The address is none, or neither encrypted nor on this machine.
+    /// The URL is malformed, or is neither HTTPS nor local.
     pub fn new(address: &str, token: Option<&str>) -> Result<Self, RemoteError> {
         let mut base = Url::parse(address).map_err(|error| RemoteError::Malformed(error.to_string()))?;
         let is_here = matches!(base.host_str(), Some("localhost" | "127.0.0.1" | "[::1]"));
         if base.scheme() != "https" && !(base.scheme() == "http" && is_here) {
             return Err(RemoteError::NotPrivate);
         }
-        // So that `https://host/scripts` does not stand for `https://host/scripts-of-others` too.
+        // Prevent `https://host/scripts` from matching `https://host/scripts-of-others`.
         if !base.path().ends_with('/') {
             let path = format!("{}/", base.path());
             base.set_path(&path);
@@ -90,10 +86,10 @@ impl Remote {
         Ok(Self { base, token: token.map(str::to_owned) })
     }
 
-    /// Where a script is called, if it is one of these.
+    /// The endpoint of a script, if its URL is under the base URL.
     pub(crate) fn endpoint(&self, script: &str) -> Option<Result<Endpoint, ScriptErrorKind>> {
         let address = Url::parse(script).ok()?;
-        // Parsed addresses have no `..` left in them.
+        // Parsing has already resolved `..` segments.
         if address.origin() != self.base.origin() || !address.path().starts_with(self.base.path()) {
             return None;
         }
@@ -101,7 +97,7 @@ impl Remote {
     }
 }
 
-/// Without the token.
+/// Omits the token.
 impl fmt::Debug for Remote {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("Remote").field("base", &self.base.as_str()).finish_non_exhaustive()

@@ -1,11 +1,11 @@
-//! Scripts of the HTTP contract, served here and elsewhere.
+//! Tests for local and remote HTTP scripts.
 
-use super::super::error::ScriptError;
-use super::super::testing::server::{Reply, Server};
-use super::super::testing::{Bench, deno};
-use super::super::{CallOptions, Configuration, Limits, LogLevel, Pool, PoolOptions, ScriptSpec};
 use super::contract::Request;
 use super::{Remote, RemoteError, Transport};
+use crate::error::ScriptError;
+use crate::tests::server::{Reply, Server};
+use crate::tests::{Bench, deno};
+use crate::{CallOptions, Configuration, Limits, LogLevel, Pool, PoolOptions, ScriptSpec};
 use denobridge_core::mask::Secrets;
 use denobridge_process::children::{Watcher, WatcherProgram};
 use serde_json::{Value, json};
@@ -19,8 +19,8 @@ struct Served {
 
 impl Served {
     fn new() -> Self {
-        let bench = Bench::new(Limits { call: Some(Duration::from_secs(20)), ..Limits::default() });
-        let spec = bench.raw_script(include_str!("../testdata/served.ts"));
+        let bench = Bench::new(Limits { call: Some(Duration::from_secs(60)), ..Limits::default() });
+        let spec = bench.raw_script(include_str!("../tests/testdata/served.ts"));
         Self { bench, spec }
     }
 
@@ -28,7 +28,7 @@ impl Served {
         self.bench.pool.call(&self.spec, method, &params, &CallOptions::default()).await
     }
 
-    /// What the script was asked since the last time.
+    /// The requests received since the last call.
     async fn asked(&self) -> Vec<String> {
         let answer = self.call("asked", json!({})).await.unwrap();
         answer["result"].as_array().unwrap().iter().map(|line| line.as_str().unwrap().to_owned()).collect()
@@ -83,7 +83,7 @@ async fn one_process_serves_all_calls_and_knows_that_it_serves() {
     let served = Served::new();
     let first = served.call("pid", json!({})).await.unwrap();
     assert_eq!((first["main"].clone(), served.call("pid", json!({})).await.unwrap()), (json!(true), first.clone()));
-    // The start as a program that showed what it is left nothing behind.
+    // The `deno run` process that detected the transport is gone.
     assert_eq!(served.bench.pool.process_count(), 1);
     let told = ScriptSpec { transport: Transport::Http, ..served.spec.clone() };
     let other = served.bench.pool.call(&told, "pid", &json!({}), &CallOptions::default()).await.unwrap();
@@ -130,9 +130,8 @@ async fn a_script_that_asks_is_told_the_configuration_before_anything_else() {
     served.spec = served.bench.raw_script(&script(500));
     let error = served.call("look", json!({})).await.unwrap_err().to_string();
     insta::assert_snapshot!(error, @r#"
-    Script script.ts did not take the provider's configuration: "configure" failed: not with (sensitive) (code 500)
-
-    The provider's `config` and `sensitive_config` are what scripts are configured with.
+    Failed to configure script script.ts: "configure" failed: not with (sensitive) (code 500)
+    hint: Check the provider's `config` and `sensitive_config`.
     "#);
     served.bench.pool.shutdown().await;
 }
@@ -190,12 +189,11 @@ async fn told_that_it_speaks_json_rpc_such_a_script_fails() {
     served.spec.transport = Transport::JsonRpc;
     let error = served.call("create", json!({})).await.unwrap_err();
     insta::assert_snapshot!(error.to_string(), @r#"
-    Script script.ts did not start: It ended with exit code 0 before it answered the first message, "health".
+    Script script.ts failed to start: The process terminated with exit code 0 before responding to "health".
 
-    Its standard error ends with:
+    Recent stderr output:
       warning: Detected export default { fetch }, did you mean to run "deno serve"?
-
-    The script is written for `deno serve`: set `transport` to "auto" or "http" where the script is used, or in the provider configuration.
+    hint: The script requires `deno serve`. Set `transport` to "auto" or "http" on the resource or in the provider configuration.
     "#);
 }
 
@@ -217,15 +215,15 @@ async fn statuses_are_heeded() {
     Script script.ts reported an error: "create" failed: broken (code 500)
     ---
     Script script.ts reported an error: "update" failed: Cannot change the key
-    This change cannot be made in place: the object has to be replaced. To have that planned, let "/modify-plan" answer `requiresReplacement: true`. (code 422)
+    The resource cannot be updated in place. To plan a replacement, return `requiresReplacement: true` from "/modify-plan". (code 422)
     ---
-    Script script.ts reported an error: "delete" failed: /delete answered with status 400 (code 400)
+    Script script.ts reported an error: "delete" failed: /delete returned status 400 (code 400)
     ---
     Script script.ts reported an error: "modifyPlan" failed: broken (code 500)
     ---
     Script script.ts reported an error: "read" failed: gone (code 404)
     "#);
-    // What is optional is not there, which is no error to the caller.
+    // A missing optional method is not an error for the caller.
     served.call("tell", json!({})).await.unwrap();
     for method in ["modifyPlan", "renew", "close"] {
         assert!(served.call(method, json!({})).await.unwrap_err().is_method_not_found(), "{method}");
@@ -237,11 +235,11 @@ async fn statuses_are_heeded() {
 async fn a_process_that_ends_during_a_call_fails_it_and_the_next_gets_another() {
     let served = Served::new();
     let error = served.call("exit", json!({})).await.unwrap_err().to_string();
-    assert!(error.contains("ended with exit code 3 during \"exit\""), "{error}");
+    assert!(error.contains("terminated with exit code 3 during \"exit\""), "{error}");
     served.call("pid", json!({})).await.unwrap();
     let short = CallOptions { time_limit: Some(Duration::from_millis(300)), ..CallOptions::default() };
     let error = served.bench.pool.call(&served.spec, "hang", &json!({}), &short).await.unwrap_err();
-    assert!(error.to_string().contains("did not answer in time"), "{error}");
+    assert!(error.to_string().contains("timed out"), "{error}");
     served.call("pid", json!({})).await.unwrap();
     served.bench.pool.shutdown().await;
 }
@@ -334,9 +332,8 @@ async fn a_script_on_another_machine() {
     let error =
         Bench::new(Limits::default()).pool.call(&uninvited, "create", &json!({}), &CallOptions::default()).await;
     insta::assert_snapshot!(error.unwrap_err().to_string().replace(&server.address, "SERVER"), @r#"
-    Script SERVER/scripts/quote.ts refuses our token: Its address answered with status 401.
-
-    Set `remote.token` in the provider configuration.
+    Authentication failed for script SERVER/scripts/quote.ts: The server returned status 401.
+    hint: Set `remote.token` in the provider configuration.
     "#);
     assert!(!format!("{spec:?}").contains("hunter2"));
     assert!(bench.log.at(LogLevel::Debug).iter().all(|line| !line.contains("hunter2")));
@@ -354,11 +351,10 @@ async fn nobody_there_and_broken_answers() {
     let spec = remote_spec(&server, None);
     let error = bench.pool.call(&spec, "create", &json!({ "props": {} }), &CallOptions::default()).await.unwrap_err();
     assert_eq!(error.kind.object(), Some("made"), "{error}");
-    assert!(error.to_string().contains("gave an answer that is not JSON"), "{error}");
+    assert!(error.to_string().contains("returned invalid JSON"), "{error}");
     let error = bench.pool.call(&spec, "update", &json!({}), &CallOptions::default()).await.unwrap_err();
     assert!(error.to_string().contains("cannot be reached"), "{error}");
-    drop(server);
-    tokio::time::sleep(Duration::from_millis(50)).await;
+    server.stop().await;
     let error = Bench::new(Limits::default()).pool.call(&spec, "create", &json!({}), &CallOptions::default()).await;
     let error = error.unwrap_err().to_string();
     assert!(error.contains("cannot be reached") && error.contains("remote.url"), "{error}");

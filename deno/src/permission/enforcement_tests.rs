@@ -5,14 +5,14 @@
 
 use std::collections::BTreeSet;
 use std::net::TcpListener;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::json;
 
-use crate::testing::{Bench, deno};
+use crate::tests::{Bench, deno};
 use crate::version::{MINIMUM, version_of};
 use crate::{CallOptions, Limits, Permissions, ScriptSpec};
 

@@ -14,6 +14,7 @@ pub(super) const KINDS: [&str; 8] = ["read", "write", "net", "env", "run", "sys"
 
 /// One kind of permission for one target.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct Rule {
     pub kind: String,
     /// `None` for every target.

@@ -38,6 +38,7 @@ impl Permissions {
     /// Validates user input for a script that runs in `directory`.
     ///
     /// Permissions in stored state are not validated, because the resource must remain possible to refresh and destroy.
+    #[doc(hidden)]
     pub fn validate(&self, directory: &Path) -> Result<(), InvalidPermission> {
         for entry in self.allow.iter().filter(|_| !self.all).chain(&self.deny) {
             if let Some(("read" | "write" | "ffi" | "run", targets)) = entry.split_once('=')

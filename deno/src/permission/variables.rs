@@ -16,6 +16,7 @@ const HIDES_VARIABLES: Version = Version::new(2, 4, 0);
 
 impl Permissions {
     /// Removes denied variables from the environment of an old Deno, except those that Deno itself needs.
+    #[doc(hidden)]
     pub async fn hide_denied_variables(&self, deno: &mut Command) {
         let mut denials = Rule::parse(&self.deny);
         denials.retain(|denial| denial.kind == "env" && denial.target.is_some());

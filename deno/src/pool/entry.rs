@@ -1,15 +1,15 @@
 //! The processes of one script, and the calls that wait for one.
 
-use super::super::command::{ConfigurationFile, Location, Mode};
-use super::super::error::ScriptErrorKind;
-use super::super::http::Transport;
-use super::super::imports::script_arguments;
-use super::super::log::{LogLevel, LogSink};
-use super::super::process::{Launch, Process};
-use super::super::script_log::ScriptLog;
 use super::pace::{Pace, Situation};
 use super::stamp::Stamp;
 use super::{PoolOptions, ScriptSpec};
+use crate::command::{ConfigurationFile, Location, Mode};
+use crate::error::ScriptErrorKind;
+use crate::http::Transport;
+use crate::imports::script_arguments;
+use crate::log::{LogLevel, LogSink};
+use crate::process::{Launch, Process};
+use crate::script_log::ScriptLog;
 use std::collections::VecDeque;
 use std::io;
 use std::path::PathBuf;
@@ -19,23 +19,22 @@ use tokio::sync::{Semaphore, oneshot};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-/// After an additional process could not be started, how long to do with those that run.
+/// The delay before retrying after an additional process fails to start.
 const AFTER_FAILED_START: Duration = Duration::from_secs(10);
 
-/// How long looking for Deno may take without a word about it in the log.
-const WORTH_A_WORD: Duration = Duration::from_secs(1);
+/// Locating Deno is logged if it takes longer than this.
+const DOWNLOAD_NOTICE_DELAY: Duration = Duration::from_secs(1);
 
-/// How long what was seen of the script's files counts. Nobody edits a script and waits for less, and looking at a file
-/// each time is a tenth of what a quick call costs. Tests do edit scripts between two calls.
-const SEEN_LATELY: Duration = if cfg!(test) { Duration::ZERO } else { Duration::from_millis(2) };
+/// How long file metadata is cached. Reading it costs a tenth of a fast call, and only tests edit scripts this quickly.
+const STAMP_TTL: Duration = if cfg!(test) { Duration::ZERO } else { Duration::from_millis(2) };
 
-/// What all scripts of a pool have in common.
+/// State shared by all scripts in a pool.
 #[derive(Clone)]
 pub(super) struct PoolShared {
     pub(super) options: PoolOptions,
-    /// The pool is gone or going.
+    /// Cancelled when the pool shuts down or is dropped.
     pub(super) closed: CancellationToken,
-    /// Starts and stops under way.
+    /// Tasks that start or stop processes.
     pub(super) tasks: TaskTracker,
 }
 
@@ -45,11 +44,11 @@ pub(super) struct Entry {
     configuration: ConfigurationFile,
     working_directory: PathBuf,
     pool: PoolShared,
-    /// Bounds the processes of a script that wants a fresh one for each call.
+    /// Limits concurrency when each call needs a new process.
     fresh: Semaphore,
     /// The version of the script that turned out to be written for `deno serve`.
     served: Mutex<Option<Stamp>>,
-    /// The script as it was last seen, and when.
+    /// The cached stamp and the time it was read.
     seen: Mutex<Option<(Instant, Stamp)>>,
     state: Mutex<State>,
 }
@@ -61,7 +60,7 @@ struct State {
     pace: Pace,
     no_more_until: Option<Instant>,
     next_slot: u64,
-    /// Whether the task that ends idle processes runs.
+    /// Whether the idle cleanup task is running.
     tended: bool,
 }
 
@@ -74,7 +73,7 @@ struct Slot {
 }
 
 impl State {
-    /// A process that can take a call. The last used is the warmest, and leaves the others to grow idle and end.
+    /// The most recently used free process. It is the warmest, and choosing it lets the others expire.
     fn free_slot<'s>(slots: &'s mut [Slot], current: Option<&Stamp>) -> Option<&'s mut Slot> {
         let free = slots.iter_mut().filter(|slot| slot.is_current(current));
         free.filter(|slot| slot.calls == 0 || slot.process.concurrent).max_by_key(|slot| slot.last_used)
@@ -82,7 +81,7 @@ impl State {
 }
 
 impl Slot {
-    /// Whether it runs the script as it is now, and can still take calls.
+    /// Whether the process runs the current script and accepts calls.
     fn is_current(&self, current: Option<&Stamp>) -> bool {
         self.process.is_usable() && current.is_none_or(|current| *current == self.stamp)
     }
@@ -108,7 +107,7 @@ enum Origin {
 }
 
 impl Lease {
-    /// The process writes for whoever listens at `caller` from now on.
+    /// Routes the process's output to `caller`.
     pub(super) fn serving(mut self, caller: Option<&Arc<dyn LogSink>>) -> Self {
         self.call = Some(self.process.serve_for(caller));
         self
@@ -171,12 +170,12 @@ impl Entry {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The script as it is now, or was a moment ago.
+    /// The script's current stamp, briefly cached.
     fn stamp(&self) -> Result<Stamp, ScriptErrorKind> {
         let now = Instant::now();
         let mut seen = self.seen();
         if let Some((when, stamp)) = &*seen
-            && now.duration_since(*when) < SEEN_LATELY
+            && now.duration_since(*when) < STAMP_TTL
         {
             return Ok(stamp.clone());
         }
@@ -198,7 +197,7 @@ impl Entry {
         self.state().slots.iter().filter(|slot| slot.process.is_usable()).count()
     }
 
-    /// Waits for a process that is free, and for another to be started when that pays.
+    /// Waits for a free process, starting another if that is faster.
     pub(super) async fn acquire(self: &Arc<Self>, caller: Option<&Arc<dyn LogSink>>) -> Result<Lease, ScriptErrorKind> {
         let current = self.stamp()?;
         if self.spec.fresh {
@@ -221,7 +220,7 @@ impl Entry {
         }
     }
 
-    /// A process that is free, if nobody waits for one.
+    /// Leases a free process, unless calls are queued.
     fn acquire_free(self: &Arc<Self>, current: &Stamp) -> Option<Lease> {
         let mut state = self.state();
         if !state.waiters.is_empty()
@@ -247,7 +246,7 @@ impl Entry {
         Ok(Lease { process: Arc::new(process), origin: Origin::Fresh { entry: Arc::clone(self) }, call: None })
     }
 
-    /// Starts a process, for whoever listens at `starter`.
+    /// Starts a process and logs its startup to `starter`.
     async fn launch(&self, starter: Option<&Arc<dyn LogSink>>) -> Result<Process, ScriptErrorKind> {
         let speaks_http = match self.spec.transport {
             Transport::Http => true,
@@ -264,7 +263,11 @@ impl Entry {
         let version = self.stamp().ok();
         match Process::start(self.launch_of(Mode::Run, starting).await?, limits, log(), watcher()).await {
             Err(kind) if self.spec.transport == Transport::Auto && kind.is_http_script() => {
-                starting.log(LogLevel::Debug, &self.spec.script, "is written for `deno serve`: serving it");
+                starting.log(
+                    LogLevel::Debug,
+                    &self.spec.script,
+                    "detected an HTTP script; restarting with `deno serve`",
+                );
                 *self.served.lock().unwrap_or_else(PoisonError::into_inner) = version;
                 Process::serve(self.launch_of(Mode::Serve, starting).await?, limits, log(), watcher()).await
             }
@@ -272,7 +275,7 @@ impl Entry {
         }
     }
 
-    /// Whether the script, as it is now, has turned out to be written for `deno serve`.
+    /// Whether the current version of the script is known to need `deno serve`.
     fn is_served(&self) -> bool {
         let served = self.served.lock().unwrap_or_else(PoisonError::into_inner);
         served.is_some() && *served == self.stamp().ok()
@@ -304,8 +307,8 @@ impl Entry {
         let mut located = std::pin::pin!(self.spec.deno.locate());
         let outcome = tokio::select! {
             outcome = &mut located => outcome,
-            () = tokio::time::sleep(WORTH_A_WORD) => {
-                log.log(LogLevel::Info, &self.spec.script, "waiting for Deno, which is being downloaded");
+            () = tokio::time::sleep(DOWNLOAD_NOTICE_DELAY) => {
+                log.log(LogLevel::Info, &self.spec.script, "waiting for Deno to download");
                 located.await
             }
         };
@@ -333,9 +336,9 @@ impl Entry {
         }
     }
 
-    /// Brings waiting calls and free processes together, ends what is of no more use, starts what is wanted.
+    /// Assigns free processes to queued calls, stops unusable processes and starts new ones.
     ///
-    /// `current` is the script as it is now; one that has vanished says nothing about the processes that run it.
+    /// `current` is `None` if the script was deleted, which does not invalidate its processes.
     fn pump(self: &Arc<Self>, current: Option<&Stamp>) {
         let now = Instant::now();
         let (mut useless, mut grants) = (Vec::new(), Vec::new());
@@ -351,14 +354,14 @@ impl Entry {
                 grants.push((waiter.reply, self.lease(slot)));
             }
             for _ in 0..self.wanted(state, is_current, now) {
-                // Each start is for another of the calls that wait, the longest first.
+                // Attribute each start to a different queued call, oldest first.
                 let starter = state.waiters.get(state.starting).or(state.waiters.front());
                 let starter = starter.and_then(|waiter| waiter.log.clone());
                 state.starting += 1;
                 self.pool.tasks.spawn(Arc::clone(self).start(starter));
             }
         }
-        // Outside of the lock, for a lease that nobody takes comes back at once.
+        // Send outside the lock, because an unclaimed lease is released immediately.
         for (reply, lease) in grants {
             let _ = reply.send(Ok(lease));
         }
@@ -372,7 +375,7 @@ impl Entry {
         if self.pool.closed.is_cancelled() || (processes > 0 && state.no_more_until.is_some_and(|until| now < until)) {
             return 0;
         }
-        // Processes of an older version of the script still take room, until their calls end.
+        // Outdated processes count towards the limit until their calls finish.
         let outdated = state.slots.len() - processes;
         state.pace.wanted(
             Situation {
@@ -390,7 +393,7 @@ impl Entry {
         let started = tokio::select! {
             biased;
             () = self.pool.closed.cancelled() => Err(ScriptErrorKind::ShutDown),
-            // The stamp is taken first: a change during the start makes the process outdated, not the change unnoticed.
+            // Read the stamp first, so a change during startup marks the process as outdated.
             started = async { Ok((self.stamp()?, self.launch(starter.as_ref()).await?)) } => started,
         };
         let now = Instant::now();
@@ -409,14 +412,14 @@ impl Entry {
                         tokio::spawn(tend(Arc::downgrade(&self), self.pool.clone()));
                     }
                 }
-                // Those that run will do.
+                // Continue with the existing processes.
                 Err(kind) if state.slots.iter().any(|slot| slot.process.is_usable()) => {
                     state.no_more_until = Some(now + AFTER_FAILED_START);
-                    let message = format!("an additional process did not start: {kind:?}");
+                    let message = format!("failed to start an additional process: {kind:?}");
                     let log = starter.as_ref().unwrap_or(&self.pool.options.log);
                     log.log(LogLevel::Warning, &self.spec.script, &message);
                 }
-                // They all wait for the same script, which would fail for each in turn.
+                // Startup would fail in the same way for every queued call.
                 Err(kind) => failed.extend(state.waiters.drain(..).map(|waiter| (waiter.reply, kind.clone()))),
             }
         }
@@ -430,10 +433,10 @@ impl Entry {
         }
     }
 
-    /// Ends a process in the background; the pool's shutdown waits for it.
+    /// Stops a process in the background. Pool shutdown waits for it.
     fn stop(&self, process: Arc<Process>) {
         let grace = self.pool.options.limits.stop;
-        // Outside of a runtime there is nobody to wait for it: dropping it kills it.
+        // Without a runtime, dropping the process kills it.
         if tokio::runtime::Handle::try_current().is_ok() {
             self.pool.tasks.spawn(async move { process.stop(grace).await });
         }
@@ -452,7 +455,7 @@ impl Entry {
         }
     }
 
-    /// Ends the processes that have been idle for too long. Returns when to look again, or nothing when there are none.
+    /// Stops expired idle processes. Returns the delay until the next check, or `None` if no processes remain.
     fn end_idle(&self) -> Option<Duration> {
         let idle = self.pool.options.limits.idle;
         let now = Instant::now();
@@ -470,7 +473,7 @@ impl Entry {
     }
 }
 
-/// Looks after idle processes as long as there are any.
+/// Stops idle processes until none remain.
 async fn tend(entry: Weak<Entry>, pool: PoolShared) {
     let mut pause = pool.options.limits.idle;
     loop {
@@ -478,7 +481,7 @@ async fn tend(entry: Weak<Entry>, pool: PoolShared) {
             () = pool.closed.cancelled() => return,
             () = tokio::time::sleep(pause) => {}
         }
-        // Held for the look only: the pool may be dropped in between.
+        // Upgrade only briefly, so the pool can be dropped between checks.
         match entry.upgrade().and_then(|entry| entry.end_idle()) {
             Some(next) => pause = next,
             None => return,

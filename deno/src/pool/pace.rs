@@ -1,34 +1,32 @@
-//! When to start another process for calls that wait: the rule, without clocks and processes, so that it can be tested.
+//! Decides when to start more processes. It uses no clock or IO, so it can be tested directly.
 //!
-//! A start costs tens of milliseconds of processor time and tens of megabytes, and is worth it only if calls would
-//! otherwise wait longer than it takes. Two measures tell:
-//! - *stalled*: no process has come free for as long as a start takes;
-//! - *slow*: they come free, but at their present pace the queue would need several more starts' time.
+//! Startup costs tens of milliseconds of CPU and tens of megabytes, so the pool grows only if the queue is:
+//! - *stalled*: no process has become free for one startup time; or
+//! - *slow*: draining it at the current rate would take several startup times.
 //!
-//! Either counts only once a call has really waited for as long as a start takes, since the last process became ready. Then as many are started as there are
-//! already, so that many slow calls get their processes within a few doublings, and a first call that is slow only because
-//! it is the first costs one process too many and not fifteen.
+//! A call must also have waited one startup time since the last process became ready. The pool then doubles. Many slow
+//! calls get their processes quickly, while a slow first call wastes one process rather than fifteen.
 
 use std::time::{Duration, Instant};
 
-/// Starts are not measured reliably below this, and a call that waits less has not waited.
+/// Shorter startup times are unreliable, and shorter waits are negligible.
 const SHORTEST_START: Duration = Duration::from_millis(50);
-/// What a start is taken to need before the first has been measured.
+/// The assumed startup time before the first measurement.
 const ASSUMED_START: Duration = Duration::from_millis(250);
-/// How many starts' time a moving queue must still need.
-const PATIENCE: u32 = 4;
+/// A queue is slow if draining it would take this many startup times.
+const SLOW_QUEUE_FACTOR: u32 = 4;
 
-/// The measures of one script.
+/// Timing statistics for one script.
 #[derive(Debug)]
 pub(super) struct Pace {
     start: Option<Duration>,
-    /// Between two times that a process came free while calls waited; a moving average.
+    /// The moving average of the time between completions while calls are queued.
     interval: Duration,
     last_free: Instant,
     last_start: Instant,
 }
 
-/// The queue and the processes at a moment.
+/// A snapshot of the queue and the processes.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Situation {
     pub(super) waiting: usize,
@@ -43,19 +41,19 @@ impl Pace {
         Self { start: None, interval: Duration::ZERO, last_free: now, last_start: now }
     }
 
-    /// What a start takes.
+    /// The estimated startup time.
     pub(super) fn start(&self) -> Duration {
         self.start.unwrap_or(ASSUMED_START).max(SHORTEST_START)
     }
 
-    /// A process has become ready.
+    /// Records that a process became ready.
     pub(super) fn started(&mut self, took: Duration, now: Instant) {
         self.start = Some(self.start.map_or(took, |start| (start * 3 + took) / 4));
         self.last_free = now;
         self.last_start = now;
     }
 
-    /// A call has ended.
+    /// Records that a call finished.
     pub(super) fn freed(&mut self, calls_wait: bool, now: Instant) {
         if calls_wait {
             self.interval = (self.interval * 3 + now.duration_since(self.last_free)) / 4;
@@ -66,21 +64,21 @@ impl Pace {
     /// How many processes to start now.
     pub(super) fn wanted(&self, situation: Situation, now: Instant) -> usize {
         let Situation { waiting, longest_wait, processes, starting, most_processes } = situation;
-        let room = most_processes.saturating_sub(processes + starting);
-        if waiting == 0 || starting > 0 || room == 0 {
+        let capacity = most_processes.saturating_sub(processes + starting);
+        if waiting == 0 || starting > 0 || capacity == 0 {
             return 0;
         }
         if processes == 0 {
             return 1;
         }
         let start = self.start();
-        // Waiting for the start itself says nothing about how fast the calls will be.
+        // Time spent waiting for startup does not predict call duration.
         if longest_wait.min(now.duration_since(self.last_start)) < start {
             return 0;
         }
         let stalled = now.duration_since(self.last_free) >= start;
         let left = self.interval.saturating_mul(u32::try_from(waiting).unwrap_or(u32::MAX));
-        if stalled || left > start * PATIENCE { processes.min(waiting).min(room) } else { 0 }
+        if stalled || left > start * SLOW_QUEUE_FACTOR { processes.min(waiting).min(capacity) } else { 0 }
     }
 }
 

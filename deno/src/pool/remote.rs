@@ -1,17 +1,17 @@
-//! Calls of scripts that run on another machine. There is no process of ours: whoever runs them decides how many there are.
+//! Calls remote scripts. The server manages their processes.
 
-use super::super::error::ScriptErrorKind;
-use super::super::http::{Endpoint, Health};
-use super::super::log::LogLevel;
-use super::super::process::CallOptions;
-use super::super::script_log::ScriptLog;
 use super::{Pool, ScriptSpec};
+use crate::error::ScriptErrorKind;
+use crate::http::{Endpoint, Health};
+use crate::log::LogLevel;
+use crate::process::CallOptions;
+use crate::script_log::ScriptLog;
 use denobridge_core::mask::Secrets;
 use serde_json::Value;
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The addresses that have answered `/health`.
+/// The URLs that passed the health check.
 pub(super) type Healthy = Mutex<HashSet<String>>;
 
 impl Pool {
@@ -38,7 +38,7 @@ impl Pool {
             outcome = call => outcome,
             () = options.given_up(&log, method) => Err(ScriptErrorKind::Cancelled { grace: options.grace }),
             () = self.shared.closed.cancelled() => Err(ScriptErrorKind::ShutDown),
-            limit = super::super::process::expiry(limit) => Err(ScriptErrorKind::CallTimeout {
+            limit = crate::process::expiry(limit) => Err(ScriptErrorKind::CallTimeout {
                 limit,
                 of_call: options.time_limit.is_some(),
                 cancelled: options.cancel.is_cancelled(),
@@ -49,7 +49,7 @@ impl Pool {
         outcome.map_err(|kind| explained(kind, &log))
     }
 
-    /// Asks for the script's health before its first call, so that a wrong address is told as such.
+    /// Checks health before the first call, so an incorrect URL produces a clear error.
     async fn healthy(&self, endpoint: &Endpoint) -> Result<(), ScriptErrorKind> {
         let known = || self.healthy.lock().unwrap_or_else(PoisonError::into_inner);
         if known().contains(endpoint.address()) {

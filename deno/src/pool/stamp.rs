@@ -1,11 +1,10 @@
-//! Tells whether a script has changed since its process was started.
+//! Detects whether a script has changed since its process started.
 
-use super::super::command::{ConfigurationFile, Location};
+use crate::command::{ConfigurationFile, Location};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-/// What identifies the contents of the script and of its configuration file without reading them. A change in a module
-/// that the script imports is not seen until the process ends for another reason.
+/// File metadata of a script and its configuration. Changes to imported modules only apply to new processes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Stamp {
     script: Option<FileStamp>,
@@ -16,12 +15,12 @@ pub(super) struct Stamp {
 struct FileStamp {
     modified: Option<SystemTime>,
     length: u64,
-    /// Device and inode: an editor that renames a new file over the old one within the clock's step is noticed.
+    /// Device and inode, to detect a file that is replaced within the timestamp resolution.
     identity: (u64, u64),
 }
 
 impl Stamp {
-    /// The stamp as of now. The error is the path of a script that is not there, or is a folder.
+    /// Reads the current stamp. Fails with the script's path if it is missing or a directory.
     pub(super) fn read(location: &Location, configuration: &ConfigurationFile) -> Result<Self, PathBuf> {
         let script = match location.file() {
             Some(path) => Some(file_stamp(path).ok_or_else(|| path.to_owned())?),

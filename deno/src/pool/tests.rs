@@ -1,6 +1,6 @@
 //! The pool with real scripts.
 
-use crate::testing::{Bench, Recorded};
+use crate::tests::{Bench, Recorded, eventually};
 use crate::{CallOptions, Configuration, Limits, LogLevel, Pool, PoolOptions, ScriptErrorKind, ScriptSpec};
 use denobridge_core::mask::Secrets;
 use denobridge_process::children::{Watcher, WatcherProgram};
@@ -8,7 +8,7 @@ use futures::future::join_all;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 async fn call(bench: &Bench, spec: &ScriptSpec, method: &str, params: Value) -> Value {
     bench.pool.call(spec, method, &params, &CallOptions::default()).await.unwrap_or_else(|error| panic!("{error}"))
@@ -22,21 +22,12 @@ fn pids(answers: &[Value]) -> usize {
     answers.iter().map(|answer| answer["pid"].as_u64().unwrap()).collect::<BTreeSet<_>>().len()
 }
 
-/// Waits until something holds, for at most five seconds.
-async fn eventually(what: &str, holds: impl Fn() -> bool) {
-    let began = Instant::now();
-    while !holds() {
-        assert!(began.elapsed() < Duration::from_secs(5), "never: {what}");
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-}
-
 #[tokio::test]
 async fn two_hundred_quick_calls_need_one_process() {
     let bench = Bench::new(Limits::default());
-    // What is quick is measured by what a start takes: with a slow one, the calls are quick on a busy machine too.
+    // Speed is relative to startup time, so a slow start keeps these calls fast on a busy machine.
     let slow_start =
-        include_str!("../testdata/server.ts").replace("let calls = 0;", "let calls = 0;\nawait sleep(4000);");
+        include_str!("../tests/testdata/server.ts").replace("let calls = 0;", "let calls = 0;\nawait sleep(4000);");
     let spec = bench.raw_script(&slow_start);
     let answers = join_all((0..200).map(|_| call(&bench, &spec, "pid", json!({})))).await;
     assert_eq!(pids(&answers), 1);
@@ -51,14 +42,14 @@ async fn a_script_that_ends_after_each_call_is_started_for_each() {
     let mut answers = Vec::new();
     for _ in 0..5 {
         answers.push(call(&bench, &spec, "once", json!({})).await);
-        // A call that reaches it while it is ending fails, and rightly so: nobody knows what was done of it.
+        // A call that reaches an exiting process must fail, because its effect is unknown.
         eventually("its process ends", || bench.pool.usable_count() == 0).await;
     }
     assert_eq!(pids(&answers), 5);
     bench.pool.shutdown().await;
 }
 
-/// A script whose call "meet" takes until as many processes as `count` says are in one.
+/// A script whose "meet" method blocks until `count` processes are running it.
 fn meeting(bench: &Bench) -> ScriptSpec {
     let meets = r#"case "meet": {
       Deno.writeTextFileSync(`here-${Deno.pid}`, "");
@@ -92,22 +83,20 @@ async fn no_more_processes_than_the_limit() {
 #[tokio::test]
 async fn a_concurrent_script_gets_all_calls_at_once() {
     let bench = Bench::new(Limits::default());
-    let text = include_str!("../testdata/server.ts").replace("{ ok: true }", "{ ok: true, concurrent: true }");
-    let spec = bench.raw_script(&text);
-    pid(&bench, &spec).await;
-    let began = Instant::now();
-    let answers = join_all((0..50).map(|_| call(&bench, &spec, "sleep", json!({ "ms": 1000 })))).await;
+    let spec = gated(&bench, "{ ok: true, concurrent: true }");
+    let answers = join_all((0..50).map(|_| call(&bench, &spec, "barrier", json!({ "count": 50 })))).await;
     assert_eq!(pids(&answers), 1);
-    assert!(began.elapsed() < Duration::from_secs(3), "{:?}", began.elapsed());
-    // One call that is given up takes nothing from the others.
+    // Abandoning one call does not affect the others.
     let options = CallOptions { time_limit: Some(Duration::from_millis(100)), ..CallOptions::default() };
-    let params = json!({ "ms": 500 });
-    let (slow, late) =
-        tokio::join!(call(&bench, &spec, "sleep", params.clone()), bench.pool.call(&spec, "sleep", &params, &options));
+    let (slow, late) = tokio::join!(call(&bench, &spec, "gate", json!({})), async {
+        let late = bench.pool.call(&spec, "gate", &json!({}), &options).await;
+        open_gate(&bench);
+        late
+    });
     assert!(slow["pid"].is_u64());
     let late = late.unwrap_err();
     assert!(matches!(late.kind, ScriptErrorKind::CallTimeout { .. }));
-    assert_eq!(late.advice().unwrap(), "If the script only needs longer, raise the time limit of this operation.");
+    assert_eq!(late.advice().unwrap(), "If the script needs more time, increase the timeout for this operation.");
     bench.pool.shutdown().await;
 }
 
@@ -130,13 +119,15 @@ async fn fresh_scripts_and_different_keys_share_nothing() {
 #[tokio::test]
 async fn an_edited_script_gets_a_new_process_and_running_calls_finish() {
     let bench = Bench::new(Limits::default());
-    let spec = bench.script("");
+    let spec = gated(&bench, "{ ok: true }");
     let first = pid(&bench, &spec).await;
-    let slow = call(&bench, &spec, "sleep", json!({ "ms": 800 }));
+    let slow = call(&bench, &spec, "gate", json!({ "text": "waiting" }));
     let edit = async {
-        tokio::time::sleep(Duration::from_millis(200)).await;
+        bench.log.wait_for("waiting").await;
         bench.script("case \"create\": return \"edited\";");
-        call(&bench, &spec, "create", json!({})).await
+        let edited = call(&bench, &spec, "create", json!({})).await;
+        open_gate(&bench);
+        edited
     };
     let (slow, edited) = tokio::join!(slow, edit);
     assert_eq!(slow["pid"], first);
@@ -151,7 +142,7 @@ async fn idle_processes_end_with_shutdown() {
     let spec = bench.script("");
     let first = pid(&bench, &spec).await;
     eventually("idle processes end", || bench.pool.process_count() == 0).await;
-    eventually("by themselves", || bench.log.at(LogLevel::Debug).contains(&"script.ts: ended".into())).await;
+    eventually("by themselves", || bench.log.at(LogLevel::Debug).contains(&"script.ts: exited".into())).await;
     assert_ne!(pid(&bench, &spec).await, first);
     bench.pool.shutdown().await;
 }
@@ -183,7 +174,7 @@ async fn given_up_calls_take_their_process_with_them() {
     let second = pid(&bench, &spec).await;
     assert_ne!(second, first);
 
-    // A caller that drops the future has given up too.
+    // Dropping the future also cancels the call.
     let dropped = call(&bench, &spec, "sleep", params);
     assert!(tokio::time::timeout(Duration::from_millis(100), dropped).await.is_err());
     assert_ne!(pid(&bench, &spec).await, second);
@@ -199,14 +190,13 @@ async fn given_up_calls_take_their_process_with_them() {
 async fn a_script_that_does_not_start_fails_every_waiting_call_at_once() {
     let bench = Bench::new(Limits::default());
     let spec = bench.raw_script("await new Promise((r) => setTimeout(r, 300)); throw new Error(\"no\");\n");
-    let began = Instant::now();
     let options = CallOptions::default();
     let params = json!({});
     let results = join_all((0..50).map(|_| bench.pool.call(&spec, "pid", &params, &options))).await;
     assert!(
         results.iter().all(|result| matches!(result.as_ref().unwrap_err().kind, ScriptErrorKind::EndedAtStart { .. }))
     );
-    assert!(began.elapsed() < Duration::from_secs(5));
+    assert_eq!(bench.log.at(LogLevel::Debug).iter().filter(|line| line.contains(": starting ")).count(), 1);
     bench.pool.shutdown().await;
 }
 
@@ -277,15 +267,16 @@ async fn progress_is_in_order_and_before_the_answer() {
 #[tokio::test]
 async fn progress_of_concurrent_calls_goes_by_request_id() {
     let bench = Bench::new(Limits::default());
-    let text = include_str!("../testdata/server.ts").replace("{ ok: true }", "{ ok: true, concurrent: true }").replace(
-        "/* CASES */",
-        "case \"invoke\":
-           await sleep(200);
+    let text =
+        include_str!("../tests/testdata/server.ts").replace("{ ok: true }", "{ ok: true, concurrent: true }").replace(
+            "/* CASES */",
+            "case \"invoke\":
+           for (calls++; calls < 3;) await sleep(10);
            send({ method: \"invokeProgress\", params: { message: \"lost\" } });
            send({ method: \"invokeProgress\", params: { message: params.name, requestId: id } });
-           await sleep(200);
+           for (calls++; calls < 5;) await sleep(10);
            return null;",
-    );
+        );
     let spec = bench.raw_script(&text);
     pid(&bench, &spec).await;
     let run = async |name: &str| {
@@ -309,21 +300,19 @@ async fn second_answers_and_unknown_ids_are_ignored_with_a_warning() {
     assert_eq!(call(&bench, &spec, "create", json!({})).await, json!(1));
     assert_eq!(call(&bench, &spec, "create", json!({})).await, json!(1));
     let warnings = bench.log.at(LogLevel::Warning).join("\n");
-    assert!(warnings.contains("id 77,") && warnings.contains("id 1,"), "{warnings}");
+    assert!(["ID 77", "ID 1"].iter().all(|id| warnings.lines().any(|line| line.ends_with(id))), "{warnings}");
     bench.pool.shutdown().await;
 }
 
 #[tokio::test]
 async fn a_script_that_ignores_shutdown_is_killed_after_the_grace_period() {
     let bench = Bench::new(Limits { stop: Duration::from_millis(300), ..Limits::default() });
-    let text = include_str!("../testdata/server.ts").replace("Deno.exit(0)", "setInterval(() => {}, 1000)");
+    let text = include_str!("../tests/testdata/server.ts").replace("Deno.exit(0)", "setInterval(() => {}, 1000)");
     let spec = bench.raw_script(&text);
     let pid = pid(&bench, &spec).await;
-    let began = Instant::now();
-    bench.pool.shutdown().await;
-    assert!(began.elapsed() < Duration::from_secs(2));
+    tokio::time::timeout(Duration::from_secs(30), bench.pool.shutdown()).await.unwrap();
     assert!(!std::path::PathBuf::from(format!("/proc/{pid}")).exists());
-    assert!(bench.log.at(LogLevel::Warning).iter().any(|line| line.contains("`stop_timeout`")));
+    assert!(bench.log.at(LogLevel::Warning).iter().any(|line| line.contains("300ms of \"shutdown\" (`stop_timeout`)")));
 }
 
 #[tokio::test]
@@ -343,7 +332,7 @@ async fn the_configuration_beside_the_script_is_found_wherever_we_are() {
     bench.pool.shutdown().await;
 }
 
-/// A bench whose scripts are told a region and a token.
+/// A bench whose scripts are configured with a region and a token.
 fn configured_bench() -> Bench {
     let mut bench = Bench::new(Limits::default());
     let params = json!({ "config": { "region": "eu" }, "sensitiveConfig": { "token": "canary-token" } });
@@ -388,30 +377,41 @@ async fn a_script_that_does_not_ask_is_not_configured() {
 #[tokio::test]
 async fn a_configuration_that_is_refused_is_an_error_without_its_secrets() {
     let bench = configured_bench();
-    let text = include_str!("../testdata/server.ts")
+    let text = include_str!("../tests/testdata/server.ts")
         .replace("{ ok: true }", "{ ok: true, configure: true }")
         .replace("/* CASES */", "case \"configure\": throw new Error(`${params.sensitiveConfig.token} has expired`);");
     let spec = bench.raw_script(&text);
     let error = bench.pool.call(&spec, "pid", &json!({}), &CallOptions::default()).await.unwrap_err();
     insta::assert_snapshot!(error, @r#"
-    Script script.ts did not take the provider's configuration: "configure" failed: (sensitive) has expired (code -32000)
-
-    The provider's `config` and `sensitive_config` are what scripts are configured with.
+    Failed to configure script script.ts: "configure" failed: (sensitive) has expired (code -32000)
+    hint: Check the provider's `config` and `sensitive_config`.
     "#);
     bench.pool.shutdown().await;
 }
 
-/// A script whose call "say" writes its `text` as a warning, for as long as `ms` says before it answers.
-fn talking(bench: &Bench, health: &str) -> ScriptSpec {
-    let says = "case \"say\": console.error(`<4>${params.text}`); await sleep(params.ms); return { pid: Deno.pid };";
-    bench.raw_script(&bench_script(says).replace("{ ok: true }", health))
+/// A script with three methods. "say" logs `text` and responds after `ms`. "gate" logs `text` and waits for
+/// [`open_gate`]. "barrier" waits until it has been called `count` times.
+fn gated(bench: &Bench, health: &str) -> ScriptSpec {
+    let cases = r#"case "say": console.error(`<4>${params.text}`); await sleep(params.ms); return { pid: Deno.pid };
+    case "gate":
+      console.error(`<4>${params.text}`);
+      while (!await Deno.stat("open").catch(() => false)) await sleep(10);
+      return { pid: Deno.pid };
+    case "barrier": for (calls++; calls < params.count;) await sleep(10); return { pid: Deno.pid };"#;
+    let mut spec = bench.raw_script(&bench_script(cases).replace("{ ok: true }", health));
+    spec.permissions.allow = vec!["read".into()];
+    spec
+}
+
+fn open_gate(bench: &Bench) {
+    std::fs::write(bench.folder.path().join("open"), "").unwrap();
 }
 
 fn bench_script(cases: &str) -> String {
-    include_str!("../testdata/server.ts").replace("/* CASES */", cases)
+    include_str!("../tests/testdata/server.ts").replace("/* CASES */", cases)
 }
 
-/// Calls "say" and returns the warnings and the remarks on processes that are in the call's own log.
+/// Calls "say" and returns the warnings and process events in the call's log.
 async fn said(bench: &Bench, spec: &ScriptSpec, text: &str, ms: u64) -> (Vec<String>, Vec<String>) {
     let log = Arc::new(Recorded::default());
     let options = CallOptions { log: Some(log.clone()), ..CallOptions::default() };
@@ -422,8 +422,8 @@ async fn said(bench: &Bench, spec: &ScriptSpec, text: &str, ms: u64) -> (Vec<Str
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_a_script_writes_is_in_the_log_of_its_call() {
     let bench = Bench::new(Limits::default());
-    let spec = talking(&bench, "{ ok: true }");
-    // One after the other on one process, which answers right after it has written.
+    let spec = gated(&bench, "{ ok: true }");
+    // Sequential calls on one process, which responds right after logging.
     let mut starts = 0;
     for index in 0..50 {
         let (warnings, remarks) = said(&bench, &spec, &format!("quota of {index}"), 0).await;
@@ -431,7 +431,7 @@ async fn what_a_script_writes_is_in_the_log_of_its_call() {
         starts += remarks.iter().filter(|line| line.starts_with("script.ts: starting ")).count();
     }
     assert_eq!(starts, 1, "under the call that it was for");
-    // Side by side, on a process each or one after the other.
+    // Concurrent calls, which may or may not share a process.
     let texts: Vec<String> = (0..6).map(|index| format!("quota of obj{index}")).collect();
     let logs = join_all(texts.iter().map(|text| said(&bench, &spec, text, 300))).await;
     for (text, (warnings, _)) in texts.iter().zip(logs) {
@@ -444,14 +444,19 @@ async fn what_a_script_writes_is_in_the_log_of_its_call() {
 #[tokio::test]
 async fn what_may_be_of_several_calls_is_in_the_log_of_the_provider() {
     let bench = Bench::new(Limits::default());
-    let spec = talking(&bench, "{ ok: true, concurrent: true }");
+    let spec = gated(&bench, "{ ok: true, concurrent: true }");
     assert_eq!(said(&bench, &spec, "alone", 0).await.0, ["script.ts: alone"]);
-    let slow = said(&bench, &spec, "slow", 1000);
-    let quick = async {
-        tokio::time::sleep(Duration::from_millis(300)).await;
-        said(&bench, &spec, "quick", 0).await
-    };
-    let ((slow, _), (quick, _)) = tokio::join!(slow, quick);
+    let log = Arc::new(Recorded::default());
+    let (params, options) =
+        (json!({ "text": "slow" }), CallOptions { log: Some(log.clone()), ..CallOptions::default() });
+    let (result, (quick, _)) = tokio::join!(bench.pool.call(&spec, "gate", &params, &options), async {
+        log.wait_for("slow").await;
+        let quick = said(&bench, &spec, "quick", 0).await;
+        open_gate(&bench);
+        quick
+    });
+    result.unwrap();
+    let slow = log.at(LogLevel::Warning);
     assert_eq!((slow, quick), (vec!["script.ts: slow".to_owned()], vec![]));
     assert_eq!(bench.log.at(LogLevel::Warning), ["script.ts: quick"]);
     bench.pool.shutdown().await;

@@ -1,24 +1,24 @@
-//! A script of the older contract: run by `deno serve`, and called over HTTP.
+//! Runs an HTTP script under `deno serve`.
 
-use super::super::error::ScriptErrorKind;
-use super::super::http::{Endpoint, Health};
-use super::super::limits::Limits;
-use super::super::log::LogLevel;
-use super::super::script_log::ScriptLog;
-use super::shared::{InFlight, Shared};
-use super::{Announced, CallOptions, Launch, Process, Speech};
+use super::shared::Shared;
+use super::{CallOptions, Capabilities, Channel, Launch, Process};
+use crate::error::ScriptErrorKind;
+use crate::http::{Endpoint, Health};
+use crate::limits::Limits;
+use crate::log::LogLevel;
+use crate::script_log::ScriptLog;
 use denobridge_process::children::Watcher;
 use serde_json::Value;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How often to ask whether the script serves, as hosts of the contract do.
+/// The health check interval, which matches other hosts of the contract.
 const POLL: Duration = Duration::from_millis(100);
-/// A broken connection is most often the first that is seen of a process's end; how long to wait for the rest.
+/// How long to wait for the exit status after a connection error, which usually means that the process exited.
 const END: Duration = Duration::from_secs(1);
 
 impl Process {
-    /// Starts `deno serve` and waits until the script answers `/health`.
+    /// Starts `deno serve` and waits until `/health` succeeds.
     pub(crate) async fn serve(
         launch: Launch,
         limits: &Limits,
@@ -34,20 +34,19 @@ impl Process {
                 ScriptErrorKind::Ended { output, .. } => ScriptErrorKind::EndedAtStart { exit, output },
                 other => other,
             }),
-            () = tokio::time::sleep(limits.start) => Err(match shared.timed_out(limits.start, false, false) {
-                ScriptErrorKind::CallTimeout { limit, output, .. } => ScriptErrorKind::StartTimeout { limit, output },
-                other => other,
-            }),
+            () = tokio::time::sleep(limits.start) => {
+                Err(ScriptErrorKind::StartTimeout { limit: limits.start, output: shared.output() })
+            }
         };
         let configured = match starting {
             Ok((endpoint, announced)) => {
                 let start_time = began.elapsed();
-                let serves = format!("serves {} after {start_time:?}", endpoint.address());
-                shared.log.write_of_process(LogLevel::Debug, &serves);
-                let speech = Speech::Http { endpoint, longest: limits.message_bytes };
-                let process = Self::new(Arc::clone(&shared), speech, announced, start_time);
+                let serves = format!("listening on {} after {start_time:?}", endpoint.address());
+                shared.log.lifecycle(LogLevel::Debug, &serves);
+                let channel = Channel::Http { endpoint, longest: limits.message_bytes };
+                let process = Self::new(Arc::clone(&shared), channel, announced, start_time);
                 process.configure(announced, &launch.configuration, limits.start).await.map(|()| {
-                    shared.log.concerns_nobody();
+                    shared.log.detach_caller();
                     process
                 })
             }
@@ -60,7 +59,7 @@ impl Process {
         configured
     }
 
-    /// Sends a call over HTTP. The answer, or the end of the process.
+    /// Sends a call over HTTP and waits for the response or for the process to exit.
     pub(super) async fn request(
         &self,
         endpoint: &Endpoint,
@@ -86,21 +85,14 @@ impl Process {
     }
 }
 
-impl<'a> InFlight<'a> {
-    /// A call that is sent over HTTP.
-    pub(super) fn over_http(shared: &'a Shared, exclusive: bool) -> Self {
-        Self { shared, id: None, exclusive, done: false }
-    }
-}
-
-/// Waits for the address that Deno prints, and for the script behind it.
-async fn serving(shared: &Shared, longest: usize) -> Result<(Endpoint, Announced), ScriptErrorKind> {
+/// Waits for Deno to print its port, then for the script to become healthy.
+async fn serving(shared: &Shared, longest: usize) -> Result<(Endpoint, Capabilities), ScriptErrorKind> {
     let port = shared.stderr.find_since(0, listening_port).await;
     let endpoint = Endpoint::local(port)?;
     loop {
         match endpoint.health(longest).await {
-            Ok(Health::Ready(says)) => return Ok((endpoint, Announced::read(&says))),
-            // Nothing will put a route there that is not there.
+            Ok(Health::Ready(says)) => return Ok((endpoint, Capabilities::read(&says))),
+            // Retrying cannot fix a missing route.
             Ok(Health::Status(status @ (404 | 405))) => {
                 return Err(ScriptErrorKind::NotServing { status });
             }

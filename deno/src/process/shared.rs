@@ -1,182 +1,141 @@
-//! What the callers and the tasks of one process share: the calls in flight, and whether and why it has ended.
+//! The lenient JSON-RPC protocol of scripts: stray output is logged, and a call fails only if its response is lost.
 
-use super::super::error::{Begun, Exit, Output, ScriptErrorKind};
-use super::super::log::LogLevel;
-use super::super::message::{self, METHOD_NOT_FOUND, Message, RpcError};
-use super::super::object_id::{self, ReportedId};
-use super::super::script_log::ScriptLog;
-use super::super::stderr::{self, Tail};
 use super::ProgressSink;
-use super::input::Input;
+use crate::error::{Begun, Exit, Output, ScriptErrorKind};
+use crate::log::LogLevel;
+use crate::message::{self, Message, RpcError};
+use crate::object_id::{self, ReportedId};
+use crate::script_log::ScriptLog;
+use crate::stderr;
+use denobridge_process::rpc::{Call, Protocol, Session, Tail};
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::process::ExitStatus;
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
-use tokio::sync::{Notify, oneshot, watch};
 
-type Reply = oneshot::Sender<Result<Value, ScriptErrorKind>>;
-
+/// The state that callers share with the background tasks of one script process.
 pub(super) struct Shared {
+    pub(super) session: Session<Self>,
     pub(super) log: ScriptLog,
     pub(super) stderr: Tail,
-    state: Mutex<State>,
-    kill: Notify,
-    exit: watch::Sender<Option<Exit>>,
+    /// Set once `shutdown` is sent. Protocol errors are then logged at debug level.
+    pub(super) stopping: AtomicBool,
+    /// Whether the script requested cancellation notifications.
+    pub(super) supports_cancel: AtomicBool,
+    /// A retired process accepts no new calls, but may still respond to pending ones.
+    retired: AtomicBool,
+    /// Recent stdout lines that were not responses.
+    stray: Tail,
+    /// A partially received response.
+    unfinished: Mutex<Option<Box<Begun>>>,
 }
 
-struct State {
-    /// Lines for the script; gone when its input is closed.
-    input: Option<Input>,
-    next_id: u64,
-    calls: BTreeMap<u64, Pending>,
-    /// Why no call can be answered any more.
-    end: Option<ScriptErrorKind>,
-    /// It has been asked to end, so nothing that it says matters to anybody.
-    ending: bool,
-    /// The script wants to be told when a call is given up.
-    tells_cancelled: bool,
-    /// Takes no further calls, though those in flight may still be answered.
-    used_up: bool,
-    /// The last lines on stdout that are no answers.
-    stray: VecDeque<String>,
-    /// An answer that has begun.
-    unfinished: Option<Box<Begun>>,
-}
-
-/// The receivers of a call's response and notifications.
+/// The receivers of a call's notifications.
+#[derive(Default)]
 pub(super) struct Pending {
-    pub(super) reply: Reply,
     pub(super) progress: Option<ProgressSink>,
     pub(super) reported_id: Option<ReportedId>,
 }
 
-/// The notification that gives up the call whose `id` it names, as the Language Server Protocol calls it.
+/// The cancellation notification, named as in the Language Server Protocol.
 const CANCEL: &str = "$/cancelRequest";
-/// How many stray lines an error shows, and how much of each.
-const STRAY_LINES: usize = 8;
-const STRAY_LENGTH: usize = 200;
+/// The number of stray lines that an error shows.
+const STRAY_LINES: u64 = 8;
+/// The maximum length of quoted output, in characters.
+const EXCERPT_LENGTH: usize = 200;
+const UNKNOWN_EXIT: Exit = Exit { code: None, signal: None };
 
-impl Shared {
-    pub(super) fn new(log: ScriptLog, input: Input) -> Self {
-        let state = State {
-            input: Some(input),
-            next_id: 0,
-            calls: BTreeMap::new(),
-            end: None,
-            ending: false,
-            tells_cancelled: false,
-            used_up: false,
-            stray: VecDeque::new(),
-            unfinished: None,
-        };
-        Self {
-            log,
-            stderr: Tail::default(),
-            state: Mutex::new(state),
-            kill: Notify::new(),
-            exit: watch::Sender::new(None),
-        }
+impl Protocol for Shared {
+    type Response = Value;
+    type Error = ScriptErrorKind;
+    type Context = Pending;
+
+    const FIRST_ID: u64 = 0;
+    const REQUIRES_STDIN: bool = false;
+    const DISCONNECT_GRACE: Duration = Duration::from_secs(1);
+    const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
+
+    fn session(&self) -> &Session<Self> {
+        &self.session
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn disconnected(&self) {
+        self.close(ScriptErrorKind::OutputClosed { output: self.output() });
+    }
+
+    fn exited(&self, status: Option<ExitStatus>) {
+        let exit = status.map_or(UNKNOWN_EXIT, Exit::from);
+        self.close(ScriptErrorKind::Ended { exit, output: self.output(), unfinished: self.unfinished() });
+    }
+}
+
+impl Shared {
+    pub(super) fn new(log: ScriptLog) -> Self {
+        let (session, stderr, stopping, supports_cancel, retired, stray, unfinished) = Default::default();
+        Self { session, log, stderr, stopping, supports_cancel, retired, stray, unfinished }
     }
 
     pub(super) fn is_usable(&self) -> bool {
-        let state = self.state();
-        state.end.is_none() && !state.used_up && state.input.is_some()
+        !self.retired.load(SeqCst) && !self.session.outbox.is_closed()
     }
 
-    pub(super) fn use_up(&self) {
-        self.state().used_up = true;
+    pub(super) fn send(
+        &self,
+        method: &str,
+        params: &Value,
+        pending: Pending,
+    ) -> Result<Call<'_, Self>, ScriptErrorKind> {
+        let call = Call::send(self, pending, |id| message::request(id, method, params).into())?;
+        if call.sent { Ok(call) } else { Err(self.why_ended()) }
     }
 
-    pub(super) fn tells_cancelled(&self, tells: bool) {
-        self.state().tells_cancelled = tells;
+    /// Logs a recoverable protocol error.
+    fn warn(&self, text: &str) {
+        self.log.write(if self.stopping.load(SeqCst) { LogLevel::Debug } else { LogLevel::Warning }, text);
     }
 
-    pub(super) fn set_ending(&self) {
-        self.state().ending = true;
-    }
-
-    /// A remark on something that the script should not have done.
-    fn remark(&self, text: &str) {
-        let level = if self.state().ending { LogLevel::Debug } else { LogLevel::Warning };
-        self.log.write(level, text);
-    }
-
-    pub(super) fn close_input(&self) {
-        self.state().input = None;
-    }
-
-    /// Asks for the process's end by force.
     pub(super) fn kill(&self) {
-        self.use_up();
-        self.kill.notify_one();
+        self.retired.store(true, SeqCst);
+        self.session.kill.cancel();
     }
 
-    pub(super) async fn kill_asked(&self) {
-        self.kill.notified().await;
-    }
-
-    /// Waits until the process has been reaped and its calls have been told.
+    /// Waits until the process is reaped and its pending calls have failed.
     pub(super) async fn ended(&self) -> Exit {
-        let mut exit = self.exit.subscribe();
-        // An error would mean that the sender is gone, but it is in `self`.
-        let exit = exit.wait_for(Option::is_some).await.ok().and_then(|exit| *exit);
-        exit.unwrap_or(Exit { code: None, signal: None })
+        self.session.wait().await.map_or(UNKNOWN_EXIT, Exit::from)
     }
 
-    /// The process is gone: fails what is in flight and lets [`ended`](Self::ended) return.
-    pub(super) fn set_ended(&self, exit: Exit) {
-        self.fail_all(|output, unfinished| ScriptErrorKind::Ended { exit, output, unfinished });
-        self.exit.send_replace(Some(exit));
-    }
-
-    /// Fails everything in flight and everything to come. The first reason stays.
-    pub(super) fn fail_all(&self, kind: impl FnOnce(Box<Output>, Option<Box<Begun>>) -> ScriptErrorKind) {
-        let mut state = self.state();
-        let reason = match state.end.clone() {
-            Some(reason) => reason,
-            None => kind(self.output(&state), self.unfinished(&state)),
-        };
-        state.input = None;
-        let calls = std::mem::take(&mut state.calls);
-        // With several calls in flight nobody knows whose object an answer names, and no later call has made it.
-        state.end = Some(reason.clone().without_object());
-        let reason = if calls.len() == 1 { reason } else { reason.without_object() };
-        for (_, call) in calls {
-            let _ = call.reply.send(Err(reason.clone()));
+    /// Fails all pending and future calls. The first error wins.
+    pub(super) fn close(&self, error: ScriptErrorKind) {
+        let mut calls = self.session.calls();
+        self.session.outbox.close();
+        // An object ID in the error can only be attributed to a call if no other is pending.
+        if calls.only().is_some() {
+            calls.fail_all(&error);
         }
+        calls.close(error.without_object());
     }
 
     pub(super) fn why_ended(&self) -> ScriptErrorKind {
-        self.state().end.clone().unwrap_or(ScriptErrorKind::Cancelled { grace: Duration::ZERO })
+        self.session.calls().closed().cloned().unwrap_or(ScriptErrorKind::ShutDown)
     }
 
     pub(super) fn timed_out(&self, limit: Duration, of_call: bool, cancelled: bool) -> ScriptErrorKind {
-        let state = self.state();
-        ScriptErrorKind::CallTimeout {
-            limit,
-            of_call,
-            cancelled,
-            output: self.output(&state),
-            unfinished: self.unfinished(&state),
-        }
+        ScriptErrorKind::CallTimeout { limit, of_call, cancelled, output: self.output(), unfinished: self.unfinished() }
     }
 
-    fn output(&self, state: &State) -> Box<Output> {
-        Box::new(Output { stderr: self.stderr.all(), stdout: state.stray.iter().cloned().collect() })
+    pub(super) fn output(&self) -> Box<Output> {
+        Box::new(Output { stderr: self.stderr.all(), stdout: self.stray.last(STRAY_LINES) })
     }
 
-    fn unfinished(&self, state: &State) -> Option<Box<Begun>> {
-        let mut begun = state.unfinished.clone()?;
+    fn unfinished(&self) -> Option<Box<Begun>> {
+        let mut begun = self.unfinished.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
         begun.excerpt = self.log.masked(&begun.excerpt);
         Some(begun)
     }
 
     pub(super) fn set_unfinished(&self, begun: Option<Box<Begun>>) {
-        self.state().unfinished = begun;
+        *self.unfinished.lock().unwrap_or_else(PoisonError::into_inner) = begun;
     }
 
     pub(super) fn stderr_line(&self, level: LogLevel, line: &str) {
@@ -186,106 +145,73 @@ impl Shared {
         }
     }
 
-    /// A line on stdout that is no message: remarked on, never a reason to fail while the answer can still come.
+    /// Redacts and truncates output for use in a message.
+    pub(super) fn excerpt(&self, text: &str) -> String {
+        let mut text = self.log.masked(text);
+        if let Some((cut, _)) = text.char_indices().nth(EXCERPT_LENGTH) {
+            text.replace_range(cut.., "…");
+        }
+        text
+    }
+
+    /// Logs a stdout line that is not a message. No call fails, because its response can still arrive.
     pub(super) fn stray(&self, line: &str) {
-        let mut line = self.log.masked(line);
-        if let Some((cut, _)) = line.char_indices().nth(STRAY_LENGTH) {
-            line.truncate(cut);
-            line.push('…');
-        }
-        self.remark(&format!("ignored a line on standard output that is no JSON-RPC message: {line}"));
-        self.keep_stray(line);
+        let line = self.excerpt(line);
+        self.warn(&format!("ignoring non-JSON-RPC output on stdout: {line}"));
+        self.stray.push(line);
     }
 
-    fn keep_stray(&self, line: String) {
-        let mut state = self.state();
-        state.stray.push_back(line);
-        if state.stray.len() > STRAY_LINES {
-            state.stray.pop_front();
-        }
-    }
-
-    /// A damaged message. It answers the call whose id it names, or else whichever is in flight.
+    /// Fails the call whose ID appears in a malformed message, or else all pending calls.
     pub(super) fn broken(&self, line: &str, reason: String, head: &str, object: Option<String>) {
         let line = self.log.masked(line);
-        self.remark(&format!("a message on standard output is damaged ({reason}): {line}"));
-        let kind = ScriptErrorKind::BrokenAnswer { line, reason, object: object.map(Into::into) };
-        let mut state = self.state();
-        state.used_up = true;
-        let named = id_in(head).and_then(|id| state.calls.remove(&id));
-        let calls = match named {
-            Some(call) => vec![call],
-            None => std::mem::take(&mut state.calls).into_values().collect(),
-        };
-        let kind = if calls.len() == 1 { kind } else { kind.without_object() };
-        for call in calls {
-            let _ = call.reply.send(Err(kind.clone()));
+        self.warn(&format!("malformed message on stdout ({reason}): {line}"));
+        let error = ScriptErrorKind::BrokenAnswer { line, reason, object: object.map(Into::into) };
+        self.retired.store(true, SeqCst);
+        let mut calls = self.session.calls();
+        match id_in(head).filter(|id| calls.get(*id).is_some()).or(calls.only()) {
+            Some(id) => _ = calls.complete(id, Err(error)),
+            None => calls.fail_all(&error.without_object()),
         }
     }
 
-    /// Whether a value answers a call that is in flight.
+    /// Whether `value` is the response to a pending call.
     pub(super) fn awaits(&self, value: &Value) -> bool {
-        message::answered(value).is_some_and(|id| self.state().calls.contains_key(&id))
+        message::answered(value).is_some_and(|id| self.session.calls().get(id).is_some())
     }
 
     pub(super) fn message(&self, message: Message) {
         match message {
-            Message::Answer { id: Some(id), outcome } => self.answer(id, outcome),
-            Message::Answer { id: None, outcome } => self.answer_without_id(outcome),
+            Message::Response { id, outcome } => self.respond(id, outcome),
             Message::Call { id, method, params } => self.called(id.as_ref(), &method, &params),
             Message::Other(value) => self.stray(&value.to_string()),
         }
     }
 
-    fn answer(&self, id: u64, outcome: Result<Value, RpcError>) {
-        let call = self.state().calls.remove(&id);
-        match call {
-            // The caller may have gone in the meantime.
-            Some(call) => drop(call.reply.send(outcome.map_err(refused))),
-            // A call that waits in vain then shows it.
-            None => {
-                let what = format!("(an answer with the id {id}, for which no call waits)");
-                self.remark(&format!("ignored {what}"));
-                self.keep_stray(what);
-            }
-        }
-    }
-
-    /// The script could not read a call. With one in flight it is clear which; with several, none is failed on a guess,
-    /// since that would lose an answer which is still to come.
-    fn answer_without_id(&self, outcome: Result<Value, RpcError>) {
-        let mut state = self.state();
-        let call = if state.calls.len() == 1 { state.calls.pop_first() } else { None };
-        drop(state);
-        match (call, outcome) {
-            (Some((_, call)), Err(error)) => drop(call.reply.send(Err(refused(error)))),
-            (Some((id, call)), Ok(_)) => {
-                self.state().calls.insert(id, call);
-                self.remark("ignored an answer without an id");
-            }
-            (None, _) => self.remark("ignored an answer without an id"),
+    fn respond(&self, id: Option<u64>, outcome: Result<Value, RpcError>) {
+        // An error without an ID means that the script could not parse a request. With several calls pending, guessing
+        // which one could lose a response that is still to come.
+        let Some(id) = id.or_else(|| self.session.calls().only().filter(|_| outcome.is_err())) else {
+            return self.warn("ignoring response without a request ID");
+        };
+        if !self.session.calls().complete(id, outcome.map_err(ScriptErrorKind::refused)) {
+            self.warn(&format!("ignoring response with unknown request ID {id}"));
+            self.stray.push(format!("(response with unknown request ID {id})"));
         }
     }
 
     /// Handles a notification from the script, and responds if it was sent as a request.
     fn called(&self, id: Option<&Value>, method: &str, params: &Value) {
-        let outcome = if method == "invokeProgress" {
-            self.progress(params);
-            Ok(Value::Null)
-        } else if method == "reportId" {
-            self.report_id(params);
-            Ok(Value::Null)
-        } else {
-            self.log.write(LogLevel::Debug, &format!("ignored a call to {method}, which is not a method of ours"));
-            Err(RpcError {
-                code: METHOD_NOT_FOUND,
-                message: format!("Method not found: {method}"),
-                data: None,
-                object: None,
-            })
-        };
-        if let (Some(id), Some(input)) = (id, &self.state().input) {
-            input.send(message::answer(id, outcome));
+        let mut unknown = None;
+        match method {
+            "invokeProgress" => self.progress(params),
+            "reportId" => self.report_id(params),
+            _ => {
+                self.log.write(LogLevel::Debug, &format!("ignoring call to unknown method `{method}`"));
+                unknown = Some(method);
+            }
+        }
+        if let Some(id) = id {
+            self.session.outbox.send(message::response(id, unknown));
         }
     }
 
@@ -294,14 +220,14 @@ impl Shared {
         let Some(id) = params.get("id").and_then(object_id::parse) else {
             return self.log.warn("ignored `reportId`: `id` must be a non-empty string or a number");
         };
-        let state = self.state();
+        let calls = self.session.calls();
         let call = match params.get("requestId").filter(|request| !request.is_null()) {
-            Some(request) => message::read_id(request).and_then(|request| state.calls.get(&request)),
-            // A process that is used up may still be running a call that timed out.
-            None => state.calls.values().next().filter(|_| state.calls.len() == 1 && !state.used_up),
+            Some(request) => message::read_id(request),
+            // A retired process may still be running a call that timed out.
+            None => calls.only().filter(|_| !self.retired.load(SeqCst)),
         };
-        let receiver = call.and_then(|call| call.reported_id.clone());
-        drop(state);
+        let receiver = call.and_then(|call| calls.get(call)?.reported_id.clone());
+        drop(calls);
         match receiver {
             Some(receiver) => receiver.set(id),
             None => self.log.warn(&self.log.masked(&format!(
@@ -310,23 +236,22 @@ impl Shared {
         }
     }
 
-    /// Progress carries no id in the contract. A script that serves calls at the same time adds `requestId`, the id of
-    /// the call that it belongs to.
+    /// Routes progress by the optional `requestId`, which concurrent scripts must set.
     fn progress(&self, params: &Value) {
         let text = match params.get("message") {
             Some(Value::String(text)) => self.log.masked(text),
             Some(other) => self.log.masked(&other.to_string()),
             None => return,
         };
-        let state = self.state();
+        let calls = self.session.calls();
         let sink = match params.get("requestId").and_then(Value::as_u64) {
-            Some(id) => state.calls.get(&id).and_then(|call| call.progress.clone()),
+            Some(id) => calls.get(id).and_then(|call| call.progress.clone()),
             None => {
-                let mut sinks = state.calls.values().filter_map(|call| call.progress.clone());
+                let mut sinks = calls.contexts().filter_map(|call| call.progress.clone());
                 sinks.next().filter(|_| sinks.next().is_none())
             }
         };
-        drop(state);
+        drop(calls);
         match sink {
             Some(sink) => sink(text),
             None => self.log.write(LogLevel::Info, &text),
@@ -334,45 +259,22 @@ impl Shared {
     }
 }
 
-/// A call on its way. Dropped before it is done, it takes the process out of use.
+/// Retires the process if it is dropped before the call is done.
 pub(super) struct InFlight<'a> {
     pub(super) shared: &'a Shared,
-    /// None for a call that is no message.
+    /// `None` for an HTTP request.
     pub(super) id: Option<u64>,
+    /// Whether the process serves one call at a time.
     pub(super) exclusive: bool,
     pub(super) done: bool,
 }
 
-impl<'a> InFlight<'a> {
-    /// Sends the call; `exclusive` when nothing else can be in flight.
-    pub(super) fn send(
-        shared: &'a Arc<Shared>,
-        method: &str,
-        params: &Value,
-        pending: Pending,
-        exclusive: bool,
-    ) -> Result<Self, ScriptErrorKind> {
-        let mut state = shared.state();
-        let id = state.next_id;
-        let gone = || state.end.clone().unwrap_or(ScriptErrorKind::ShutDown);
-        let input = state.input.clone().ok_or_else(gone)?;
-        state.next_id += 1;
-        state.calls.insert(id, pending);
-        drop(state);
-        input.send(message::request(id, method, params));
-        Ok(Self { shared, id: Some(id), exclusive, done: false })
-    }
-
-    /// Lets the script know that nobody waits for the call any more, if it wants to know. It may still answer.
-    pub(super) fn tell_cancelled(&self) {
-        let state = self.shared.state();
-        if let (Some(id), true, Some(input)) = (self.id, state.tells_cancelled, &state.input) {
-            input.send(message::notification(CANCEL, &json!({ "id": id })));
+impl InFlight<'_> {
+    /// Sends the cancellation notification if the script supports it. The script may still respond.
+    pub(super) fn notify_cancelled(&self) {
+        if let Some(id) = self.id.filter(|_| self.shared.supports_cancel.load(SeqCst)) {
+            self.shared.session.outbox.send(message::notification(CANCEL, &json!({ "id": id })));
         }
-    }
-
-    pub(super) fn done(&mut self) {
-        self.done = true;
     }
 }
 
@@ -381,25 +283,17 @@ impl Drop for InFlight<'_> {
         if self.done {
             return;
         }
-        if let Some(id) = self.id {
-            self.shared.state().calls.remove(&id);
-        }
         if self.exclusive {
             self.shared.kill();
         } else {
-            // Sent again if the call was cancelled and has used up its grace, which does no harm.
-            self.tell_cancelled();
-            self.shared.use_up();
+            // A cancelled call that outlives its grace period is notified twice, which is harmless.
+            self.notify_cancelled();
+            self.shared.retired.store(true, SeqCst);
         }
     }
 }
 
-/// The caller redacts the error, with the secrets of its own call.
-fn refused(error: RpcError) -> ScriptErrorKind {
-    ScriptErrorKind::Refused { error: Box::new(error), uncaught: None }
-}
-
-/// The id of a damaged message, if its beginning has one.
+/// Extracts the request ID from the start of a malformed message.
 fn id_in(head: &str) -> Option<u64> {
     let (_, after) = head.split_once("\"id\"")?;
     let digits = after.trim_start().strip_prefix(':')?.trim_start().trim_start_matches('"');

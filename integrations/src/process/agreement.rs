@@ -1,4 +1,4 @@
-//! What an integration and we agree on when it has been initialized: the hooks that it is asked at.
+//! Negotiates an integration's hooks from its `initialize` response.
 
 use serde::Deserialize;
 use serde_json::Value as Json;
@@ -10,14 +10,14 @@ use crate::protocol::{Action, Filter, Initialize, Initialized, PROTOCOL_VERSION}
 use crate::redaction::Known;
 use crate::{Hook, Subject};
 
-/// The hooks that an integration is asked at, and what about.
+/// The hooks and filter that apply to an integration.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Agreement {
     hooks: Hooks,
     /// Subscriptions that `hooks` in the configuration excludes.
     excluded: Vec<Hook>,
     filter: Filter,
-    /// Names among its subscriptions that we do not know.
+    /// Unrecognized hook names among the subscriptions.
     pub(super) unknown: Vec<String>,
 }
 
@@ -34,7 +34,7 @@ impl Hooks {
         self.0 & (1 << hook as u32) != 0
     }
 
-    /// The hooks at which the configuration lets an integration be asked, and which there are.
+    /// The hooks that are both available and allowed by the configuration.
     pub(super) fn possible(integration: &Integration, hello: &Initialize) -> Self {
         let configured = |hook: &Hook| integration.hooks.as_ref().is_none_or(|hooks| hooks.contains(hook));
         hello.available_hooks.iter().copied().filter(configured).collect()
@@ -50,21 +50,20 @@ impl FromIterator<Hook> for Hooks {
 }
 
 impl Agreement {
-    /// What comes of the answer to `initialize`.
+    /// Parses the `initialize` response.
     ///
     /// # Errors
-    /// It is of another version, refuses, or does not answer what it was asked.
+    /// The response is an error, is malformed, or declares another protocol version.
     pub(super) fn of(answer: Result<Json, RpcError>, possible: Hooks, known: &Known) -> Result<Self, Failure> {
         let answer = answer.map_err(|error| Failure::Refused { reason: error.text(known).into() })?;
-        // Not part of the answer, but whoever speaks another version may say so.
+        // The response does not define this field, but other protocol versions may send it.
         let version =
             answer.get("protocol_version").filter(|version| version.as_u64() != Some(PROTOCOL_VERSION.into()));
         if let Some(version) = version.filter(|version| !version.is_null()) {
             return Err(Failure::Version { theirs: excerpt(version.to_string().as_bytes(), known).into() });
         }
         let initialized = Initialized::deserialize(&answer).map_err(|error| {
-            let what =
-                format!("its answer to `initialize` is not one: {}", excerpt(error.to_string().as_bytes(), known));
+            let what = format!("invalid response to `initialize`: {}", excerpt(error.to_string().as_bytes(), known));
             Failure::Protocol { what: what.into() }
         })?;
         let (mut hooks, mut excluded, mut unknown) = (Hooks::default(), Vec::new(), Vec::new());
@@ -110,7 +109,7 @@ impl Agreement {
         })
     }
 
-    /// Whether it wants to be asked at this hook about this type and action.
+    /// Whether the subscriptions and filter match this hook, type and action.
     pub(super) fn wants(&self, hook: Hook, type_name: Option<&str>, action: Option<Action>) -> bool {
         let type_fits = match (&self.filter.types, type_name) {
             (Some(types), Some(name)) => types.iter().any(|wanted| wanted == name),
@@ -124,20 +123,14 @@ impl Agreement {
     }
 }
 
-/// A remark on subscriptions that we do not know.
+/// The warning for subscriptions to unknown hooks.
 pub(super) fn remark_on(unknown: &[String]) -> Option<String> {
-    let names = unknown.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>();
-    let (first, rest) = names.split_first()?;
-    let names = rest.iter().fold(first.clone(), |names, name| names + ", " + name);
-    Some(format!("the integration subscribes to hooks that this program does not know: {names}. It is not asked there"))
+    (!unknown.is_empty()).then(|| format!("ignoring subscriptions to unknown hooks: `{}`", unknown.join("`, `")))
 }
 
-/// A remark on a hook at which it is not asked any more.
+/// The warning for a subscribed hook that is not implemented.
 pub(super) fn remark_on_dropped(hook: Hook) -> String {
-    format!(
-        "the integration subscribed to `{hook}` and does not know `{}`. It is not asked there any more",
-        hook.method()
-    )
+    format!("skipping hook `{hook}`: the integration subscribes to it but does not implement `{}`", hook.method())
 }
 
 #[cfg(test)]

@@ -1,11 +1,11 @@
-//! What a child has to say beside its answers: lines for the log, as many as a log can take, and the last of them for errors.
+//! Rate-limited logging of integration output, and recent stderr lines for errors.
 
-use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::url::redact_urls;
+use denobridge_process::rpc::Tail;
 
 use super::limits::Limits;
 use super::text::{one_line, redacted_line};
@@ -19,28 +19,24 @@ pub(super) const LONGEST_STDERR_LINE: usize = 1 << 20;
 const LOGGED_CHARACTERS: usize = 16 << 10;
 
 /// How many lines of standard error are kept for errors.
-const KEPT_LINES: usize = 10;
+const KEPT_LINES: u64 = 10;
 
-/// The most characters of each of them.
+/// The maximum length of each stored line, in characters.
 const KEPT_CHARACTERS: usize = 300;
 
-/// The log of one integration, and what its running process last wrote to standard error.
+/// The log of one integration and the recent stderr output of its current process.
 pub(super) struct ChildLog {
     sink: Arc<dyn LogSink>,
     module: String,
     known: Known,
-    state: Mutex<State>,
-}
-
-struct State {
-    allowance: Allowance,
-    last_lines: VecDeque<String>,
+    allowance: Mutex<Allowance>,
+    stderr: Tail,
 }
 
 impl ChildLog {
     pub(super) fn new(sink: Arc<dyn LogSink>, integration: &str, limits: &Limits, known: Known) -> Self {
-        let state = State { allowance: Allowance::new(limits), last_lines: VecDeque::new() };
-        Self { sink, module: format!("integration.{integration}"), known, state: Mutex::new(state) }
+        let allowance = Mutex::new(Allowance::new(limits));
+        Self { sink, module: format!("integration.{integration}"), known, allowance, stderr: Tail::default() }
     }
 
     /// The secrets to redact from the child's output.
@@ -48,12 +44,12 @@ impl ChildLog {
         &self.known
     }
 
-    /// Another process begins: what the last one said is not its.
+    /// Discards the stderr output of the previous process.
     pub(super) fn begin(&self) {
-        self.lock().last_lines.clear();
+        self.stderr.clear();
     }
 
-    /// A line of standard error.
+    /// Logs a line of stderr.
     pub(super) fn standard_error(&self, line: &[u8]) {
         // Deno prints the URL of a remote script, which may contain credentials.
         let line = redact_urls(&self.known.scrub(&String::from_utf8_lossy(line)));
@@ -61,16 +57,11 @@ impl ChildLog {
         if line.is_empty() {
             return;
         }
-        let mut state = self.lock();
-        if state.last_lines.len() == KEPT_LINES {
-            state.last_lines.pop_front();
-        }
-        state.last_lines.push_back(one_line(&line, KEPT_CHARACTERS));
-        drop(state);
+        self.stderr.push(one_line(&line, KEPT_CHARACTERS));
         self.write(LogLevel::Debug, &line);
     }
 
-    /// A notification.
+    /// Handles a `log` notification.
     pub(super) fn message(&self, message: &LogMessage) {
         let level = match message.level.to_ascii_lowercase().as_str() {
             "trace" => LogLevel::Trace,
@@ -82,37 +73,37 @@ impl ChildLog {
         self.write(level, &redacted_line(&message.message, LOGGED_CHARACTERS, &self.known));
     }
 
-    /// A remark on its life, of which there are few.
+    /// Logs a lifecycle event, bypassing the rate limit.
     pub(super) fn note(&self, level: LogLevel, line: &str) {
         if self.sink.enabled(level) {
             self.sink.log(level, &self.module, line, &[]);
         }
     }
 
-    /// A line that the child has caused, unless there have been too many.
+    /// Logs a line, subject to the rate limit.
     pub(super) fn write(&self, level: LogLevel, line: &str) {
         if !self.sink.enabled(level) {
             return;
         }
-        let Some(left_out) = self.lock().allowance.take(Instant::now()) else { return };
+        let Some(left_out) = self.allowance().take(Instant::now()) else { return };
         if left_out > 0 {
-            let remark = format!("{left_out} lines are left out, since there were too many at once");
+            let remark = format!("log rate limit exceeded; dropped {left_out} lines");
             self.sink.log(LogLevel::Warn, &self.module, &remark, &[]);
         }
         self.sink.log(level, &self.module, line, &[]);
     }
 
-    /// What was last written to standard error.
+    /// Recent stderr output.
     pub(super) fn last_lines(&self) -> Vec<String> {
-        self.lock().last_lines.iter().cloned().collect()
+        self.stderr.last(KEPT_LINES)
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn allowance(&self) -> MutexGuard<'_, Allowance> {
+        self.allowance.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// How many lines may still be told: a number at once, and then so many in each second.
+/// A token bucket for log lines.
 struct Allowance {
     burst: f64,
     rate: f64,
@@ -127,7 +118,7 @@ impl Allowance {
         Self { burst, rate: f64::from(limits.log_rate), left: burst, since: Instant::now(), left_out: 0 }
     }
 
-    /// Takes one, and says how many could not be taken before it.
+    /// Takes a token and returns the number of lines dropped since the last one.
     fn take(&mut self, now: Instant) -> Option<u64> {
         let gained = now.saturating_duration_since(self.since).as_secs_f64() * self.rate;
         (self.left, self.since) = ((self.left + gained).min(self.burst), now);

@@ -1,5 +1,4 @@
-//! The life of one integration: started when it is first needed, started again when it ends too early, given up when that
-//! does not help, and shut down at the end.
+//! The lifecycle of an integration: lazy startup, restarts, disabling after repeated failures, and shutdown.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -7,6 +6,7 @@ use std::time::Duration;
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::url::redact_urls;
+use denobridge_process::rpc::Line;
 use futures::future::{BoxFuture, FutureExt, Shared};
 use serde_json::Value as Json;
 use tokio::sync::Semaphore;
@@ -19,23 +19,22 @@ use super::failure::{Exit, Failure};
 use super::incoming::{METHOD_NOT_FOUND, RpcError, excerpt};
 use super::launcher::Launcher;
 use super::limits::Limits;
-use super::outbox;
 use super::session::{Lost, Session};
 use crate::Hook;
 use crate::configuration::{FailMode, Integration};
 use crate::protocol::{Action, HookResult, Initialize, ShutdownReason, Status};
 use crate::redaction::Known;
 
-/// One integration.
+/// A client for one integration.
 pub struct Client {
     setup: Arc<Setup>,
-    /// The hooks at which it may be asked at all.
+    /// The hooks that are both available and allowed by the configuration.
     possible: Hooks,
     in_flight: Semaphore,
-    life: Mutex<Life>,
+    lifecycle: Mutex<Lifecycle>,
 }
 
-/// What a process is started with.
+/// The settings for starting a process.
 struct Setup {
     integration: Arc<Integration>,
     launcher: Arc<dyn Launcher>,
@@ -44,25 +43,25 @@ struct Setup {
     log: Arc<ChildLog>,
 }
 
-struct Life {
+struct Lifecycle {
     state: State,
-    /// What was agreed on with the process that was last started.
+    /// The subscriptions of the most recent process.
     agreement: Option<Arc<Agreement>>,
-    /// Hooks that it turned out not to know.
+    /// Subscribed hooks that are not implemented.
     dropped: Hooks,
     restarts: u32,
-    /// Calls without an answer in time since the last that had one.
+    /// The number of consecutive timeouts.
     timeouts: u32,
     remarks: Vec<String>,
-    told: BTreeSet<String>,
+    reported: BTreeSet<String>,
 }
 
 enum State {
-    /// Nobody has needed it yet.
+    /// Not started yet.
     Idle,
     Starting(Start),
     Running(Arc<Session>),
-    /// It is not asked any more. If it still runs, it is told when it is over.
+    /// Receives no more hooks. A running process still receives `shutdown`.
     Disabled {
         because: Arc<Failure>,
         session: Option<Arc<Session>>,
@@ -70,7 +69,7 @@ enum State {
     ShutDown,
 }
 
-/// A start that all wait for together. It goes on when nobody waits for it.
+/// A startup task that callers share. It continues even if they stop waiting.
 #[derive(Clone)]
 struct Start {
     outcome: Shared<BoxFuture<'static, Result<Started, Failure>>>,
@@ -85,7 +84,7 @@ struct Started {
 }
 
 impl Client {
-    /// An integration that has not been started yet. `hello` is what it is told first.
+    /// Creates a client without starting the process. `hello` holds the params of `initialize`.
     #[must_use]
     pub fn new(
         integration: Arc<Integration>,
@@ -106,19 +105,19 @@ impl Client {
         log: Arc<dyn LogSink>,
         known: Known,
     ) -> Arc<Self> {
-        let life = Life {
+        let lifecycle = Lifecycle {
             state: State::Idle,
             agreement: None,
             dropped: Hooks::default(),
             restarts: 0,
             timeouts: 0,
             remarks: Vec::new(),
-            told: BTreeSet::new(),
+            reported: BTreeSet::new(),
         };
         Arc::new(Self {
             possible: Hooks::possible(&integration, &hello),
             in_flight: Semaphore::new(limits.in_flight),
-            life: Mutex::new(life),
+            lifecycle: Mutex::new(lifecycle),
             setup: Arc::new(Setup {
                 log: Arc::new(ChildLog::new(log, &integration.name, &limits, known)),
                 integration,
@@ -129,16 +128,16 @@ impl Client {
         })
     }
 
-    /// The integration that it is.
+    /// The integration's configuration.
     #[must_use]
     pub fn integration(&self) -> &Arc<Integration> {
         &self.setup.integration
     }
 
-    /// Starts it, as the first hook would, unless it runs already.
+    /// Starts the integration unless it is running.
     ///
     /// # Errors
-    /// It does not start.
+    /// Startup fails.
     pub async fn start(&self) -> Result<(), Failure> {
         self.session().await.map(drop)
     }
@@ -150,59 +149,58 @@ impl Client {
         if self.setup.integration.fail_mode != FailMode::Hard {
             return None;
         }
-        if self.life().agreement.is_none() {
-            let step = self.life().step(&self.setup);
+        if self.lifecycle().agreement.is_none() {
+            let step = self.lifecycle().step(&self.setup);
             if let Step::Wait(start) = step {
                 let started = start.outcome.clone().await.ok()?;
-                self.life().settle(&self.setup, &start, Ok(started));
+                self.lifecycle().settle(&self.setup, &start, Ok(started));
             }
         }
-        let (cause, hint) = self.life().agreement.as_ref()?.why_unusable()?;
+        let (cause, hint) = self.lifecycle().agreement.as_ref()?.why_unusable()?;
         let messages = vec![format!("the hard integration has no usable hook: {cause}"), format!("hint: {hint}")];
-        Some(HookResult { status: Status::Fail, messages: Some(messages), ..nothing_to_say() })
+        Some(HookResult { status: Status::Fail, messages: Some(messages), ..empty_pass() })
     }
 
     /// Whether the integration has started and is called at this hook.
     pub(crate) fn subscribes(&self, hook: Hook) -> bool {
-        self.life().usable_hooks().any(|usable| usable == hook)
+        self.lifecycle().usable_hooks().any(|usable| usable == hook)
     }
 
-    /// Whether it wants to be asked at this hook: the file lets it, it has subscribed, and its filter has nothing against the
-    /// type and the action. Starts it if that has to be found out.
+    /// Whether the configuration, subscriptions and filter all match this event. Starts the integration if necessary.
     ///
     /// # Errors
-    /// It does not start. The first who is told so is told why; others get [`Failure::Disabled`].
+    /// Startup fails. The first caller receives the cause, and the others receive [`Failure::Disabled`].
     pub async fn wants(&self, hook: Hook, type_name: Option<&str>, action: Option<Action>) -> Result<bool, Failure> {
         if !self.possible.contains(hook) {
             return Ok(false);
         }
         let known = {
-            let life = self.life();
-            if life.dropped.contains(hook) {
+            let lifecycle = self.lifecycle();
+            if lifecycle.dropped.contains(hook) {
                 return Ok(false);
             }
-            life.agreement.clone()
+            lifecycle.agreement.clone()
         };
         if let Some(agreement) = known {
             return Ok(agreement.wants(hook, type_name, action));
         }
         self.session().await?;
-        let agreement = self.life().agreement.clone();
+        let agreement = self.lifecycle().agreement.clone();
         Ok(agreement.is_some_and(|agreement| agreement.wants(hook, type_name, action)))
     }
 
-    /// Asks it. `params` is JSON, and may be shared between integrations. Waits for a place among the calls that are with it
-    /// at once; its time limit counts from when it is sent.
+    /// Calls a hook with JSON-encoded `params`, which integrations may share. The timeout excludes time spent waiting for
+    /// the concurrency limit.
     ///
     /// # Errors
-    /// It has no result, for one of many reasons.
+    /// The integration returns no valid result. See [`Failure`].
     pub async fn call(&self, hook: Hook, params: &Arc<str>) -> Result<HookResult, Failure> {
         let (method, limits) = (hook.method(), &self.setup.limits);
-        let bytes = params.len() + outbox::overhead(method);
+        let bytes = Line::request(u64::MAX, method, Arc::clone(params)).size();
         if bytes > limits.line {
             return Err(Failure::TooLong { method, bytes, limit: limits.line });
         }
-        let Ok(_place) = self.in_flight.acquire().await else { return Err(Failure::ShutDown) };
+        let Ok(_permit) = self.in_flight.acquire().await else { return Err(Failure::ShutDown) };
         let mut session = self.session().await?;
         let limit = self.setup.integration.timeout;
         let deadline = Instant::now() + limit;
@@ -211,7 +209,7 @@ impl Client {
             self.count(&reply);
             match reply {
                 Ok(Ok(result)) => return read(method, result, self.setup.log.known()),
-                Ok(Err(error)) if error.code == METHOD_NOT_FOUND && self.drop_hook(hook) => return Ok(nothing_to_say()),
+                Ok(Err(error)) if error.code == METHOD_NOT_FOUND && self.drop_hook(hook) => return Ok(empty_pass()),
                 Ok(Err(error)) => {
                     return Err(Failure::Error { method, error: error.text(self.setup.log.known()).into() });
                 }
@@ -222,107 +220,106 @@ impl Client {
         }
     }
 
-    /// What is worth a warning, each only once: subscriptions that we do not know, a hook that it does not know after all.
+    /// Takes the warnings about unknown or unimplemented hooks. Each is returned only once.
     #[must_use]
     pub fn take_remarks(&self) -> Vec<String> {
-        std::mem::take(&mut self.life().remarks)
+        std::mem::take(&mut self.lifecycle().remarks)
     }
 
-    /// Whether it has been needed so far.
+    /// Whether the client has left its initial idle state.
     #[must_use]
     pub fn is_started(&self) -> bool {
-        !matches!(self.life().state, State::Idle)
+        !matches!(self.lifecycle().state, State::Idle)
     }
 
-    /// Tells it that it is over, and sees to it that its process ends, with all that it has started: it is told, then asked,
-    /// then killed. Calls that are still with it may be answered until then. Nothing is started any more.
+    /// Stops the process and its descendants with `shutdown`, then SIGTERM, then SIGKILL. Pending calls can complete in
+    /// the meantime. The integration cannot be restarted.
     pub async fn shutdown(&self, reason: ShutdownReason) {
-        let state = std::mem::replace(&mut self.life().state, State::ShutDown);
+        let state = std::mem::replace(&mut self.lifecycle().state, State::ShutDown);
         match state {
             State::Running(session) | State::Disabled { session: Some(session), .. } => {
                 session.shut_down(reason).await;
             }
-            // Whatever there is of it is killed when it is dropped.
+            // Aborting the task drops and kills the process.
             State::Starting(start) => start.task.abort(),
             _ => {}
         }
     }
 
-    fn life(&self) -> MutexGuard<'_, Life> {
-        self.life.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lifecycle(&self) -> MutexGuard<'_, Lifecycle> {
+        self.lifecycle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The process for a call whose first one has ended.
+    /// Returns a replacement for a process that exited during a call.
     async fn another(&self, method: &'static str, exit: Arc<Exit>, deadline: Instant) -> Result<Arc<Session>, Failure> {
         match timeout_at(deadline, self.session()).await {
             Ok(Ok(session)) => Ok(session),
             Ok(Err(Failure::ShutDown)) => Err(Failure::ShutDown),
-            // Why it does not start again is in the log; what led to it is what the user must know.
-            Ok(Err(_)) | Err(_) => Err(Failure::Crashed { method, exit, restarts: self.life().restarts }),
+            // Report the original crash. The restart failure is in the log.
+            Ok(Err(_)) | Err(_) => Err(Failure::Crashed { method, exit, restarts: self.lifecycle().restarts }),
         }
     }
 
-    /// The process that runs; it is started if there is none.
+    /// Returns the running process, starting one if necessary.
     async fn session(&self) -> Result<Arc<Session>, Failure> {
         loop {
             let start = {
-                let mut life = self.life();
-                match life.step(&self.setup) {
+                let mut lifecycle = self.lifecycle();
+                match lifecycle.step(&self.setup) {
                     Step::Ready(session) => return Ok(session),
                     Step::Failed(failure) => return Err(failure),
                     Step::Wait(start) => start,
                 }
             };
             let outcome = start.outcome.clone().await;
-            if let Some(failure) = self.life().settle(&self.setup, &start, outcome) {
+            if let Some(failure) = self.lifecycle().settle(&self.setup, &start, outcome) {
                 return Err(failure);
             }
         }
     }
 
-    /// Takes note of whether it answers in time. A soft integration that does not, again and again, is not asked any more: it
-    /// costs the time limit at every step of the run and has nothing to say. A hard one is asked on, since nothing happens
-    /// without it.
+    /// Counts consecutive timeouts. A soft integration is eventually disabled, because it would delay every step for no
+    /// result. A hard integration is never disabled this way, because the run cannot proceed without it.
     fn count(&self, reply: &Result<Result<Json, RpcError>, Lost>) {
         let integration = &self.setup.integration;
-        let mut life = self.life();
+        let mut lifecycle = self.lifecycle();
         match reply {
-            Err(Lost::TimedOut) => life.timeouts += 1,
-            // Nothing was learned of its pace.
+            Err(Lost::TimedOut) => lifecycle.timeouts += 1,
+            // A crash does not affect the count.
             Err(Lost::Ended(_)) => return,
-            _ => life.timeouts = 0,
+            _ => lifecycle.timeouts = 0,
         }
         let limit = integration.give_up_after;
-        if integration.fail_mode == FailMode::Soft && limit > 0 && life.timeouts >= limit {
-            life.silence(Failure::Slow { calls: limit, limit: integration.timeout });
+        if integration.fail_mode == FailMode::Soft && limit > 0 && lifecycle.timeouts >= limit {
+            lifecycle.silence(Failure::Slow { calls: limit, limit: integration.timeout });
         }
     }
 
     /// Stops calling an unimplemented hook. Returns `false` for the last hook of a hard integration, which must fail instead.
     fn drop_hook(&self, hook: Hook) -> bool {
-        let mut life = self.life();
-        if self.setup.integration.fail_mode == FailMode::Hard && life.usable_hooks().all(|usable| usable == hook) {
+        let mut lifecycle = self.lifecycle();
+        if self.setup.integration.fail_mode == FailMode::Hard && lifecycle.usable_hooks().all(|usable| usable == hook) {
             return false;
         }
-        life.dropped.insert(hook);
-        life.remark(agreement::remark_on_dropped(hook));
+        lifecycle.dropped.insert(hook);
+        lifecycle.remark(agreement::remark_on_dropped(hook));
         true
     }
 }
 
-/// What is to be done for a process.
+/// The next step towards a running process.
 enum Step {
     Ready(Arc<Session>),
     Failed(Failure),
     Wait(Start),
 }
 
-impl Life {
+impl Lifecycle {
     fn usable_hooks(&self) -> impl Iterator<Item = Hook> {
         self.agreement.iter().flat_map(|agreement| agreement.usable()).filter(|hook| !self.dropped.contains(*hook))
     }
 
-    /// What is to be done now; begins a start if one is due.
+    /// Returns the next step, starting a process if necessary.
     fn step(&mut self, setup: &Arc<Setup>) -> Step {
         let start = match &self.state {
             State::Running(session) if !session.has_ended() => return Step::Ready(Arc::clone(session)),
@@ -345,7 +342,7 @@ impl Life {
         Step::Wait(start)
     }
 
-    /// Takes note of how a start went. The first who does so is told why it is over, if it is.
+    /// Records the startup result. Only the first caller receives a permanent failure.
     fn settle(&mut self, setup: &Arc<Setup>, start: &Start, outcome: Result<Started, Failure>) -> Option<Failure> {
         match &self.state {
             State::Starting(current) if current.outcome.ptr_eq(&start.outcome) => {}
@@ -379,7 +376,7 @@ impl Life {
         failure
     }
 
-    /// Does not ask a process any more that runs on.
+    /// Disables the integration but leaves its process running.
     fn silence(&mut self, failure: Failure) {
         if let State::Running(session) = &self.state {
             let session = Some(Arc::clone(session));
@@ -388,25 +385,25 @@ impl Life {
     }
 
     fn remark(&mut self, remark: String) {
-        if self.told.insert(remark.clone()) {
+        if self.reported.insert(remark.clone()) {
             self.remarks.push(remark);
         }
     }
 }
 
 impl Start {
-    /// Begins to start it, when the process before it has ended and after a pause.
+    /// Starts a process once the previous one has exited and `pause` has elapsed.
     fn new(setup: &Arc<Setup>, ended: Option<Arc<Session>>, pause: Duration) -> Self {
         let setup = Arc::clone(setup);
         let task = tokio::spawn(async move {
             if let Some(session) = ended {
-                session.end().await;
+                session.wait().await;
             }
             sleep(pause).await;
             setup.start().await
         });
         let handle = task.abort_handle();
-        let given_up = |_| Err(Failure::NotStarted { reason: "its start was given up".into() });
+        let given_up = |_| Err(Failure::NotStarted { reason: "startup was cancelled".into() });
         let outcome = async move { task.await.unwrap_or_else(given_up) };
         Self { outcome: outcome.boxed().shared(), task: handle }
     }
@@ -424,7 +421,7 @@ impl Setup {
         let answer = session.call("initialize", params.into(), Instant::now() + limit).await;
         let answer = answer.map_err(|lost| match lost {
             Lost::TimedOut => Failure::SilentStart { limit, last_lines: self.log.last_lines() },
-            Lost::Ended(exit) => Failure::Refused { reason: format!("its process {exit}").into() },
+            Lost::Ended(exit) => Failure::Refused { reason: format!("the process {exit}").into() },
             Lost::Fault(what) => Failure::Protocol { what },
         })?;
         let agreement = Agreement::of(answer, Hooks::possible(&self.integration, &self.hello), self.log.known())?;
@@ -435,12 +432,12 @@ impl Setup {
 /// Reads the result of a hook.
 fn read(method: &str, result: Json, known: &Known) -> Result<HookResult, Failure> {
     serde_json::from_value(result).map_err(|error| {
-        let what = format!("its answer to `{method}` is no result: {}", excerpt(error.to_string().as_bytes(), known));
+        let what = format!("invalid response to `{method}`: {}", excerpt(error.to_string().as_bytes(), known));
         Failure::Protocol { what: what.into() }
     })
 }
 
-/// What an integration makes of a hook that it does not know.
-fn nothing_to_say() -> HookResult {
+/// The result for an unimplemented hook.
+fn empty_pass() -> HookResult {
     HookResult { status: Status::Pass, message: None, messages: None, metadata: None, action: None }
 }

@@ -1,4 +1,4 @@
-//! Why an integration gave no result.
+//! Integration errors and their user-facing messages.
 
 use std::fmt;
 use std::process::ExitStatus;
@@ -9,121 +9,120 @@ use thiserror::Error;
 
 use crate::protocol::PROTOCOL_VERSION;
 
-/// Why an integration gave no result. The texts are for users, and are shown behind the integration's name.
+/// The reason that an integration returned no result. Messages are shown after the integration's name.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum Failure {
-    /// It has not answered in time.
+    /// The call timed out.
     #[error(
-        "the integration did not answer `{method}` within {}. Its `timeout` says how long it may take",
+        "`{method}` timed out after {}\nhint: increase the integration's `timeout`",
         seconds(*limit)
     )]
     Timeout {
-        /// The call.
+        /// The method.
         method: &'static str,
-        /// How long it had.
+        /// The timeout.
         limit: Duration,
     },
-    /// Its process ended before it had answered, also after it was started again.
-    #[error("the integration {}, and has not answered `{method}`{}{}", exit.summary(), again(*restarts), exit.tail())]
+    /// The process exited during the call, and restarting did not help.
+    #[error("the integration {} before responding to `{method}`{}{}", exit.summary(), again(*restarts), exit.tail())]
     Crashed {
-        /// The call.
+        /// The method.
         method: &'static str,
-        /// How the process ended.
+        /// The exit status.
         exit: Arc<Exit>,
-        /// How often it was started again.
+        /// The number of restarts.
         restarts: u32,
     },
-    /// Its process ended too often.
+    /// The process exceeded the restart limit.
     #[error("the integration {}{}{}", exit.summary(), again(*restarts), exit.tail())]
     Gone {
-        /// How the process ended.
+        /// The exit status.
         exit: Arc<Exit>,
-        /// How often it was started again.
+        /// The number of restarts.
         restarts: u32,
     },
-    /// It answered with an error.
-    #[error("the integration answered `{method}` with {error}")]
+    /// The integration returned an error.
+    #[error("`{method}` failed with {error}")]
     Error {
-        /// The call.
+        /// The method.
         method: &'static str,
-        /// What it said.
+        /// The error message.
         error: Arc<str>,
     },
-    /// It wrote something that is not what the protocol has there.
-    #[error("the integration broke the protocol: {what}")]
+    /// The integration violated the protocol.
+    #[error("protocol violation: {what}")]
     Protocol {
-        /// What it wrote, and what is wrong with it.
+        /// A description of the invalid output.
         what: Arc<str>,
     },
-    /// What we would have to tell it is longer than a line may be.
-    #[error("`{method}` was not sent: it takes {bytes} bytes, and a line may have {limit}")]
+    /// The request exceeds the line length limit.
+    #[error("failed to send `{method}`: the request is {bytes} bytes, but the limit is {limit}")]
     TooLong {
-        /// The call.
+        /// The method.
         method: &'static str,
-        /// How long the line would be.
+        /// The request size in bytes.
         bytes: usize,
-        /// How long it may be.
+        /// The limit in bytes.
         limit: usize,
     },
-    /// There is no process.
-    #[error("the integration could not be started: {reason}")]
+    /// The process could not be spawned.
+    #[error("failed to start the integration: {reason}")]
     NotStarted {
-        /// Why not.
+        /// The underlying error.
         reason: Arc<str>,
     },
-    /// Its process has not come to answer `initialize` in time.
+    /// `initialize` timed out.
     #[error(
-        "the integration did not answer `initialize` within {} of its start. A longer `timeout` counts for its start, \
-         too{}",
+        "`initialize` timed out after {}{}\nhint: increase the integration's `timeout`, which also applies to startup",
         seconds(*limit),
         tail(last_lines)
     )]
     SilentStart {
-        /// How long it had.
+        /// The timeout.
         limit: Duration,
-        /// What it last said on standard error.
+        /// Recent stderr output.
         last_lines: Vec<String>,
     },
-    /// Its process ended, or answered with an error, before it was ready.
-    #[error("the integration did not start: {reason}")]
+    /// The process exited or returned an error during `initialize`.
+    #[error("failed to initialize the integration: {reason}")]
     Refused {
-        /// How it ended, or what it said.
+        /// The exit status or error message.
         reason: Arc<str>,
     },
-    /// It speaks another version of the protocol.
+    /// The integration uses an unsupported protocol version.
     #[error(
-        "the integration speaks version {theirs} of the protocol, and this program version {PROTOCOL_VERSION}. Use a \
-         version of the integration that speaks version {PROTOCOL_VERSION}"
+        "unsupported protocol version: expected {PROTOCOL_VERSION}, found {theirs}\nhint: use a release of the \
+         integration that supports protocol version {PROTOCOL_VERSION}"
     )]
     Version {
         /// Its version.
         theirs: Box<str>,
     },
-    /// It has not answered in time again and again.
+    /// Too many consecutive calls timed out.
     #[error(
-        "the integration did not answer {calls} calls in a row within {} each. Its `timeout` says how long it may take, its \
-         `give_up_after` how often it may take longer",
+        "{calls} consecutive calls timed out after {} each\nhint: increase the integration's `timeout` or \
+         `give_up_after`",
         seconds(*limit)
     )]
     Slow {
-        /// How many.
+        /// The number of consecutive timeouts.
         calls: u32,
-        /// How long each of them had.
+        /// The timeout.
         limit: Duration,
     },
-    /// It is not asked any more, because of a failure that was told when it happened.
-    #[error("the integration is not asked any more in this run: {because}")]
+    /// The integration is disabled because of a previously reported failure.
+    #[error("the integration is disabled for the rest of this run: {because}")]
     Disabled {
         /// The failure.
         because: Arc<Failure>,
     },
-    /// It has been shut down.
+    /// The integration has been shut down.
     #[error("the integration has been shut down")]
     ShutDown,
 }
 
 impl Failure {
-    /// Whether it will be the same whatever is asked, so that one word about it is enough.
+    /// Whether every later call will also fail, so the failure only needs reporting once.
     #[must_use]
     pub fn is_lasting(&self) -> bool {
         matches!(
@@ -138,24 +137,24 @@ impl Failure {
     }
 }
 
-/// How a process ended.
+/// The exit status of a process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Exit {
-    /// Its status, if it could be learned.
+    /// The status, if available.
     pub status: Option<ExitStatus>,
-    /// Why we ended it, if we did.
+    /// The reason, if denobridge killed the process.
     pub reason: Option<Arc<str>>,
-    /// What it last said on standard error.
+    /// Recent stderr output.
     pub last_lines: Vec<String>,
 }
 
 impl Exit {
-    /// What happened, to go on a sentence that begins with `the integration`.
+    /// Completes a sentence that begins with `the integration`.
     fn summary(&self) -> String {
         match (&self.reason, self.status) {
-            (Some(reason), _) => format!("was ended since it {reason}"),
-            (None, Some(status)) => format!("has ended ({status})"),
-            (None, None) => "has ended".into(),
+            (Some(reason), _) => format!("was killed because it {reason}"),
+            (None, Some(status)) => format!("exited ({status})"),
+            (None, None) => "exited".into(),
         }
     }
 
@@ -171,18 +170,18 @@ impl fmt::Display for Exit {
 }
 
 fn tail(lines: &[String]) -> String {
-    if lines.is_empty() { String::new() } else { format!(". It last said:\n  {}", lines.join("\n  ")) }
+    if lines.is_empty() { String::new() } else { format!(". Recent stderr output:\n  {}", lines.join("\n  ")) }
 }
 
 fn again(restarts: u32) -> String {
     match restarts {
         0 => String::new(),
-        1 => ", although it was started again".into(),
-        count => format!(", although it was started again {count} times"),
+        1 => " (restarted once)".into(),
+        count => format!(" (restarted {count} times)"),
     }
 }
 
-/// A time as people write it: `2 s`, `0.25 s`.
+/// Formats a duration as `2s` or `0.25s`.
 fn seconds(duration: Duration) -> String {
-    format!("{} s", duration.as_secs_f64())
+    format!("{}s", duration.as_secs_f64())
 }

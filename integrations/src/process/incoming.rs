@@ -1,4 +1,4 @@
-//! What the lines of a child mean.
+//! Parses the messages that an integration sends.
 
 use serde::Deserialize;
 use serde_json::Value as Json;
@@ -7,28 +7,28 @@ use super::text::redacted_line;
 use crate::protocol::LogMessage;
 use crate::redaction::Known;
 
-/// The error code for a method that the other side does not know.
+/// JSON-RPC's code for an unknown method.
 pub(super) const METHOD_NOT_FOUND: i64 = -32601;
 
 /// How much of a line is shown in an error, in characters.
 const SHOWN: usize = 200;
 
-/// A line that a child wrote.
+/// A line of an integration's stdout.
 #[derive(Debug, PartialEq)]
 pub(super) enum Incoming {
-    /// The answer to the call with that number.
-    Answer { id: u64, answer: Result<Json, RpcError> },
-    /// Something for the log.
+    /// A response.
+    Response { id: u64, answer: Result<Json, RpcError> },
+    /// A `log` notification.
     Log(LogMessage),
-    /// A call or notification that we do not know, which is ignored.
+    /// An unknown request or notification, which is ignored.
     Unknown { method: String },
-    /// Nothing at all.
+    /// A blank line.
     Blank,
-    /// What it is instead of a message.
+    /// A description of the invalid output.
     Fault(String),
 }
 
-/// The error in a JSON-RPC answer.
+/// The error object of a JSON-RPC response.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(expecting = "an object with `code` and `message`")]
 pub(super) struct RpcError {
@@ -39,13 +39,13 @@ pub(super) struct RpcError {
 }
 
 impl RpcError {
-    /// What it says, for a sentence.
+    /// Formats the code and the redacted message.
     pub(super) fn text(&self, known: &Known) -> String {
         format!("error {}: {}", self.code, redacted_line(&self.message, 10 * SHOWN, known))
     }
 }
 
-/// The members that mean something to us. Others are ignored.
+/// The recognized fields. Others are ignored.
 #[derive(Deserialize)]
 struct Message {
     #[serde(default)]
@@ -54,7 +54,7 @@ struct Message {
     method: Option<String>,
     #[serde(default)]
     params: Json,
-    /// Absent and null are not the same: an answer to `shutdown` is null.
+    /// Null differs from absent, because `shutdown` returns null.
     #[serde(default, deserialize_with = "present")]
     result: Option<Json>,
     #[serde(default)]
@@ -71,7 +71,7 @@ pub(super) fn parse(line: &[u8], known: &Known) -> Incoming {
     match line.first() {
         None => return Incoming::Blank,
         Some(b'[') => {
-            return Incoming::Fault(format!("it wrote a batch, which is not part of it: {}", excerpt(line, known)));
+            return Incoming::Fault(format!("JSON-RPC batches are not supported: {}", excerpt(line, known)));
         }
         Some(b'{') => {}
         Some(_) => return stray(line, known),
@@ -80,7 +80,7 @@ pub(super) fn parse(line: &[u8], known: &Known) -> Incoming {
         Ok(message) => message,
         Err(error) => {
             let error = excerpt(error.to_string().as_bytes(), known);
-            return Incoming::Fault(format!("it wrote a line that is no message ({error}): {}", excerpt(line, known)));
+            return Incoming::Fault(format!("invalid JSON-RPC message ({error}): {}", excerpt(line, known)));
         }
     };
     if let Some(method) = message.method {
@@ -90,30 +90,24 @@ pub(super) fn parse(line: &[u8], known: &Known) -> Incoming {
         (None, Some(error)) => Err(error),
         (Some(result), None) => Ok(result),
         (Some(_), Some(_)) => {
-            return Incoming::Fault(format!("it answered with both a result and an error: {}", excerpt(line, known)));
+            return Incoming::Fault(format!("response contains both `result` and `error`: {}", excerpt(line, known)));
         }
         (None, None) => {
-            return Incoming::Fault(format!(
-                "it wrote a line that is neither an answer nor a notification: {}",
-                excerpt(line, known)
-            ));
+            return Incoming::Fault(format!("expected a response or notification, found: {}", excerpt(line, known)));
         }
     };
     match (message.id.as_u64(), answer) {
-        (Some(id), answer) => Incoming::Answer { id, answer },
-        // So do those answer that could not read what they were sent.
+        (Some(id), answer) => Incoming::Response { id, answer },
+        // A null ID means that the integration could not parse the request.
         (None, Err(error)) if message.id.is_null() => {
-            Incoming::Fault(format!("it answered no call in particular: {}", error.text(known)))
+            Incoming::Fault(format!("error response has no request ID: {}", error.text(known)))
         }
-        (None, _) => Incoming::Fault(format!("it answered with an id that no call has: {}", excerpt(line, known))),
+        (None, _) => Incoming::Fault(format!("response has an invalid request ID: {}", excerpt(line, known))),
     }
 }
 
 fn stray(line: &[u8], known: &Known) -> Incoming {
-    Incoming::Fault(format!(
-        "it wrote to standard output, which is for messages only, what belongs to standard error: {}",
-        excerpt(line, known)
-    ))
+    Incoming::Fault(format!("unexpected output on stdout (use stderr for logging): {}", excerpt(line, known)))
 }
 
 fn call(method: String, params: Json, known: &Known) -> Incoming {
@@ -125,7 +119,7 @@ fn call(method: String, params: Json, known: &Known) -> Incoming {
     Incoming::Unknown { method: redacted_line(&method, SHOWN, known) }
 }
 
-/// The beginning of what it wrote, fit to be shown.
+/// Redacts and truncates output for use in a message.
 pub(super) fn excerpt(line: &[u8], known: &Known) -> String {
     redacted_line(&String::from_utf8_lossy(line), SHOWN, known)
 }
@@ -142,13 +136,13 @@ mod tests {
 
     #[test]
     fn what_lines_mean() {
-        let answer = |id, result| Incoming::Answer { id, answer: Ok(result) };
+        let answer = |id, result| Incoming::Response { id, answer: Ok(result) };
         assert_eq!(parse(b" \r"), Incoming::Blank);
         assert_eq!(parse(br#"{"jsonrpc":"2.0","id":3,"result":null,"more":1}"#), answer(3, Json::Null));
         assert_eq!(parse(b"{\"id\":4,\"result\":{\"status\":\"pass\"}}\r"), answer(4, json!({"status": "pass"})));
         let error = RpcError { code: METHOD_NOT_FOUND, message: "no such method".into() };
         let line = br#"{"id":5,"error":{"code":-32601,"message":"no such method","data":{}}}"#;
-        assert_eq!(parse(line), Incoming::Answer { id: 5, answer: Err(error) });
+        assert_eq!(parse(line), Incoming::Response { id: 5, answer: Err(error) });
         let line = br#"{"method":"log","params":{"level":"info","message":"x"}}"#;
         assert_eq!(parse(line), Incoming::Log(LogMessage { level: "info".into(), message: "x".into() }));
         assert_eq!(parse(br#"{"method":"log","params":[]}"#), Incoming::Unknown { method: "log".into() });

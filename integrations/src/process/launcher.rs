@@ -1,30 +1,15 @@
-//! What starts the processes: given from outside, since it knows the operating system and Deno.
+//! The interface for spawning integrations, which keeps platform and Deno details out of this crate.
 
 use std::io;
 use std::sync::Arc;
 
+use denobridge_process::rpc::Launched;
 use futures::future::BoxFuture;
-use tokio::process::Child;
 
 use crate::configuration::Integration;
 
-/// Starts the processes of integrations, in a way that does not leave them behind, however this process ends.
+/// Spawns integration processes that cannot outlive the current process.
 pub trait Launcher: Send + Sync {
-    /// Starts the integration in a process group of its own, with its standard streams piped and exactly the environment
-    /// that it is to get.
+    /// Spawns the integration in its own process group, with piped standard streams and only its configured environment.
     fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<Launched>>;
-}
-
-/// A process that was started.
-pub struct Launched {
-    /// The process.
-    pub child: Child,
-    /// All that it has started in turn; killed when dropped.
-    pub group: Box<dyn ProcessGroup>,
-}
-
-/// A process with what it has started. Dropping it kills whatever is left.
-pub trait ProcessGroup: Send + Sync {
-    /// Asks every member to end (SIGTERM; nothing where there is no such signal).
-    fn ask_to_end(&self);
 }

@@ -1,35 +1,34 @@
-//! Every time limit, size and count of an integration's process, in one place.
+//! Timeouts and resource limits for integrations.
 
 use std::time::Duration;
 
 use crate::configuration::{Integration, Program};
 use crate::protocol::MAXIMUM_LINE;
 
-/// What an integration's process may take, in time, memory and attempts. How long a call may take is not here but in
-/// [`Integration::timeout`].
+/// Limits for an integration's process. The call timeout is [`Integration::timeout`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// From the start of a program to its answer to `initialize`. Default 10 s: interpreters take a while on a busy machine.
+    /// The timeout from spawning to the `initialize` response. Defaults to 10s, for interpreters on busy machines.
     pub start: Duration,
-    /// The same for a Deno script. Default 60 s: a first start may download what it imports.
+    /// The startup timeout for Deno scripts. Defaults to 60s, to allow for dependency downloads.
     pub script_start: Duration,
-    /// How many calls are with the process at once; further ones wait, and their clock starts when they are sent.
+    /// The maximum number of concurrent calls. A queued call's timeout starts when it is sent.
     pub in_flight: usize,
-    /// How often a process that has ended is started again, over the whole run.
+    /// The maximum number of restarts per run.
     pub restarts: u32,
     /// How long to wait before the first restart and before later ones.
     pub backoff: [Duration; 2],
-    /// From `shutdown` to the request to end (SIGTERM). Default 2 s.
+    /// The time between `shutdown` and SIGTERM. Defaults to 2s.
     pub grace: Duration,
-    /// From that request to the end by force (SIGKILL). Default 0.5 s.
+    /// The time between SIGTERM and SIGKILL. Defaults to 0.5s.
     pub termination: Duration,
     /// The longest line in either direction, in bytes.
     pub line: usize,
-    /// How many lines of its log are told at once; when they are used up, [`Self::log_rate`] are told in each second.
+    /// The number of log lines allowed in a burst before [`Self::log_rate`] applies.
     pub log_burst: u32,
-    /// Lines of its log in each second of a flood; the rest is left out and counted.
+    /// The sustained number of log lines per second. Excess lines are dropped and counted.
     pub log_rate: u32,
-    /// How many lines that are no messages a process may write before it is ended.
+    /// The number of invalid messages tolerated before the process is killed.
     pub faults: u32,
 }
 
@@ -52,7 +51,7 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// How long the integration may take to start: what is said here, or the time limit of its calls if that is longer.
+    /// The startup timeout, or the integration's call timeout if that is longer.
     #[must_use]
     pub fn start_of(&self, integration: &Integration) -> Duration {
         let limit = match integration.program {

@@ -1,30 +1,26 @@
-//! One integration as a child process: its start, its calls with their limits, its faults and its end.
+//! Runs an integration as a child process.
 //!
-//! ```text
-//! Client (life: start, restart, disabled, end) ─► Session (one process: its calls) ─► outbox    its standard input
-//!    └─ agreement  what it wants to be asked                                          ├─ framing, incoming   its output
-//!                                                                                     └─ child_log           its log
-//! ```
+//! [`Client`] manages startup, restarts and shutdown, and `agreement` selects the hooks. `session` runs each process on a
+//! [`denobridge_process::rpc`] session, parsing stdout with `incoming` and logging through `child_log`.
 //!
-//! Nothing that a child does, or leaves undone, can hold up a call beyond its time limit or grow our memory beyond the
-//! limits of lines and counts in [`Limits`].
+//! A misbehaving integration cannot block a call beyond its timeout or use more of denobridge's memory than [`Limits`]
+//! allows.
 
 mod agreement;
 mod child_log;
 mod client;
 mod failure;
-mod framing;
 mod incoming;
 mod launcher;
 mod limits;
-mod outbox;
 mod session;
 mod text;
 
 pub use client::Client;
+pub(crate) use denobridge_process::rpc::{Framing, Piece};
+pub use denobridge_process::rpc::{Launched, ProcessGroup};
 pub use failure::{Exit, Failure};
-pub(crate) use framing::{Framing, Piece};
-pub use launcher::{Launched, Launcher, ProcessGroup};
+pub use launcher::Launcher;
 pub use limits::Limits;
 pub use text::lines;
 pub(crate) use text::redacted_lines;

@@ -1,4 +1,4 @@
-//! Text from integrations, made fit to be shown: it is never interpreted, and cannot play tricks on a terminal.
+//! Sanitizes text from integrations for display, so it cannot control the terminal.
 
 use std::iter::Peekable;
 use std::str::Chars;
@@ -6,14 +6,14 @@ use std::str::Chars;
 use crate::protocol::HookResult;
 use crate::redaction::Known;
 
-/// The most characters of one line.
+/// The maximum number of characters per line.
 const CHARACTERS: usize = 2000;
 
-/// The most lines of one result.
+/// The maximum number of lines per result.
 const LINES: usize = 20;
 
-/// What the user is told by a result: `message` and then `messages`, each as one line, without what only a terminal
-/// understands, at most 2,000 characters long. Of more than 20 the last is how many there were.
+/// Returns `message` followed by `messages`, each as one line of at most 2,000 characters without escape sequences. If
+/// there are more than 20, the last line counts the omitted ones.
 #[must_use]
 pub fn lines(result: &HookResult) -> Vec<String> {
     redacted_lines(result, &Known::default())
@@ -41,8 +41,8 @@ pub(super) fn redacted_line(text: &str, longest: usize, known: &Known) -> String
     one_line(&line, longest)
 }
 
-/// The text as one line of at most so many characters: line breaks and tabs become spaces, other control characters and
-/// sequences for terminals go.
+/// Converts `text` to one line of at most `longest` characters. Line breaks and tabs become spaces, and other control
+/// characters and escape sequences are removed.
 pub(super) fn one_line(text: &str, longest: usize) -> String {
     let mut line = String::with_capacity(text.len().min(4 * longest));
     let mut count = 0;
@@ -71,8 +71,7 @@ pub(super) fn one_line(text: &str, longest: usize) -> String {
     line
 }
 
-/// Skips what a terminal takes as one with an escape character: parameters up to a final letter, the text of a title or a
-/// link, or a single character.
+/// Skips the rest of a CSI, OSC or single-character escape sequence.
 fn skip_sequence(characters: &mut Peekable<Chars<'_>>) {
     match characters.next() {
         Some('[') => while characters.next().is_some_and(|character| !matches!(character, '@'..='~')) {},

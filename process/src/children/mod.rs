@@ -1,7 +1,8 @@
-//! Processes that end with us, however we end: Deno with what its scripts start, and foreign providers.
+//! Child processes that cannot outlive denobridge: scripts, integrations, bridged providers and their descendants.
 
 mod spawn;
 mod watch;
 
+#[doc(hidden)]
 pub use spawn::{Group, Spawned, spawn, spawn_without_terminal};
 pub use watch::{MARK, Watcher, WatcherProgram, run_if_asked};

@@ -1,9 +1,9 @@
-//! Starts processes so that they end with us.
+//! Spawns processes that exit with denobridge.
 //!
-//! On Unix each process leads a group of its own, which is killed as a whole and is known to the [`Watcher`]. On Linux it
-//! also gets a parent-death signal, which needs no watcher. That signal is sent when the *thread* that forked ends, so
-//! every process is started from one thread that lives as long as we do; tokio's own threads come and go.
-//! On Windows each process is in a job object that ends with our handle to it.
+//! On Unix, each process leads its own group, which is registered with the [`Watcher`] and killed as a whole. Linux adds
+//! a parent-death signal, which needs no watcher. It fires when the forking *thread* exits, so all processes are spawned
+//! from one permanent thread instead of tokio's. On Windows, each process is in a job object that terminates when its
+//! handle closes.
 
 use super::watch::{self, Watcher};
 use std::io;
@@ -12,19 +12,19 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, mpsc};
 use tokio::process::Child;
 use tokio::sync::oneshot;
 
-/// A process with all that it starts.
+/// A process and its descendants.
 pub struct Spawned {
     /// The process.
     pub child: Child,
     /// Its process group.
     pub group: Group,
-    /// Why the watcher does not know of it, if so: worth a warning, no reason to fail.
+    /// The error if registering with the watcher failed. Callers should warn and continue.
     pub unwatched: Option<io::Error>,
 }
 
 type Task = Box<dyn FnOnce() + Send>;
 
-/// The way to the thread that starts processes; the thread starts with the first one.
+/// Returns the channel to the spawner thread, starting the thread on first use.
 fn spawner() -> io::Result<mpsc::Sender<Task>> {
     static SPAWNER: OnceLock<Mutex<Option<mpsc::Sender<Task>>>> = OnceLock::new();
     let mut spawner = SPAWNER.get_or_init(Mutex::default).lock().unwrap_or_else(PoisonError::into_inner);
@@ -42,7 +42,7 @@ fn spawner() -> io::Result<mpsc::Sender<Task>> {
     Ok(sender)
 }
 
-/// Starts the command. When the caller no longer waits for it, the process is killed again.
+/// Spawns the command. Dropping the future kills the process.
 pub async fn spawn(command: Command, watcher: Arc<Watcher>) -> io::Result<Spawned> {
     start(command, watcher, Isolation::Group).await
 }
@@ -74,10 +74,10 @@ async fn start(mut command: Command, watcher: Arc<Watcher>, isolation: Isolation
             let (group, unwatched) = Group::of(&child, watcher)?;
             Ok(Spawned { child, group, unwatched })
         });
-        // If nobody takes it, dropping it kills the group.
+        // If the caller is gone, dropping the result kills the group.
         let _ = reply.send(spawned);
     });
-    let gone = || io::Error::other("the thread that starts processes is gone");
+    let gone = || io::Error::other("the process spawner thread exited unexpectedly");
     spawner()?.send(task).map_err(|_| gone())?;
     result.await.map_err(|_| gone())?
 }
@@ -98,7 +98,7 @@ fn prepare(command: &mut Command, isolation: Isolation) {
         unsafe {
             command.pre_exec(move || {
                 rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL))?;
-                // We may have been killed before the signal was asked for; then it would never come.
+                // If the parent has already exited, the signal will never arrive.
                 if rustix::process::getppid() == Some(owner) {
                     Ok(())
                 } else {
@@ -112,7 +112,7 @@ fn prepare(command: &mut Command, isolation: Isolation) {
 #[cfg(not(unix))]
 fn prepare(_: &mut Command, _: Isolation) {}
 
-/// A process and its descendants, as far as they have not left. Dropping it kills them all.
+/// A process group. Dropping it kills all members.
 #[cfg(unix)]
 pub struct Group {
     id: rustix::process::Pid,
@@ -123,25 +123,25 @@ pub struct Group {
 impl Group {
     fn of(child: &Child, watcher: Arc<Watcher>) -> io::Result<(Self, Option<io::Error>)> {
         let id = child.id().and_then(|id| i32::try_from(id).ok()).and_then(rustix::process::Pid::from_raw);
-        let id = id.ok_or_else(|| io::Error::other("a process without a number"))?;
+        let id = id.ok_or_else(|| io::Error::other("failed to get the child process ID"))?;
         let unwatched = watcher.add(id).err();
         Ok((Self { id, watcher }, unwatched))
     }
 
     /// Kills every member.
     pub fn kill(&self) {
-        // The only error is that there is nobody left.
+        // Fails only if the group is empty.
         let _ = rustix::process::kill_process_group(self.id, rustix::process::Signal::KILL);
     }
 
-    /// Asks every member to end.
+    /// Sends SIGTERM to every member.
     pub fn terminate(&self) {
         let _ = rustix::process::kill_process_group(self.id, rustix::process::Signal::TERM);
     }
 }
 
-/// Dropped right after the leader has been reaped. The leader's number cannot be used again while the group has members;
-/// when it has none, the number would have to come round again within these microseconds to hit a stranger.
+/// Drop the group no later than right after reaping its leader. The PID cannot be reused while the group has members.
+/// Otherwise, PIDs would have to wrap around within microseconds for the signal to reach an unrelated process.
 #[cfg(unix)]
 impl Drop for Group {
     fn drop(&mut self) {
@@ -150,7 +150,7 @@ impl Drop for Group {
     }
 }
 
-/// A process and its descendants: a job object, which ends when the last handle to it is closed, also when we are killed.
+/// A job object. Its processes terminate when the last handle closes, even if denobridge is killed.
 #[cfg(windows)]
 pub struct Group {
     job: Mutex<Option<win32job::Job>>,
@@ -161,7 +161,7 @@ impl Group {
     fn of(child: &Child, _: Arc<Watcher>) -> io::Result<(Self, Option<io::Error>)> {
         let job = win32job::Job::create_with_limit_info(win32job::ExtendedLimitInfo::new().limit_kill_on_job_close())
             .map_err(io::Error::other)?;
-        let handle = child.raw_handle().ok_or_else(|| io::Error::other("a process without a handle"))?;
+        let handle = child.raw_handle().ok_or_else(|| io::Error::other("failed to get the child process handle"))?;
         job.assign_process(handle as isize).map_err(io::Error::other)?;
         Ok((Self { job: Mutex::new(Some(job)) }, None))
     }
@@ -171,6 +171,6 @@ impl Group {
         self.job.lock().unwrap_or_else(PoisonError::into_inner).take();
     }
 
-    /// There is no way to ask.
+    /// Does nothing, because Windows has no SIGTERM.
     pub fn terminate(&self) {}
 }

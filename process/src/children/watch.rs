@@ -1,26 +1,25 @@
-//! The watcher: makes sure that nothing that our children have started outlives us, however we end.
+//! The watcher process, which kills all descendants when denobridge exits for any reason.
 //!
-//! A parent-death signal (see [`spawn`](super::spawn)) reaches the child only, only on Linux, and not what it has started
-//! in turn. So we run our own program once more, as a watcher that does nothing but read a pipe whose other end we hold.
-//! We write down it which process groups are ours. When we end, even by SIGKILL, the kernel closes our end; the watcher
-//! reads the end of file, kills the groups and exits. It has a session of its own, so that what kills our group or closes
-//! our terminal does not take it along, and it ignores the signals that are sent to end us by name.
+//! A parent-death signal works only on Linux and reaches only direct children. denobridge therefore runs a second copy of
+//! itself and sends it process group IDs through a pipe. When denobridge exits, even by SIGKILL, the pipe closes and the
+//! watcher kills the groups. The watcher has its own session and ignores termination signals, so it survives a group
+//! kill, a closed terminal or a kill by name.
 //!
-//! A process that a child starts in a session of its own has left the group. On Linux it is found all the same, by a mark
-//! in the environment that it inherits ([`MARK`]), unless it was started without an environment. Elsewhere it stays.
+//! A descendant that starts a new session leaves its group. On Linux, the watcher still finds it by the inherited
+//! [`MARK`] variable, unless its environment was cleared. On other platforms it survives.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 use std::time::SystemTime;
 
-/// The first argument that makes our program the watcher.
+/// The first argument that selects watcher mode.
 pub const ARGUMENT: &str = "__watch";
 
-/// The environment variable that tells our processes, and all that they start, from everybody else's.
+/// The environment variable that identifies descendants of denobridge.
 pub const MARK: &str = "DENOBRIDGE_PROCESS";
 
-/// The value of [`MARK`] for what this process starts: the process's number, and when that was, since numbers come again.
+/// The value of [`MARK`]: the PID and a timestamp, because PIDs are reused.
 pub(super) fn mark() -> &'static OsString {
     static VALUE: OnceLock<OsString> = OnceLock::new();
     VALUE.get_or_init(|| {
@@ -29,19 +28,19 @@ pub(super) fn mark() -> &'static OsString {
     })
 }
 
-/// What to run as the watcher.
+/// The executable to run as the watcher.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum WatcherProgram {
-    /// This very program, whose `main` calls [`run_if_asked`].
+    /// The current executable, whose `main` calls [`run_if_asked`].
     #[default]
     ThisProgram,
-    /// Another program that calls [`run_if_asked`]; for tests, which are programs of their own.
+    /// Another executable that calls [`run_if_asked`], for test binaries.
     Program(PathBuf),
-    /// None: what children start may outlive us when we are killed.
+    /// No watcher. Descendants may survive if denobridge is killed.
     None,
 }
 
-/// Becomes the watcher, and never returns, if this process was started as one. The first thing in `main`.
+/// Runs the watcher and exits, if this process was started in watcher mode. Call it first in `main`.
 pub fn run_if_asked() {
     if std::env::args_os().nth(1).is_some_and(|argument| argument == ARGUMENT) {
         #[cfg(unix)]
@@ -64,7 +63,7 @@ mod linux {
     use std::ffi::OsStr;
     use std::os::unix::ffi::OsStrExt;
 
-    /// How often to look: what is found may be starting something at that very moment.
+    /// The maximum number of scans. A process may spawn another while it is being killed.
     const ROUNDS: usize = 5;
 
     /// Kills every process whose environment has the mark with this value.
@@ -76,7 +75,7 @@ mod linux {
                 return;
             }
             for process in marked {
-                // It may have ended at the same moment.
+                // The process may have just exited.
                 let _ = kill_process(process, Signal::KILL);
             }
         }
@@ -88,7 +87,7 @@ mod linux {
     }
 
     fn is_marked(process: Pid, wanted: &[u8]) -> bool {
-        // Other users' processes cannot be read, and are none of ours.
+        // Other users' processes are unreadable and irrelevant.
         let environment = std::fs::read(format!("/proc/{}/environ", process.as_raw_nonzero())).unwrap_or_default();
         environment.split(|byte| *byte == 0).any(|entry| entry == wanted)
     }
@@ -104,30 +103,30 @@ mod unix {
     use std::process::{Child, Command, Stdio};
     use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-    /// The whole of the watcher's work: keep the groups' list up to date, and kill them at the end of file.
+    /// Tracks process groups and kills them at EOF.
     pub(super) fn watch(lines: &mut impl BufRead) {
         for signal in [signal_hook::consts::SIGTERM, signal_hook::consts::SIGINT, signal_hook::consts::SIGHUP] {
-            // A flag that nobody reads: the signal's only effect is that it does not end us.
+            // The flag is never read. Registering it only prevents termination.
             let _ = signal_hook::flag::register(signal, Arc::default());
         }
         let mut groups = BTreeSet::new();
         let mut line = String::new();
         while matches!(lines.read_line(&mut line), Ok(count) if count > 0) {
-            // Only whole lines count: a cut number would name a stranger's group.
+            // Ignore a partial line, because a truncated ID would refer to an unrelated group.
             if let Some(entry) = line.strip_suffix('\n') {
                 apply(entry, &mut groups);
             }
             line.clear();
         }
         for group in groups.into_iter().filter_map(Pid::from_raw) {
-            // The group may have ended at the same moment.
+            // The group may have just exited.
             let _ = kill_process_group(group, Signal::KILL);
         }
     }
 
     fn apply(entry: &str, groups: &mut BTreeSet<i32>) {
         let Some((sign, number)) = entry.split_at_checked(1) else { return };
-        // Group 1 and below would be init's, or everyone's.
+        // IDs of 1 and below would signal init or every process.
         let Some(number) = number.parse::<i32>().ok().filter(|number| *number > 1) else { return };
         match sign {
             "+" => {
@@ -140,7 +139,7 @@ mod unix {
         }
     }
 
-    /// Our end of the pipe. The watcher starts with the first group.
+    /// A handle to the watcher process, which starts when the first group is added.
     pub struct Watcher {
         program: WatcherProgram,
         state: Mutex<State>,
@@ -153,18 +152,19 @@ mod unix {
     }
 
     impl Watcher {
-        /// A watcher of its own.
+        /// Creates a separate watcher.
         pub fn new(program: WatcherProgram) -> Arc<Self> {
             Arc::new(Self { program, state: Mutex::default() })
         }
 
-        /// The one watcher of this process, which runs this program.
+        /// The process-wide watcher, which runs the current executable.
         pub fn shared() -> Arc<Self> {
             static SHARED: OnceLock<Arc<Watcher>> = OnceLock::new();
             SHARED.get_or_init(|| Self::new(WatcherProgram::ThisProgram)).clone()
         }
 
-        /// From now on the group ends with us. Blocks for the start of the watcher the first time.
+        /// Registers a group to kill on exit. The first call blocks while the watcher starts.
+        #[doc(hidden)]
         pub fn add(&self, group: Pid) -> io::Result<()> {
             let group = group.as_raw_nonzero().get();
             let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
@@ -172,12 +172,13 @@ mod unix {
             self.tell(&mut state, &format!("+{group}\n"))
         }
 
-        /// The group is gone, and its number may become a stranger's.
+        /// Unregisters a group, whose ID may then be reused.
+        #[doc(hidden)]
         pub fn remove(&self, group: Pid) {
             let group = group.as_raw_nonzero().get();
             let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
             if state.groups.remove(&group) && state.watcher.is_some() {
-                // When the watcher cannot be told it is gone, and its list with it.
+                // A failure means that the watcher has exited, so its list no longer matters.
                 let _ = self.tell(&mut state, &format!("-{group}\n"));
             }
         }
@@ -191,7 +192,7 @@ mod unix {
             {
                 return Ok(());
             }
-            // Not started yet, or somebody ended it: a new one learns the whole list.
+            // The watcher is not running. Start one and send the full list.
             if let Some(mut gone) = state.watcher.take() {
                 let _ = gone.kill();
                 let _ = gone.wait();
@@ -210,7 +211,7 @@ mod unix {
         fn start(&self) -> io::Result<Child> {
             let program = match &self.program {
                 WatcherProgram::Program(path) => path.clone(),
-                // Not the path: an upgrade may have replaced or removed the file since we were started.
+                // An upgrade may have replaced or removed the file at the original path.
                 _ if cfg!(target_os = "linux") => "/proc/self/exe".into(),
                 _ => std::env::current_exe()?,
             };
@@ -282,12 +283,12 @@ pub struct Watcher;
 
 #[cfg(not(unix))]
 impl Watcher {
-    /// Nothing to start.
+    /// Returns a no-op watcher.
     pub fn new(_: WatcherProgram) -> std::sync::Arc<Self> {
         std::sync::Arc::new(Self)
     }
 
-    /// Nothing to start.
+    /// Returns a no-op watcher.
     pub fn shared() -> std::sync::Arc<Self> {
         Self::new(WatcherProgram::None)
     }

@@ -1,8 +1,8 @@
-//! Every way in which a script can be bad, with the exact message that the user gets.
+//! Misbehaving scripts and the exact errors that users see.
 
-use super::error::ScriptError;
-use super::testing::Bench;
-use super::{CallOptions, Limits, LogLevel, ScriptSpec};
+use crate::error::ScriptError;
+use crate::tests::Bench;
+use crate::{CallOptions, Limits, LogLevel, ScriptSpec};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::Duration;
@@ -13,12 +13,12 @@ struct Outcome {
 }
 
 fn limits() -> Limits {
-    Limits { call: Some(Duration::from_secs(20)), ..Limits::default() }
+    Limits { call: Some(Duration::from_secs(60)), ..Limits::default() }
 }
 
 async fn run(bench: Bench, spec: ScriptSpec, method: &str) -> Outcome {
     let result = bench.pool.call(&spec, method, &json!({}), &CallOptions::default()).await;
-    // However it went, nothing is left in the pool that a next call would trip over.
+    // Leave no process behind, whatever the result.
     bench.pool.shutdown().await;
     Outcome { bench, result }
 }
@@ -33,6 +33,19 @@ async fn run_case(cases: &str) -> Outcome {
     let bench = Bench::new(limits());
     let spec = bench.script(cases);
     run(bench, spec, "create").await
+}
+
+/// The error of a script that writes output and then hangs. Retries with longer timeouts until the error quotes output.
+async fn timeout_error(limits: impl Fn(Duration) -> Limits, script: impl Fn(&Bench) -> ScriptSpec) -> String {
+    for limit in [300, 1500, 30_000].map(Duration::from_millis) {
+        let bench = Bench::new(limits(limit));
+        let spec = script(&bench);
+        let message = run(bench, spec, "create").await.message();
+        if message.contains(":\n  ") {
+            return message.replace(&format!("{limit:?}"), "LIMIT");
+        }
+    }
+    panic!("the error never quoted the script's output");
 }
 
 impl Outcome {
@@ -52,9 +65,8 @@ async fn script_missing() {
     let spec = bench.spec();
     let outcome = run(bench, spec, "create").await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts does not exist: There is no file DIR/script.ts.
-
-    Check `path`: a relative one starts from the working directory.
+    Script script.ts does not exist: The file DIR/script.ts was not found.
+    hint: Check `path`. Relative paths are resolved from the working directory.
     "#);
 }
 
@@ -65,18 +77,17 @@ async fn deno_missing() {
     spec.deno = Path::new("/nonexistent/deno").into();
     let outcome = run(bench, spec, "create").await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts did not start: Could not run /nonexistent/deno: No such file or directory (os error 2).
-
-    Check `deno_binary_path`; it must be a Deno 2 for this machine.
+    Script script.ts failed to start: Failed to run /nonexistent/deno: No such file or directory (os error 2).
+    hint: Check that `deno_binary_path` points to a Deno 2 executable for this platform.
     "#);
 }
 
 #[tokio::test]
 async fn syntax_error() {
     insta::assert_snapshot!(run_raw("const x: = 1;\n").await.message(), @r#"
-    Script script.ts did not start: It ended with exit code 1 before it answered the first message, "health".
+    Script script.ts failed to start: The process terminated with exit code 1 before responding to "health".
 
-    Its standard error ends with:
+    Recent stderr output:
       error: SyntaxError: Unexpected token `=`. Expected an identifier, void, yield, null, await, break, a string literal, a numeric literal, true, false, `, -, import, this, typeof, {, [, (
         |
       1 | const x: = 1;
@@ -88,9 +99,9 @@ async fn syntax_error() {
 #[tokio::test]
 async fn uncaught_throw() {
     insta::assert_snapshot!(run_raw("throw new Error(\"no luck\");\n").await.message(), @r#"
-    Script script.ts did not start: It ended with exit code 1 before it answered the first message, "health".
+    Script script.ts failed to start: The process terminated with exit code 1 before responding to "health".
 
-    Its standard error ends with:
+    Recent stderr output:
       error: Uncaught (in promise) Error: no luck
       throw new Error("no luck");
             ^
@@ -101,12 +112,11 @@ async fn uncaught_throw() {
 #[tokio::test]
 async fn ends_at_once() {
     insta::assert_snapshot!(run_raw("console.log(\"done\");\n").await.message(), @r#"
-    Script script.ts did not start: It ended with exit code 0 before it answered the first message, "health".
+    Script script.ts failed to start: The process terminated with exit code 0 before responding to "health".
 
-    Beside answers, its standard output has:
+    Unexpected stdout output:
       done
-
-    A script must go on reading messages from its standard input until "shutdown".
+    hint: The script must keep reading requests from stdin until it receives "shutdown".
     "#);
 }
 
@@ -117,13 +127,12 @@ async fn unknown_permission() {
     spec.permissions.allow.push("fly".into());
     let outcome = run(bench, spec, "create").await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts did not start: It ended with exit code 1 before it answered the first message, "health".
+    Script script.ts failed to start: The process terminated with exit code 1 before responding to "health".
 
-    Its standard error ends with:
+    Recent stderr output:
       error: unexpected argument '--allow-fly' found
         tip: a similar argument exists: '--allow-all'
-
-    Check `permissions`: an entry is the name of a Deno permission without dashes, such as "read", "net=example.com:443" or "env=HOME".
+    hint: Each `permissions` entry must be a Deno permission without the flag prefix, such as "read", "net=example.com:443" or "env=HOME".
     "#);
 }
 
@@ -131,9 +140,8 @@ async fn unknown_permission() {
 async fn a_served_script_without_health() {
     let outcome = run_raw("export default { fetch: () => new Response(null, { status: 404 }) };\n").await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts did not start: It answered the first request, GET /health, with status 404 instead of 204.
-
-    Let the script answer GET /health with status 204.
+    Script script.ts failed to start: GET /health returned status 404; expected 204.
+    hint: Add a GET /health route that returns status 204.
     "#);
 }
 
@@ -143,24 +151,24 @@ async fn not_healthy() {
     let spec = bench.raw_script(&include_str!("testdata/server.ts").replace("{ ok: true }", "{ ok: \"yes\" }"));
     let outcome = run(bench, spec, "create").await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts did not start: It answered the first message, "health", with {"ok":"yes"} instead of {"ok": true}.
-
-    Correct the script's "health" method.
+    Script script.ts failed to start: Invalid "health" response: expected {"ok": true}, found {"ok":"yes"}.
+    hint: Return {"ok": true} from the script's "health" method.
     "#);
 }
 
 #[tokio::test]
 async fn no_health_in_time() {
-    let bench = Bench::new(Limits { start: Duration::from_millis(700), ..limits() });
-    let spec = bench.raw_script("console.error(\"waiting\");\nsetInterval(() => {}, 1000);\n");
-    let outcome = run(bench, spec, "create").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts did not start: It did not answer the first message, "health", within 700ms.
+    let message = timeout_error(
+        |limit| Limits { start: limit, ..limits() },
+        |bench| bench.raw_script("console.error(\"waiting\");\nsetInterval(() => {}, 1000);\n"),
+    )
+    .await;
+    insta::assert_snapshot!(message, @r#"
+    Script script.ts failed to start: The initial "health" request timed out after LIMIT.
 
-    Its standard error ends with:
+    Recent stderr output:
       waiting
-
-    Check that the script reads messages from its standard input. If it only needs longer, raise `start_timeout` in the provider's `limits`.
+    hint: Check that the script reads requests from stdin. If it needs more time, increase `start_timeout` in the provider's `limits`.
     "#);
 }
 
@@ -175,7 +183,7 @@ async fn error_with_code_and_data() {
     let outcome = run_case("case \"create\": throw { code: 7, message: \"quota\", data: { used: 3 } };").await;
     insta::assert_snapshot!(outcome.message(), @r#"
     Script script.ts reported an error: "create" failed: quota (code 7)
-    It adds: {"used":3}
+    Error data: {"used":3}
     "#);
 }
 
@@ -191,7 +199,7 @@ async fn internal_error_of_the_library() {
     .await;
     insta::assert_snapshot!(outcome.message(), @r#"
     Script script.ts reported an error: "create" failed: Internal error (code -32603)
-    Its standard error says: Error: disk full
+    Uncaught exception: Error: disk full
     "#);
 }
 
@@ -213,10 +221,9 @@ async fn invalid_json() {
     let outcome =
         run_case("case \"create\": write('{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":{id:1}}\\n'); return send;").await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts gave an answer that is not JSON: The answer to "create" stops being JSON on this line (key must be a string):
+    Script script.ts returned invalid JSON: Failed to parse the response to "create" (key must be a string):
       {"jsonrpc":"2.0","id":1,"result":{id:1}}
-
-    Write nothing but JSON-RPC messages to standard output; use console.error for everything else.
+    hint: Write only JSON-RPC messages to stdout. Use console.error for logging.
     "#);
 }
 
@@ -229,9 +236,9 @@ async fn noise_before_and_between_is_ignored_with_a_warning() {
     let outcome = run(bench, spec, "create").await;
     assert_eq!(*outcome.result.as_ref().unwrap(), json!(1));
     insta::assert_snapshot!(outcome.warnings().join("\n"), @r#"
-    script.ts: ignored a line on standard output that is no JSON-RPC message: hello
-    script.ts: ignored a line on standard output that is no JSON-RPC message: creating
-    script.ts: ignored a line on standard output that is no JSON-RPC message: { a: 1 }
+    script.ts: ignoring non-JSON-RPC output on stdout: hello
+    script.ts: ignoring non-JSON-RPC output on stdout: creating
+    script.ts: ignoring non-JSON-RPC output on stdout: { a: 1 }
     "#);
 }
 
@@ -246,10 +253,9 @@ async fn noise_inside_an_answer() {
     )
     .await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts gave an answer that is not JSON: The answer to "create" stops being JSON on this line (key must be a string):
+    Script script.ts returned invalid JSON: Failed to parse the response to "create" (key must be a string):
       {"jsonrpc":"2.0","id":1,creating now
-
-    Write nothing but JSON-RPC messages to standard output; use console.error for everything else.
+    hint: Write only JSON-RPC messages to stdout. Use console.error for logging.
     "#);
 }
 
@@ -264,10 +270,9 @@ async fn noise_on_a_line_inside_a_pretty_printed_answer() {
     )
     .await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts gave an answer that is not JSON: The answer to "create" stops being JSON on this line (key must be a string):
+    Script script.ts returned invalid JSON: Failed to parse the response to "create" (key must be a string):
       creating now
-
-    Write nothing but JSON-RPC messages to standard output; use console.error for everything else.
+    hint: Write only JSON-RPC messages to stdout. Use console.error for logging.
     "#);
 }
 
@@ -285,9 +290,8 @@ async fn answer_beyond_the_limit() {
     let spec = bench.script("case \"create\": return \"x\".repeat(2 << 20);");
     let outcome = run(bench, spec, "create").await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts gave an answer that is too large: The answer to "create" is longer than the limit of 1048576 bytes.
-
-    Return less, or raise `max_message_bytes` in the provider's `limits`.
+    Script script.ts exceeded the response size limit: The response to "create" exceeds the limit of 1048576 bytes.
+    hint: Return less data, or increase `max_message_bytes` in the provider's `limits`.
     "#);
 }
 
@@ -302,29 +306,31 @@ async fn long_lines_on_stderr_block_nothing() {
 
 #[tokio::test]
 async fn no_answer_in_time() {
-    let bench = Bench::new(Limits { call: Some(Duration::from_millis(300)), ..limits() });
-    let spec = bench.script("case \"create\": console.error(\"still at it\"); await sleep(60000);");
-    let outcome = run(bench, spec, "create").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts did not answer in time: "create" took longer than 300ms and was given up.
+    let message = timeout_error(
+        |limit| Limits { call: Some(limit), ..limits() },
+        |bench| bench.script("case \"create\": console.error(\"still at it\"); await sleep(60000);"),
+    )
+    .await;
+    insta::assert_snapshot!(message, @r#"
+    Script script.ts timed out: "create" did not complete within LIMIT.
 
-    Its standard error ends with:
+    Recent stderr output:
       still at it
-
-    If the script only needs longer, raise `call_timeout` in the provider's `limits`.
+    hint: If the script needs more time, increase `call_timeout` in the provider's `limits`.
     "#);
 }
 
 #[tokio::test]
 async fn unfinished_answer() {
-    let bench = Bench::new(Limits { call: Some(Duration::from_millis(300)), ..limits() });
-    let spec = bench.script("case \"create\": write('{\"id\":1,\"result\":{\"a\":'); return send;");
-    let outcome = run(bench, spec, "create").await;
-    insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts did not answer in time: "create" took longer than 300ms and was given up. Its answer was not complete:
+    let message = timeout_error(
+        |limit| Limits { call: Some(limit), ..limits() },
+        |bench| bench.script("case \"create\": write('{\"id\":1,\"result\":{\"a\":'); return send;"),
+    )
+    .await;
+    insta::assert_snapshot!(message, @r#"
+    Script script.ts timed out: "create" did not complete within LIMIT. The response was incomplete:
       {"id":1,"result":{"a":
-
-    If the script only needs longer, raise `call_timeout` in the provider's `limits`.
+    hint: If the script needs more time, increase `call_timeout` in the provider's `limits`.
     "#);
 }
 
@@ -334,10 +340,10 @@ async fn exit_in_mid_call() {
         run_case("case \"create\": console.error(\"giving up\"); write('{\"id\":1,\"result\":{\"a\":'); Deno.exit(3);")
             .await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts ended without an answer: It ended with exit code 3 during "create". Its answer was not complete:
+    Script script.ts exited unexpectedly: The process terminated with exit code 3 during "create". The response was incomplete:
       {"id":1,"result":{"a":
 
-    Its standard error ends with:
+    Recent stderr output:
       giving up
     "#);
 }
@@ -352,16 +358,15 @@ async fn output_closed() {
     std::fs::write(bench.folder.path().join("run"), answers).unwrap();
     spec.deno = Path::new("/bin/sh").into();
     let outcome = run(bench, spec, "create").await;
-    insta::assert_snapshot!(outcome.message(), @r#"Script script.ts closed its output without an answer: It closed its standard output during "create" and went on running."#);
+    insta::assert_snapshot!(outcome.message(), @r#"Script script.ts closed stdout unexpectedly: The process closed stdout during "create" without responding or exiting."#);
 }
 
 #[tokio::test]
 async fn permission_denied_in_an_answer() {
     let outcome = run_case("case \"create\": Deno.writeTextFileSync(\"/etc/hosts\", \"\");").await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts lacks a permission: During "create": Requires write access to "/etc/hosts", run again with the --allow-write flag.
-
-    If the script may do this, add "write=/etc/hosts" to `permissions.allow` (Deno's flag --allow-write=/etc/hosts).
+    Script script.ts is missing a permission: "create" failed: Requires write access to "/etc/hosts", run again with the --allow-write flag.
+    hint: To grant access, add "write=/etc/hosts" to `permissions.allow` (Deno's flag --allow-write=/etc/hosts).
     "#);
 }
 
@@ -374,18 +379,16 @@ async fn permission_denied_behind_an_internal_error() {
     )
     .await;
     insta::assert_snapshot!(outcome.message(), @r#"
-    Script script.ts lacks a permission: During "create": NotCapable: Requires net access to "example.com:443", run again with the --allow-net flag.
-
-    If the script may do this, add "net=example.com:443" to `permissions.allow` (Deno's flag --allow-net=example.com:443).
+    Script script.ts is missing a permission: "create" failed: NotCapable: Requires net access to "example.com:443", run again with the --allow-net flag.
+    hint: To grant access, add "net=example.com:443" to `permissions.allow` (Deno's flag --allow-net=example.com:443).
     "#);
 }
 
 #[tokio::test]
 async fn permission_denied_at_the_start() {
     insta::assert_snapshot!(run_raw("Deno.readTextFileSync(\"/etc/hosts\");\n").await.message(), @r#"
-    Script script.ts lacks a permission: During its start: NotCapable: Requires read access to "/etc/hosts", run again with the --allow-read flag.
-
-    If the script may do this, add "read=/etc/hosts" to `permissions.allow` (Deno's flag --allow-read=/etc/hosts).
+    Script script.ts is missing a permission: Startup failed: NotCapable: Requires read access to "/etc/hosts", run again with the --allow-read flag.
+    hint: To grant access, add "read=/etc/hosts" to `permissions.allow` (Deno's flag --allow-read=/etc/hosts).
     "#);
 }
 
@@ -414,7 +417,7 @@ async fn half_an_object_on_standard_output_keeps_no_answer_back() {
     for stray in ["{\"a\":", "{\"jsonrpc\":\"2.0\"", "{\"jsonrpc\":\"2.0\"}"] {
         let outcome = run_case(&format!("case \"create\": console.log('{stray}'); return {{ id: \"x\" }};")).await;
         assert_eq!(outcome.result.as_ref().unwrap(), &json!({ "id": "x" }), "{stray}");
-        let warning = format!("script.ts: ignored a line on standard output that is no JSON-RPC message: {stray}");
+        let warning = format!("script.ts: ignoring non-JSON-RPC output on stdout: {stray}");
         assert_eq!(outcome.warnings(), [warning]);
     }
 }

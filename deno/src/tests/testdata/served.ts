@@ -1,4 +1,4 @@
-// A script of the HTTP contract. It remembers what it was asked, and answers as it was told to.
+// An HTTP script that records requests and returns configurable responses.
 // deno-lint-ignore-file no-explicit-any
 let told: Record<string, [number, any?]> = {};
 const asked: string[] = [];

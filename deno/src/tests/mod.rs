@@ -1,15 +1,27 @@
-//! What the tests of this module share.
+//! Fault tests and shared test helpers.
 
+mod bad_scripts;
+mod faults;
 pub(crate) mod server;
 
-use super::log::{LogLevel, LogSink};
-use super::{Limits, Pool, PoolOptions, ScriptSpec};
+use crate::log::{LogLevel, LogSink};
+use crate::{Limits, Pool, PoolOptions, ScriptSpec};
 use denobridge_process::children::{Watcher, WatcherProgram};
 use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
 
 pub(crate) use denobridge_test_support::deno;
 
-/// Keeps every line.
+/// Waits until a condition holds.
+pub(crate) async fn eventually(what: &str, holds: impl Fn() -> bool) {
+    let began = Instant::now();
+    while !holds() {
+        assert!(began.elapsed() < Duration::from_secs(60), "never: {what}");
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+}
+
+/// Records every line.
 #[derive(Default)]
 pub(crate) struct Recorded(Mutex<Vec<(LogLevel, String)>>);
 
@@ -20,6 +32,11 @@ impl LogSink for Recorded {
 }
 
 impl Recorded {
+    /// Waits until a line ends with `text`.
+    pub(crate) async fn wait_for(&self, text: &str) {
+        eventually(text, || self.0.lock().unwrap().iter().any(|(_, line)| line.ends_with(text))).await;
+    }
+
     pub(crate) fn at(&self, level: LogLevel) -> Vec<String> {
         self.0.lock().unwrap().iter().filter(|line| line.0 == level).map(|line| line.1.clone()).collect()
     }
@@ -35,13 +52,13 @@ pub(crate) struct Bench {
 impl Bench {
     pub(crate) fn new(limits: Limits) -> Self {
         let log = Arc::new(Recorded::default());
-        // A test program is no watcher; that one is tested by a program of its own.
+        // The test binary cannot act as the watcher, which has its own test program.
         let watcher = Watcher::new(WatcherProgram::None);
         let pool = Pool::new(PoolOptions { limits, log: log.clone(), watcher, configuration: Arc::default() });
         Self { folder: tempfile::tempdir().unwrap(), pool, log }
     }
 
-    /// Writes the script: the reading of messages, with `cases` in the switch over their methods.
+    /// Writes a minimal JSON-RPC server with `cases` added to its method switch.
     pub(crate) fn script(&self, cases: &str) -> ScriptSpec {
         self.raw_script(&include_str!("testdata/server.ts").replace("/* CASES */", cases))
     }

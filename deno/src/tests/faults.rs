@@ -1,9 +1,8 @@
-//! What goes wrong on its own: processes that are killed, full disks, floods. After each: a clear error, and nothing lost
-//! or left.
+//! Killed processes, full disks and output floods must produce clear errors without losing data or leaking processes.
 
-use super::testing::Bench;
-use super::testing::server::{Reply, Server};
-use super::{CallOptions, Limits, LogLevel, ScriptSpec};
+use crate::tests::server::{Reply, Server};
+use crate::tests::{Bench, eventually};
+use crate::{CallOptions, Limits, LogLevel, ScriptSpec};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::Duration;
@@ -25,13 +24,7 @@ async fn call(bench: &Bench, spec: &ScriptSpec, method: &str) -> Result<Value, S
 
 async fn gone(id: &Value) {
     let place = format!("/proc/{id}");
-    for _ in 0..500 {
-        if !Path::new(&place).exists() {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    panic!("process {id} is still there");
+    eventually(&format!("process {id} exits"), || !Path::new(&place).exists()).await;
 }
 
 const DIE: &str = "Deno.kill(Deno.pid, \"SIGKILL\");";
@@ -42,7 +35,7 @@ async fn killed_while_it_starts() {
     let spec = permitted(bench.raw_script(&format!("{DIE}\nawait new Promise(() => {{}});\n")));
     let error = call(&bench, &spec, "create").await.unwrap_err();
     insta::assert_snapshot!(error, @r#"
-    Script script.ts did not start: It ended with signal 9 before it answered the first message, "health".
+    Script script.ts failed to start: The process terminated with signal 9 before responding to "health".
     "#);
     assert_eq!(bench.pool.process_count(), 0);
 }
@@ -54,13 +47,13 @@ async fn killed_during_a_call_while_idle_and_while_it_ends() {
         format!("case \"create\": {DIE} return;\ncase \"last\": globalThis.dies = true; return {{ pid: Deno.pid }};");
     let spec = permitted(bench.script(&dies));
     insta::assert_snapshot!(call(&bench, &spec, "create").await.unwrap_err(), @r#"
-    Script script.ts ended without an answer: It ended with signal 9 during "create".
+    Script script.ts exited unexpectedly: The process terminated with signal 9 during "create".
     "#);
     let first = call(&bench, &spec, "pid").await.unwrap()["pid"].clone();
     let process = rustix::process::Pid::from_raw(first.as_i64().unwrap() as i32).unwrap();
     rustix::process::kill_process(process, rustix::process::Signal::KILL).unwrap();
     gone(&first).await;
-    tokio::time::sleep(Duration::from_millis(100)).await;
+    eventually("the pool notices the exit", || bench.pool.usable_count() == 0).await;
     let second = call(&bench, &spec, "pid").await.unwrap()["pid"].clone();
     assert_ne!(first, second);
     let at_the_end = bench.script(&format!("case \"shutdown\": {DIE} return;"));
@@ -77,7 +70,7 @@ async fn what_it_has_started_ends_with_it() {
     let bench = Bench::new(limits());
     let forks = "case \"fork\": return { pid: new Deno.Command(\"sleep\", { args: [\"600\"] }).spawn().pid };";
     let spec = permitted(bench.script(forks));
-    // It holds the pipes of the script, which then never come to their ends by themselves.
+    // The subprocess holds the script's pipes open.
     let child = call(&bench, &spec, "fork").await.unwrap()["pid"].clone();
     bench.pool.shutdown().await;
     gone(&child).await;
@@ -118,13 +111,13 @@ async fn a_damaged_answer_to_shutdown_is_nobodys_business() {
     call(&bench, &spec, "pid").await.unwrap();
     bench.pool.shutdown().await;
     assert!(bench.log.at(LogLevel::Warning).is_empty(), "{:?}", bench.log.at(LogLevel::Warning));
-    assert!(bench.log.at(LogLevel::Debug).iter().any(|line| line.contains("is damaged")));
+    assert!(bench.log.at(LogLevel::Debug).iter().any(|line| line.contains("malformed message")));
 }
 
-/// A script that ends its call "wait" when it is told that nobody waits for it.
+/// A script whose "wait" method returns on a cancellation notification.
 fn cancellable(bench: &Bench, health: &str) -> ScriptSpec {
     let script = include_str!("testdata/server.ts").replace("{ ok: true }", health);
-    let waits = "case \"wait\": return await new Promise((done) => (globalThis as any).told = (which: any) => done({ told: which === id }));";
+    let waits = "case \"wait\": console.error(\"waiting\"); return await new Promise((done) => (globalThis as any).told = (which: any) => done({ told: which === id }));";
     let script = script.replace("/* CASES */", waits);
     let notices =
         "if (method === \"$/cancelRequest\") { (globalThis as any).told(params.id); continue; }\n    call(id,";
@@ -137,13 +130,13 @@ async fn a_script_that_wants_to_know_is_told_of_a_cancellation_and_may_still_ans
         let bench = Bench::new(limits());
         let spec = cancellable(&bench, health);
         let options =
-            CallOptions { cancel: CancellationToken::new(), grace: Duration::from_secs(20), ..CallOptions::default() };
+            CallOptions { cancel: CancellationToken::new(), grace: Duration::from_secs(60), ..CallOptions::default() };
         let cancel = options.cancel.clone();
         let params = json!({});
-        // What is to be cancelled is the call, and not the start.
+        // Cancel the call rather than startup.
         call(&bench, &spec, "pid").await.unwrap();
         let (answer, ()) = tokio::join!(bench.pool.call(&spec, "wait", &params, &options), async {
-            tokio::time::sleep(Duration::from_millis(500)).await;
+            bench.log.wait_for("waiting").await;
             cancel.cancel();
         });
         assert_eq!(answer.unwrap(), json!({ "told": true }), "{health}");
@@ -159,7 +152,7 @@ async fn a_script_that_does_not_want_to_know_is_not_told() {
     let cancel = options.cancel.clone();
     let params = json!({});
     let (answer, ()) = tokio::join!(bench.pool.call(&spec, "wait", &params, &options), async {
-        tokio::time::sleep(Duration::from_millis(300)).await;
+        bench.log.wait_for("waiting").await;
         cancel.cancel();
     });
     assert!(answer.unwrap_err().is_cancelled());
@@ -178,7 +171,7 @@ async fn a_script_that_finds_the_disk_full_says_so_and_goes_on() {
     bench.pool.shutdown().await;
 }
 
-/// Sixteen scripts start at once, each in several processes; every one is answered, and none is left.
+/// Sixteen scripts start concurrently. All respond, and no process remains.
 #[tokio::test]
 async fn sixteen_cold_starts_at_once() {
     let bench = Bench::new(limits());
@@ -202,25 +195,26 @@ async fn sixteen_cold_starts_at_once() {
     assert!(bench.log.at(LogLevel::Warning).is_empty(), "{:?}", bench.log.at(LogLevel::Warning));
 }
 
-/// In the run of a test that [`with_full_disk`] starts, the folder that it may use.
+/// The working directory of a test that [`with_full_disk`] starts.
 const FULL_DISK: &str = "DENOBRIDGE_TEST_FULL_DISK";
 
 /// Runs a test again where no file can grow beyond 512 bytes, as on a disk that is full.
 fn with_full_disk(test: &str, folder: &Path) {
     // The signal would end the process before it could see the error.
-    let command = format!("trap '' XFSZ; ulimit -f 1; exec \"$0\" --exact deno::faults::{test}");
+    let command = format!("trap '' XFSZ; ulimit -f 1; exec \"$0\" --exact tests::faults::{test}");
     let output = std::process::Command::new("sh")
         .args(["-c", &command])
         .arg(std::env::current_exe().unwrap())
         .env(FULL_DISK, folder)
         .output()
         .unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success() && stdout.contains(" 1 passed"), "{stdout}");
 }
 
 #[tokio::test]
 async fn a_full_disk_leaves_nothing_half() {
-    use super::install::{Cache, Installer, Source};
+    use crate::install::{Cache, Installer, Source};
     let Some(folder) = std::env::var_os(FULL_DISK) else {
         return with_full_disk("a_full_disk_leaves_nothing_half", tempfile::tempdir().unwrap().path());
     };
@@ -231,7 +225,7 @@ async fn a_full_disk_leaves_nothing_half() {
     })
     .await;
     let installer = Installer::new(Source::Mirror { base: server.address.clone() }, Cache::new(folder)).unwrap();
-    let wish = super::VersionWish::parse(Some("2.1.4")).unwrap();
+    let wish = crate::VersionWish::parse(Some("2.1.4")).unwrap();
     let error = installer.install(&wish, Duration::from_secs(30)).await.unwrap_err();
     let text = error.to_string();
     assert!(text.contains("archive.zip") && text.contains("File too large"), "{text}");
@@ -262,12 +256,14 @@ async fn deno_without_room_for_downloads_says_so_and_goes_on_when_there_is_some(
         return;
     };
     let error = call_downloaded(Path::new(&folder)).await.unwrap_err();
-    assert!(error.starts_with("Script [SERVER]/script.ts did not start: It ended with exit code 1"), "{error}");
+    assert!(
+        error.starts_with("Script [SERVER]/script.ts failed to start: The process terminated with exit code 1"),
+        "{error}"
+    );
     assert!(error.contains("File too large (os error 27)"), "{error}");
     assert!(
         error.ends_with(
-            "There is no room left where Deno keeps what it downloads. Make room there, or have the environment variable \
-             DENO_DIR name a folder on another disk, and run the same command again."
+            "Deno's cache is out of disk space. Free up space or set DENO_DIR to a directory on another disk, then try again."
         ),
         "{error}"
     );

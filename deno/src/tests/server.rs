@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-/// What came in.
+/// A received request.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Asked {
     pub(crate) path: String,
@@ -13,11 +13,11 @@ pub(crate) struct Asked {
     pub(crate) body: String,
 }
 
-/// What goes out.
+/// A response.
 pub(crate) enum Reply {
     Text(u16, String),
     File(PathBuf),
-    /// A length, and fewer bytes than that.
+    /// A body that is shorter than its Content-Length.
     Cut(Vec<u8>),
 }
 
@@ -41,6 +41,12 @@ impl Server {
             }
         });
         Self { address, asked, task }
+    }
+
+    /// Returns once the listener is closed.
+    pub(crate) async fn stop(mut self) {
+        self.task.abort();
+        let _ = (&mut self.task).await;
     }
 
     pub(crate) fn paths(&self) -> Vec<String> {

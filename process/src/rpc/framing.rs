@@ -1,79 +1,88 @@
-//! Cuts what a child writes into lines, with a bound on what is kept.
+//! Splits a byte stream into lines, using bounded memory.
 
 use std::io;
 
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// How much is read at once.
+/// The minimum size of a read.
 const CHUNK: usize = 16 << 10;
-
-/// What is kept of the buffer once a long line is done.
+/// The capacity that the buffer shrinks to after a long line.
 const KEPT: usize = 64 << 10;
 
-/// Bytes that have been read and not yet taken as lines.
-pub(crate) struct Framing {
+/// A line buffer.
+pub struct Framing {
     buffer: Vec<u8>,
-    /// Where the next line begins.
+    /// The offset of the next line.
     start: usize,
-    /// How far there is no line feed after `start`.
+    /// There is no newline between `start` and this offset.
     searched: usize,
     longest: usize,
 }
 
-/// The next thing in what a child writes.
+/// The next item in a stream.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Piece<'f> {
-    /// A line, without its end; also the rest before the end of the output.
+pub enum Piece<'f> {
+    /// A line without its newline, or the unterminated remainder at EOF.
     Line(&'f [u8]),
-    /// The first bytes of a line that is too long. What follows comes as the next piece.
+    /// The start of an overlong line. The next piece continues it.
     Cut(&'f [u8]),
-    /// There is nothing more.
+    /// EOF.
     End,
 }
 
+impl Piece<'_> {
+    /// The content, which is empty at EOF.
+    pub fn bytes(&self) -> &[u8] {
+        if let Self::Line(bytes) | Self::Cut(bytes) = self { bytes } else { &[] }
+    }
+}
+
 impl Framing {
-    /// Lines of at most so many bytes.
-    pub(crate) fn new(longest: usize) -> Self {
-        Self { buffer: Vec::new(), start: 0, searched: 0, longest }
+    /// Creates a buffer for lines of at most `longest` bytes.
+    pub fn new(longest: usize) -> Self {
+        Self { buffer: Vec::new(), start: 0, searched: 0, longest: longest.max(1) }
     }
 
-    /// The next piece.
-    ///
-    /// # Errors
-    /// What reading failed with.
-    pub(crate) async fn next(&mut self, reader: &mut (impl AsyncRead + Unpin)) -> io::Result<Piece<'_>> {
-        loop {
-            let from = self.searched.max(self.start);
-            if let Some(length) = self.buffer[from..].iter().position(|byte| *byte == b'\n') {
-                let (start, end) = (self.start, from + length);
-                if end - start > self.longest {
-                    return Ok(self.cut());
-                }
-                self.start = end + 1;
-                return Ok(Piece::Line(&self.buffer[start..end]));
-            }
-            self.searched = self.buffer.len();
-            let waiting = self.buffer.len() - self.start;
-            if waiting > self.longest {
-                return Ok(self.cut());
-            }
-            self.make_room();
+    /// Reads the next piece from `reader`. Cancel safe.
+    pub async fn next(&mut self, reader: &mut (impl AsyncRead + Unpin)) -> io::Result<Piece<'_>> {
+        while !self.scan() {
+            self.compact();
             if reader.read_buf(&mut self.buffer).await? == 0 {
-                let start = std::mem::replace(&mut self.start, self.buffer.len());
-                self.searched = self.start;
-                return Ok(if waiting == 0 { Piece::End } else { Piece::Line(&self.buffer[start..]) });
+                break;
             }
         }
+        Ok(self.take())
     }
 
-    fn cut(&mut self) -> Piece<'_> {
-        let start = self.start;
-        self.start += self.longest;
-        Piece::Cut(&self.buffer[start..self.start])
+    /// Appends `bytes` and passes each completed piece to `each`. An empty slice means EOF and flushes the remainder.
+    pub fn feed(&mut self, bytes: &[u8], mut each: impl FnMut(Piece<'_>)) {
+        self.buffer.extend_from_slice(bytes);
+        while self.scan() || (bytes.is_empty() && self.start < self.buffer.len()) {
+            each(self.take());
+        }
+        self.compact();
     }
 
-    /// Forgets what has been taken, and gives back what a long line needed.
-    fn make_room(&mut self) {
+    /// Advances to the next newline and returns whether a piece is complete.
+    fn scan(&mut self) -> bool {
+        let rest = &self.buffer[self.searched..];
+        self.searched += rest.iter().position(|byte| *byte == b'\n').unwrap_or(rest.len());
+        self.searched < self.buffer.len() || self.searched - self.start > self.longest
+    }
+
+    fn take(&mut self) -> Piece<'_> {
+        let (start, end) = (self.start, self.searched);
+        if end - start > self.longest {
+            self.start += self.longest;
+            return Piece::Cut(&self.buffer[start..self.start]);
+        }
+        self.start = self.buffer.len().min(end + 1);
+        self.searched = self.start;
+        if start == self.start { Piece::End } else { Piece::Line(&self.buffer[start..end]) }
+    }
+
+    /// Discards consumed bytes and releases the memory of a long line.
+    fn compact(&mut self) {
         self.buffer.drain(..self.start);
         self.searched = self.searched.saturating_sub(self.start);
         self.start = 0;

@@ -1,0 +1,201 @@
+//! The write queue. It accepts only whole lines, so a cancelled call never leaves a partial message in the stream.
+//!
+//! While the queue is empty, senders write straight to the pipe to avoid a task switch.
+
+use std::collections::VecDeque;
+use std::fs::File;
+use std::io::{self, IoSlice, Write};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use tokio::io::{AsyncWrite, AsyncWriteExt, BufWriter};
+use tokio::sync::Notify;
+
+/// An outgoing message.
+pub struct Line {
+    /// The request ID, if the line can be withdrawn.
+    id: Option<u64>,
+    head: Vec<u8>,
+    params: Option<Arc<str>>,
+}
+
+impl From<Vec<u8>> for Line {
+    /// Wraps an encoded message that ends with a newline.
+    fn from(head: Vec<u8>) -> Self {
+        Self { id: None, head, params: None }
+    }
+}
+
+impl Line {
+    /// A request that shares its JSON-encoded `params` instead of copying them. `method` must not need escaping.
+    pub fn request(id: u64, method: &str, params: Arc<str>) -> Self {
+        let head = format!(r#"{{"jsonrpc":"2.0","id":{id},"method":"{method}","params":"#).into_bytes();
+        Self { id: Some(id), head, params: Some(params) }
+    }
+
+    /// The length in bytes, including the newline.
+    pub fn size(&self) -> usize {
+        self.parts().iter().map(|part| part.len()).sum()
+    }
+
+    fn parts(&self) -> [&[u8]; 3] {
+        match &self.params {
+            Some(params) => [&self.head, params.as_bytes(), b"}\n"],
+            None => [&self.head, b"", b""],
+        }
+    }
+}
+
+/// Lines waiting to be written.
+#[derive(Default)]
+pub struct Outbox {
+    queue: Mutex<Queue>,
+    changed: Notify,
+}
+
+#[derive(Default)]
+struct Queue {
+    /// Each line, with the number of bytes already written.
+    lines: VecDeque<(Line, usize)>,
+    /// Whether the writer task has unwritten data, which rules out direct writes.
+    busy: bool,
+    /// A second, non-blocking handle to the pipe.
+    pipe: Option<File>,
+    closed: bool,
+}
+
+impl Outbox {
+    /// Enables direct writes. If the handle cannot be cloned, the writer task writes everything.
+    #[cfg(unix)]
+    pub(super) fn write_directly_to(&self, pipe: &impl std::os::fd::AsFd) {
+        self.lock().pipe = pipe.as_fd().try_clone_to_owned().ok().map(File::from);
+    }
+
+    /// Writes or queues a line. Returns `false` if the outbox is closed. Only [`write`](Self::write) reports IO errors.
+    pub fn send(&self, line: impl Into<Line>) -> bool {
+        let (line, mut queue) = (line.into(), self.lock());
+        if queue.closed {
+            return false;
+        }
+        let pipe = queue.pipe.as_ref().filter(|_| !queue.busy);
+        let written = pipe.and_then(|mut pipe| pipe.write_vectored(&line.parts().map(IoSlice::new)).ok()).unwrap_or(0);
+        if written < line.size() {
+            queue.lines.push_back((line, written));
+            queue.busy = true;
+            self.changed.notify_one();
+        }
+        true
+    }
+
+    /// Removes a [request](Line::request) unless writing has begun, so a peer that stops reading cannot pin memory.
+    pub fn withdraw(&self, id: u64) -> bool {
+        let lines = &mut self.lock().lines;
+        let index = lines.iter().position(|(line, written)| line.id == Some(id) && *written == 0);
+        index.and_then(|index| lines.remove(index)).is_some()
+    }
+
+    /// Closes the stream once the queued lines are written.
+    pub fn close(&self) {
+        let mut queue = self.lock();
+        (queue.closed, queue.pipe) = (true, None);
+        self.changed.notify_one();
+    }
+
+    /// Whether [`close`](Self::close) was called.
+    pub fn is_closed(&self) -> bool {
+        self.lock().closed
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Queue> {
+        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Writes queued lines to `stream` until the outbox is closed or a write fails.
+    pub async fn write(&self, stream: impl AsyncWrite + Unpin) -> io::Result<()> {
+        let mut stream = BufWriter::new(stream);
+        loop {
+            let (next, closed) = {
+                let mut queue = self.lock();
+                queue.busy = !queue.lines.is_empty();
+                (queue.lines.pop_front(), queue.closed)
+            };
+            match next {
+                Some((line, mut skip)) => {
+                    for part in line.parts() {
+                        stream.write_all(part.get(skip..).unwrap_or_default()).await?;
+                        skip = skip.saturating_sub(part.len());
+                    }
+                    stream.flush().await?;
+                }
+                None if closed => return stream.shutdown().await,
+                None => self.changed.notified().await,
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn what_is_given_up_before_it_is_written_is_not_sent() {
+        let outbox = Outbox::default();
+        outbox.send(Line::request(1, "a", "{}".into()));
+        outbox.send(Line::request(2, "b", "[1]".into()));
+        outbox.send(Line::request(3, "c", "{}".into()));
+        assert!(outbox.withdraw(2) && !outbox.withdraw(9));
+        outbox.close();
+        assert!(!outbox.send(Line::request(4, "d", "{}".into())));
+        let mut written = Vec::new();
+        outbox.write(&mut written).await.unwrap();
+        let expected = [
+            r#"{"jsonrpc":"2.0","id":1,"method":"a","params":{}}"#,
+            r#"{"jsonrpc":"2.0","id":3,"method":"c","params":{}}"#,
+            "",
+        ];
+        assert_eq!(String::from_utf8(written).unwrap(), expected.join("\n"));
+    }
+
+    #[tokio::test]
+    async fn a_child_that_does_not_read_keeps_nothing_of_calls_that_are_given_up() {
+        let outbox = Outbox::default();
+        let (input, _unread) = tokio::io::duplex(10);
+        let params: Arc<str> = "x".repeat(128 << 10).into();
+        let calls = async {
+            for id in 0..1000 {
+                outbox.send(Line::request(id, "a", Arc::clone(&params)));
+                tokio::task::yield_now().await;
+                outbox.withdraw(id);
+            }
+        };
+        tokio::select! {
+            biased;
+            () = calls => {}
+            _ = outbox.write(input) => panic!("the writer should block"),
+        }
+        // The writer holds one line.
+        assert!(Arc::strong_count(&params) <= 2, "{}", Arc::strong_count(&params));
+        assert!(outbox.lock().lines.is_empty());
+    }
+
+    #[cfg(unix)]
+    #[tokio::test]
+    async fn lines_arrive_whole_and_in_order_whoever_writes_them() {
+        use tokio::io::AsyncReadExt;
+        let (sender, mut receiver) = tokio::net::unix::pipe::pipe().unwrap();
+        let outbox = Outbox::default();
+        outbox.write_directly_to(&sender);
+        // More than a pipe holds: the first lines are written directly, one partially, and the rest are queued.
+        let line = |id| Line::request(id, "a", "x".repeat(30_000).into());
+        assert!((0..40).all(|id| outbox.send(line(id))));
+        let (partial, written) = outbox.lock().lines.front().map(|(line, written)| (line.id, *written)).unwrap();
+        assert!(written > 0 && !outbox.withdraw(partial.unwrap()));
+        let mut text = vec![0; 8192];
+        receiver.read_exact(&mut text).await.unwrap();
+        // The pipe has space again, but this line must not overtake the queue.
+        outbox.send(line(40));
+        outbox.close();
+        tokio::try_join!(outbox.write(sender), receiver.read_to_end(&mut text)).unwrap();
+        assert!(text == (0..=40).flat_map(|id| line(id).parts().concat()).collect::<Vec<_>>());
+    }
+}

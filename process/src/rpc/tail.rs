@@ -1,0 +1,94 @@
+//! Recent stderr output, stored for error messages.
+
+use std::collections::VecDeque;
+
+use tokio::sync::watch;
+
+const TAIL_LINES: usize = 64;
+const TAIL_BYTES: usize = 16 << 10;
+
+/// The last 64 lines, up to 16 KiB in total. The newest line is always stored.
+#[derive(Default)]
+pub struct Tail(watch::Sender<Recent>);
+
+#[derive(Default)]
+struct Recent {
+    /// Each line with its sequence number.
+    lines: VecDeque<(u64, String)>,
+    bytes: usize,
+    total: u64,
+}
+
+impl Tail {
+    /// Appends a line and evicts the oldest lines that exceed the limits.
+    pub fn push(&self, line: String) {
+        self.0.send_modify(|Recent { lines, bytes, total }| {
+            *bytes += line.len();
+            lines.push_back((*total, line));
+            *total += 1;
+            while lines.len() > TAIL_LINES || (*bytes > TAIL_BYTES && lines.len() > 1) {
+                *bytes -= lines.pop_front().map_or(0, |(_, line)| line.len());
+            }
+        });
+    }
+
+    /// Discards all lines and invalidates all marks.
+    pub fn clear(&self) {
+        self.0.send_replace(Recent::default());
+    }
+
+    /// The current position, for [`find_since`](Self::find_since).
+    pub fn mark(&self) -> u64 {
+        self.0.borrow().total
+    }
+
+    /// All stored lines.
+    pub fn all(&self) -> Vec<String> {
+        self.since(0)
+    }
+
+    /// The newest `count` lines.
+    pub fn last(&self, count: u64) -> Vec<String> {
+        self.since(self.mark().saturating_sub(count))
+    }
+
+    fn since(&self, mark: u64) -> Vec<String> {
+        self.0.borrow().lines.iter().filter(|(number, _)| *number >= mark).map(|(_, line)| line.clone()).collect()
+    }
+
+    /// Waits for the first line after `mark` that `parse` accepts.
+    pub async fn find_since<T>(&self, mark: u64, parse: impl Fn(&str) -> Option<T>) -> T {
+        let mut changes = self.0.subscribe();
+        loop {
+            if let Some(found) = self.since(mark).iter().find_map(|line| parse(line)) {
+                return found;
+            }
+            // Cannot fail, because `self` is the sender.
+            let _ = changes.changed().await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_tail_is_bounded_and_knows_what_is_new() {
+        let tail = Tail::default();
+        for number in 0..100 {
+            tail.push(number.to_string());
+        }
+        let mark = tail.mark();
+        assert_eq!(tail.all().len(), TAIL_LINES);
+        assert!(tail.since(mark).is_empty());
+        tail.push("new".into());
+        assert_eq!(tail.since(mark), ["new"]);
+        for _ in 0..10 {
+            tail.push("y".repeat(5000));
+        }
+        assert_eq!(tail.all().len(), 3);
+        tail.push("z".repeat(50_000));
+        assert_eq!(tail.all().len(), 1);
+    }
+}

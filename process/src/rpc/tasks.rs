@@ -1,0 +1,129 @@
+//! The background tasks of a session: the writer, the reader and the supervisor.
+
+use std::pin::pin;
+use std::process::ExitStatus;
+use std::sync::Arc;
+
+use tokio::io::{AsyncRead, AsyncReadExt};
+use tokio::process::{Child, ChildStderr, ChildStdout};
+use tokio::time::{sleep, timeout};
+
+use super::Protocol;
+use crate::children::Group;
+
+/// The capacity of a pipe on Linux.
+const CHUNK: usize = 64 << 10;
+/// The number of consecutive stderr reads after which stdout gets a turn.
+const STDERR_BURST: u32 = 16;
+
+/// A running process.
+pub struct Launched {
+    /// The process.
+    pub child: Child,
+    /// The process and its descendants, which are killed on drop.
+    pub group: Box<dyn ProcessGroup>,
+}
+
+/// A process and its descendants. Dropping the group kills them.
+pub trait ProcessGroup: Send + Sync {
+    /// Sends SIGTERM to every member. Does nothing on platforms without signals.
+    fn ask_to_end(&self);
+}
+
+impl ProcessGroup for Group {
+    fn ask_to_end(&self) {
+        self.terminate();
+    }
+}
+
+/// Runs the session of `protocol` on `process`. Each decoder receives its stream in chunks, then an empty slice at EOF.
+pub fn attach<P: Protocol>(
+    protocol: Arc<P>,
+    mut process: Launched,
+    decode_stdout: impl FnMut(&P, &[u8]) + Send + 'static,
+    decode_stderr: impl FnMut(&P, &[u8]) + Send + 'static,
+) {
+    if let Some(stdin) = process.child.stdin.take() {
+        #[cfg(unix)]
+        protocol.session().outbox.write_directly_to(&stdin);
+        let protocol = Arc::clone(&protocol);
+        tokio::spawn(async move {
+            if protocol.session().outbox.write(stdin).await.is_err() && P::REQUIRES_STDIN {
+                protocol.session().disconnected.cancel();
+            }
+        });
+    }
+    let streams = (process.child.stdout.take(), process.child.stderr.take());
+    let mut reader = tokio::spawn(read(Arc::clone(&protocol), streams, decode_stdout, decode_stderr));
+    tokio::spawn(async move {
+        let status = supervise(&*protocol, process).await;
+        let _ = timeout(P::DRAIN_TIMEOUT, &mut reader).await;
+        reader.abort();
+        protocol.exited(status);
+        let session = protocol.session();
+        let _ = status.map(|status| session.status.set(status));
+        session.outbox.close();
+        session.exited.cancel();
+    });
+}
+
+/// Reads both streams to EOF. Stderr has priority, so lines printed before a response are logged under the right call.
+async fn read<P: Protocol>(
+    protocol: Arc<P>,
+    (mut stdout, mut stderr): (Option<ChildStdout>, Option<ChildStderr>),
+    mut decode_stdout: impl FnMut(&P, &[u8]),
+    mut decode_stderr: impl FnMut(&P, &[u8]),
+) {
+    let (mut out, mut err, mut burst) = (vec![0; CHUNK], vec![0; CHUNK], 0);
+    loop {
+        if stdout.is_none() {
+            protocol.session().disconnected.cancel();
+        }
+        tokio::select! {
+            biased;
+            Some(count) = read_chunk(&mut stderr, &mut err), if burst < STDERR_BURST => {
+                burst += 1;
+                decode_stderr(&protocol, &err[..count]);
+            }
+            Some(count) = read_chunk(&mut stdout, &mut out) => {
+                burst = 0;
+                decode_stdout(&protocol, &out[..count]);
+            }
+            () = std::future::ready(()), if burst > 0 => burst = 0,
+            else => break,
+        }
+    }
+}
+
+/// Returns `Some(0)` at EOF or on an error, and `None` from then on.
+async fn read_chunk(stream: &mut Option<impl AsyncRead + Unpin>, chunk: &mut [u8]) -> Option<usize> {
+    let count = stream.as_mut()?.read(chunk).await.unwrap_or(0);
+    stream.take_if(|_| count == 0);
+    Some(count)
+}
+
+/// Delivers signals until the process exits, then reaps it and kills its descendants.
+async fn supervise<P: Protocol>(protocol: &P, Launched { mut child, group }: Launched) -> Option<ExitStatus> {
+    let (session, mut terminated) = (protocol.session(), false);
+    let mut disconnected = pin!(async {
+        session.disconnected.cancelled().await;
+        sleep(P::DISCONNECT_GRACE).await;
+        protocol.disconnected();
+    });
+    loop {
+        tokio::select! {
+            biased;
+            status = child.wait() => return status.ok(),
+            () = session.kill.cancelled() => break,
+            () = &mut disconnected => break,
+            () = session.terminate.cancelled(), if !terminated => {
+                terminated = true;
+                group.ask_to_end();
+            }
+        }
+    }
+    drop(group);
+    // The process may have left its group.
+    let _ = child.start_kill();
+    child.wait().await.ok()
+}

@@ -10,7 +10,7 @@ use denobridge_sdk_gen::generate;
 
 use crate::identity::{TERRAFORM_ADDRESS, VERSION};
 
-/// What programs in Pulumi call the components of the embedded provider.
+/// The Pulumi names of the generic provider's components.
 const COMPONENT_NAMES: [(ComponentKind, &str, &str); 6] = [
     (ComponentKind::Resource, RESOURCE, "Script"),
     (ComponentKind::DataSource, DATA_SOURCE, "getScript"),
@@ -32,13 +32,13 @@ pub(crate) fn describe(package: &mut PackageOptions, download_url: Option<&str>)
         .collect();
 }
 
-/// The generic resource: its objects can become those of a package of scripts.
+/// The generic resource type, whose objects a typed package can adopt.
 pub(crate) fn generic_resource() -> Option<FormerType> {
     let mut options =
         PackageOptions { name: PROVIDER_NAME.to_owned(), version: VERSION.to_owned(), ..PackageOptions::default() };
     describe(&mut options, None);
     let resources = [(RESOURCE.into(), ScriptResource.schema())].into();
-    // It makes a package, as it does with all the others beside it.
+    // Generation cannot fail for a subset of the generic provider's schema.
     let package = generate(&ProviderSchema { resources, ..ProviderSchema::default() }, &options).ok()?;
     let names = package.names.components().next().cloned()?;
     Some(FormerType { provider_address: TERRAFORM_ADDRESS.to_owned(), names })

@@ -24,7 +24,8 @@ impl PluginIdentity {
             return Ok(());
         }
         Err(PackageError::InvalidParameter(format!(
-            "the package cannot be called {package}, since this plugin is; choose another name with --provider-name"
+            "the package name {package} conflicts with the plugin name\n\
+             hint: choose another name with --provider-name"
         )))
     }
 }

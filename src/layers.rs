@@ -1,4 +1,4 @@
-//! The layers that this process puts around every provider that it serves.
+//! The middleware that wraps every provider: integrations and recording.
 
 use std::sync::Arc;
 
@@ -21,15 +21,15 @@ pub(crate) fn layered(provider: Arc<dyn Provider>) -> Arc<dyn Provider> {
     }
 }
 
-/// A layer that was asked for cannot be had.
+/// An error while setting up a layer.
 #[derive(Debug, Error)]
 pub enum LayersError {
-    /// What passes cannot be recorded.
+    /// Recording could not be started.
     #[error(transparent)]
     Record(#[from] RecordError),
 }
 
-/// What is around every provider: integrations, and inside of them what records.
+/// The layers around every provider: integrations on the outside, recording on the inside.
 #[derive(Clone, Default)]
 pub struct Layers {
     recorder: Option<Arc<Recorder>>,
@@ -38,11 +38,11 @@ pub struct Layers {
 }
 
 impl Layers {
-    /// What the environment of this process asks for, which serves this kind of host, as that plugin where it matters.
+    /// Creates the layers that the environment enables, for the given host and Pulumi plugin.
     ///
     /// # Errors
-    /// What was asked for cannot be had. Integrations that cannot are told to the user where a provider is configured: a plugin
-    /// that does not start tells nobody anything.
+    /// Fails if recording cannot start. Integration errors are deferred until the provider is configured, because a
+    /// plugin that fails to start cannot report diagnostics.
     pub fn of_process(kind: HostKind, plugin: Option<&PluginIdentity>) -> Result<Self, LayersError> {
         let tool = match kind {
             HostKind::Terraform => "terraform",
@@ -56,13 +56,13 @@ impl Layers {
         })
     }
 
-    /// What records, if anything does.
+    /// The recorder, if recording is enabled.
     #[must_use]
     pub fn recorder(&self) -> Option<&Arc<Recorder>> {
         self.recorder.as_ref()
     }
 
-    /// The provider of that source address with everything around it.
+    /// Wraps the provider with the source address `address` in all layers.
     #[must_use]
     pub fn around(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
         let provider = recorded(provider, self.recorder.as_ref());
@@ -72,7 +72,7 @@ impl Layers {
         }
     }
 
-    /// The embedded provider with everything around it, also what its own configuration names.
+    /// Wraps the generic provider in all layers, including integrations specified in its configuration.
     #[must_use]
     pub fn around_embedded(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
         let Some(files) = &self.named else { return self.around(provider, address) };
@@ -81,30 +81,30 @@ impl Layers {
         Arc::new(Layered(Named::new(Arc::clone(files), address, provider, otherwise)))
     }
 
-    /// Those of the process, and those that providers have named.
+    /// The process-wide integrations and those specified in provider configurations.
     fn all_integrations(&self) -> impl Iterator<Item = Arc<Integrations>> {
         let named = self.named.as_ref().map(|files| files.all());
         self.integrations.iter().cloned().chain(named.into_iter().flatten())
     }
 
-    /// Whether there is nothing around providers.
+    /// Whether no layer is enabled.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.recorder.is_none() && self.integrations.is_none()
     }
 
-    /// Whether plans of deletions are wanted, also of providers that do not make any.
+    /// Whether integrations need destroy plans, even from providers that do not support them.
     #[must_use]
     pub fn wants_plans_of_deletions(&self) -> bool {
         self.integrations.as_ref().is_some_and(|integrations| integrations.wants_plans_of_deletions())
     }
 
-    /// The user has asked the host to stop.
+    /// Notifies the integrations that the user interrupted the host.
     pub fn interrupt(&self) {
         self.all_integrations().for_each(|integrations| integrations.interrupt());
     }
 
-    /// Providers are not asked any more. What was interrupted is not complete, whatever the reason given.
+    /// Shuts down the integrations. An interrupted run is never reported as complete, regardless of `reason`.
     pub async fn end(&self, reason: ShutdownReason) {
         futures::future::join_all(self.all_integrations().map(|integrations| async move {
             integrations.end(reason).await;

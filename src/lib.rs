@@ -1,12 +1,15 @@
 //! The `denobridge` executable: its command line, and the wiring between protocol servers and providers.
 //!
 //! [`role`] decides whether the process is a Terraform plugin, a Pulumi plugin or the [`cli`]. [`plugins`] starts the
-//! protocol server, and [`layers`] adds integrations and recording to every provider.
+//! protocol server, and [`layers`] adds integrations and recording to every provider. [`packages`] resolves Pulumi
+//! parameters to a [`bridged`] provider or a [`typed`] script package, and [`wrapped`] proxies a third-party provider.
 
 pub mod bridged;
 pub mod cli;
 mod generic_package;
 mod identity;
+#[cfg(test)]
+mod import_tests;
 pub mod integrations;
 pub mod layers;
 pub mod packages;

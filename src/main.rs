@@ -1,4 +1,4 @@
-//! Picks the role that this process plays; everything else is in the library.
+//! The entry point, which dispatches on the process's role.
 
 use std::future::Future;
 use std::process::ExitCode;
@@ -7,7 +7,7 @@ use denobridge::role::Role;
 use denobridge::{children, cli, plugins};
 
 fn main() -> ExitCode {
-    // The watcher is this program started again: it must not begin anything else.
+    // The watcher process is this same executable, and must not start anything else.
     children::run_if_asked();
 
     let program = std::env::args_os().next();
@@ -24,12 +24,12 @@ fn main() -> ExitCode {
     }
 }
 
-/// Runs a role to its end. Two threads are enough for a program that mostly waits for others, and keep an idle plugin small.
+/// Runs a plugin. Two threads are enough for I/O-bound work and keep idle memory use low.
 fn run(role: impl Future<Output = Result<(), plugins::PluginError>>) -> ExitCode {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     let ended = match runtime {
         Ok(runtime) => runtime.block_on(role).map_err(|error| error.to_string()),
-        Err(error) => Err(format!("cannot start threads: {error}")),
+        Err(error) => Err(format!("failed to start the async runtime: {error}")),
     };
     match ended {
         Ok(()) => ExitCode::SUCCESS,

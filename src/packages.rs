@@ -8,23 +8,23 @@ use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{OwnPackage, PackageError, PackageSource, Parameter, ServedPackage, plugin};
 use denobridge_scripts::scripted::PROVIDER_NAME;
 
-use crate::bridged::{AnyProvider, Asked, Bridge};
+use crate::bridged::{AnyProvider, Bridge, Request};
 use crate::generic_package::describe;
 use crate::identity::PluginIdentity;
 use crate::typed::{ScriptPackages, ScriptParameter};
 
 pub use crate::identity::VERSION;
 
-/// What the plugin is without parameters.
+/// The package that the plugin serves without parameters.
 pub enum Unparameterized {
-    /// Any script, named by its path.
+    /// The generic package, which runs any script by path.
     Scripts(Box<OwnPackage>),
-    /// Nothing: what the Go plugin is.
+    /// An empty package, as in the Go plugin.
     AnyProvider(PluginIdentity),
 }
 
 impl Unparameterized {
-    /// The package over embedded providers, of which each provider instance gets one.
+    /// The generic package. Calls `provider` once for each provider instance.
     #[must_use]
     pub fn scripts<E: Display>(provider: impl Fn() -> Result<Arc<dyn Provider>, E> + Send + Sync + 'static) -> Self {
         let plugin = plugin(PROVIDER_NAME, VERSION).describe(|package| describe(package, DOWNLOAD_URL));
@@ -32,10 +32,10 @@ impl Unparameterized {
     }
 }
 
-/// Where Pulumi downloads the plugin of this build from; `cargo xtask dist --download-url` sets it for releases.
+/// The plugin's download URL, set by `cargo xtask dist --download-url`.
 const DOWNLOAD_URL: Option<&str> = option_env!("DENOBRIDGE_PLUGIN_DOWNLOAD_URL");
 
-/// The package over one embedded provider, or what stands in for one.
+/// The generic package for a single provider, which may be a replay provider.
 ///
 /// # Errors
 /// See [`PackageSource::resolve`].
@@ -45,16 +45,16 @@ pub async fn scripts_package(call: &Call, provider: Arc<dyn Provider>) -> Result
     plugin.source_of_each(provider).package(call).await
 }
 
-/// All packages of the plugin: one without parameters, and any Terraform provider and any package of scripts with them.
+/// Resolves the unparameterized package, bridged providers and script packages.
 pub struct Packages {
     unparameterized: Unparameterized,
     bridge: Arc<Bridge>,
-    /// None: paths have the meaning that the Go plugin gives them.
+    /// If `None`, every path refers to a provider, as in the Go plugin.
     scripts: Option<ScriptPackages>,
 }
 
 impl Packages {
-    /// The packages of a plugin process.
+    /// Creates the package source of a plugin process.
     #[must_use]
     pub fn new(unparameterized: Unparameterized, bridge: Arc<Bridge>, scripts: Option<ScriptPackages>) -> Self {
         Self { unparameterized, bridge, scripts }
@@ -62,9 +62,11 @@ impl Packages {
 
     async fn by_words(&self, call: &Call, words: &[String]) -> Result<ServedPackage, PackageError> {
         match (self.bridge.asked(self.scripts.is_some(), words)?, &self.scripts) {
-            (Asked::Provider(wanted), _) => self.bridge.by_arguments(call, wanted).await,
-            (Asked::Scripts(wanted), Some(scripts)) => scripts.by_arguments(call, &wanted).await,
-            (Asked::Scripts(_), None) => Err(PackageError::InvalidParameter("this plugin takes no scripts".to_owned())),
+            (Request::Provider(wanted), _) => self.bridge.by_arguments(call, wanted).await,
+            (Request::Scripts(wanted), Some(scripts)) => scripts.by_arguments(call, &wanted).await,
+            (Request::Scripts(_), None) => {
+                Err(PackageError::InvalidParameter("this plugin does not support script packages".to_owned()))
+            }
         }
     }
 

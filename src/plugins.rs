@@ -1,4 +1,4 @@
-//! The embedded provider as a plugin of each tool.
+//! Runs denobridge as a Terraform or Pulumi plugin.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -9,6 +9,7 @@ use denobridge_framework::BuildError;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_pulumi::{Ending, Invocation, Options, PackageSource};
 use denobridge_registry::Environment;
+use denobridge_scripts::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
 use denobridge_terraform::{ServeError, ServeOptions};
 use thiserror::Error;
 
@@ -19,54 +20,54 @@ use crate::packages::{Packages, Unparameterized, VERSION};
 use crate::sidecar::SidecarError;
 use crate::typed::{self, LivePackage, RecordedScripts, Release, ReleaseSource, ScriptPackages, TypedError};
 use crate::wrapped::{self, WrapError, Wrapped};
-use denobridge_scripts::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
 
 pub use crate::identity::TERRAFORM_ADDRESS;
 
-/// Names of Pulumi's own plugin for any Terraform provider, whose place we can take.
+/// The names of Pulumi's Go plugin for Terraform providers, which denobridge can replace.
 pub const GO_PLUGIN_NAMES: [&str; 2] = ["terraform-provider", "terraform-bridge"];
 
-/// How long scripts have to end after the Pulumi engine was killed: nobody is left to tell what they did.
+/// The shutdown timeout after the Pulumi engine dies. It is short because results can no longer be reported.
 const ORPHAN_GRACE: Duration = Duration::from_millis(300);
 
-/// Why a plugin ended otherwise than asked to.
+/// An error that terminates a plugin.
 #[derive(Debug, Error)]
 pub enum PluginError {
-    /// The provider could not be put together.
+    /// The provider definition is invalid.
     #[error(transparent)]
     Build(#[from] BuildError),
-    /// Terraform's door could not be opened.
+    /// The Terraform protocol server failed.
     #[error(transparent)]
     Terraform(#[from] ServeError),
-    /// Pulumi's door could not be opened.
+    /// The Pulumi protocol server failed.
     #[error(transparent)]
     Pulumi(#[from] denobridge_pulumi::ServeError),
-    /// What is to be around every provider cannot be had.
+    /// A layer could not be set up.
     #[error(transparent)]
     Layers(#[from] LayersError),
-    /// What stands beside the executable cannot be used.
+    /// The sidecar file is unreadable or invalid.
     #[error(transparent)]
     Sidecar(#[from] SidecarError),
-    /// Nobody could stand before a provider.
+    /// The proxy for a wrapped provider failed.
     #[error(transparent)]
     Wrapped(#[from] WrapError),
-    /// The scripts that the program was released with make no provider.
+    /// The released scripts do not define a valid provider.
     #[error(transparent)]
     Typed(#[from] TypedError),
-    /// The process was called by the name of a plugin that it is not.
-    #[error("started as pulumi-resource-{0}, but this program is a Pulumi plugin as {PROVIDER_NAME}, {others} only; a package of scripts that `denobridge build` has made needs the file {sidecar} beside it", others = GO_PLUGIN_NAMES.join(", "), sidecar = Release::file_name(_0))]
+    /// The executable has an unknown plugin name.
+    #[error("unknown plugin name pulumi-resource-{0}; expected one of: {PROVIDER_NAME}, {others}\n\
+     hint: a plugin built with `denobridge build` requires {sidecar} next to its executable", others = GO_PLUGIN_NAMES.join(", "), sidecar = Release::file_name(_0))]
     UnknownPlugin(String),
 }
 
-/// The embedded provider with the layers that this process wants around it.
+/// Creates the generic provider.
 ///
 /// # Errors
-/// None that depends on input.
+/// No input causes an error.
 pub fn embedded(runtime: Runtime) -> Result<Arc<dyn Provider>, BuildError> {
     scripted::provider(ScriptedOptions { runtime, deno: None }).map(layered)
 }
 
-/// What this process is to Terraform, with its layers, and its address: the scripts that it was released with, or any script.
+/// The layered provider and its address: a live package, a release, or the generic provider.
 async fn served_to_terraform(runtime: Runtime, layers: &Layers) -> Result<(Arc<dyn Provider>, String), PluginError> {
     if let Some(live) = LivePackage::of_process()? {
         let provider = layered(live.provider(runtime, layers).await);
@@ -81,7 +82,7 @@ async fn served_to_terraform(runtime: Runtime, layers: &Layers) -> Result<(Arc<d
     })
 }
 
-/// Records what the process was released with, if anything is recorded.
+/// Records the release, if recording is enabled.
 fn note(release: &Release, layers: &Layers) {
     if let Some(recorder) = layers.recorder() {
         RecordedScripts::from(release).note(recorder);
@@ -92,10 +93,10 @@ fn released(release: &Release, runtime: Runtime) -> Result<Arc<dyn Provider>, Ty
     typed::provider(&release.package, ScriptedOptions { runtime, deno: None }).map(layered)
 }
 
-/// Serves the provider to the Terraform that started this process, until that ends it.
+/// Serves the provider to the parent Terraform process until it requests shutdown.
 ///
 /// # Errors
-/// The host's environment makes no sense, or there is nowhere to listen.
+/// Fails if the handshake environment is invalid or the server cannot listen.
 pub async fn serve_terraform() -> Result<(), PluginError> {
     if let Some(wrapped) = Wrapped::of_process()? {
         return Ok(wrapped::serve(wrapped).await?);
@@ -114,10 +115,10 @@ pub async fn serve_terraform() -> Result<(), PluginError> {
     Ok(served?)
 }
 
-/// Serves the provider to every Terraform that is told where it is, until an interrupt.
+/// Serves the provider in debug mode until interrupted.
 ///
 /// # Errors
-/// There is nowhere to listen.
+/// Fails if the server cannot listen.
 pub async fn serve_terraform_debug() -> Result<(), PluginError> {
     let runtime = Runtime::default();
     let layers = Layers::of_process(HostKind::Terraform, None)?;
@@ -128,11 +129,10 @@ pub async fn serve_terraform_debug() -> Result<(), PluginError> {
     Ok(served?)
 }
 
-/// Serves the packages of the plugin `name` to the Pulumi engine, until the engine ends it. `arguments` are those of the
-/// process, without its name.
+/// Serves the plugin `name` to the Pulumi engine until shutdown. `arguments` excludes the program name.
 ///
 /// # Errors
-/// This is no plugin of that name, or there is nowhere to listen.
+/// Fails if the plugin name is unknown or the server cannot listen.
 pub async fn serve_pulumi(name: String, arguments: Vec<String>) -> Result<(), PluginError> {
     let is_any = name == PROVIDER_NAME || GO_PLUGIN_NAMES.contains(&name.as_str());
     let release =
@@ -156,7 +156,7 @@ pub async fn serve_pulumi(name: String, arguments: Vec<String>) -> Result<(), Pl
     }
 }
 
-/// Serves any script, any package of scripts and any Terraform provider, as far as the plugin is for them.
+/// Serves bridged providers and, under the name `denobridge`, scripts and script packages.
 async fn serve_any(plugin: PluginIdentity, options: Options, layers: Layers) -> Result<(), PluginError> {
     let runtime = Runtime::default();
     let (unparameterized, scripts) = if plugin.name == PROVIDER_NAME {
@@ -173,14 +173,14 @@ async fn serve_any(plugin: PluginIdentity, options: Options, layers: Layers) -> 
     let bridge = Arc::new(Bridge::new(plugin, Environment::of_process()).within(layers.clone()));
     let source = Arc::new(Packages::new(unparameterized, Arc::clone(&bridge), scripts));
     let shutdown = async {
-        // Before what they are asked about is gone.
+        // Integrations shut down before the providers that they observe.
         layers.end(ShutdownReason::Complete).await;
         futures::future::join(runtime.shutdown(), bridge.shutdown()).await;
     };
     serve_source(options, source, shutdown).await
 }
 
-/// Serves the scripts that this process was released with.
+/// Serves a package built by `denobridge build`.
 async fn serve_release(release: Release, options: Options, layers: Layers) -> Result<(), PluginError> {
     let runtime = Runtime::default();
     let scripts = runtime.clone();
@@ -203,14 +203,14 @@ async fn serve_release(release: Release, options: Options, layers: Layers) -> Re
     serve_source(options, Arc::new(source), shutdown).await
 }
 
-/// Serves packages, and ends what they have started.
+/// Serves `source`, then runs `shutdown`.
 async fn serve_source(
     options: Options,
     source: Arc<dyn PackageSource>,
     shutdown: impl Future<Output = ()>,
 ) -> Result<(), PluginError> {
     match denobridge_pulumi::serve_packages(options, source).await {
-        // Scripts and providers that are left are killed when this process ends.
+        // Remaining scripts and providers are killed when this process exits.
         Ok(Ending::EngineDied) => {
             let _ = tokio::time::timeout(ORPHAN_GRACE, shutdown).await;
             Ok(())
@@ -222,8 +222,8 @@ async fn serve_source(
     }
 }
 
-/// The version that this process is as a plugin: the one of its folder where Pulumi has installed it under a name of the Go
-/// plugin, since SDKs name the version that they were made with and Pulumi looks for that folder; ours everywhere else.
+/// The plugin version to report. Under a Go plugin name, this is the version of the installation folder, because SDKs
+/// pin the plugin version and Pulumi looks for that folder. Otherwise it is denobridge's version.
 fn plugin_version(name: &str) -> String {
     let program = std::env::current_exe().ok().filter(|_| GO_PLUGIN_NAMES.contains(&name));
     program.as_deref().and_then(|program| installed_version(name, program)).unwrap_or_else(|| VERSION.to_owned())

@@ -15,39 +15,38 @@ use rand::Rng as _;
 use serde_json::json;
 use thiserror::Error;
 
-use crate::identity::PluginIdentity;
-use crate::identity::VERSION;
+use crate::identity::{PluginIdentity, VERSION};
 
-/// Names the file that everything is recorded in that passes both doors.
+/// The environment variable that enables recording and specifies the file.
 pub const RECORD: &str = "DENOBRIDGE_RECORD";
 
-/// Says how large that file may become, in bytes.
+/// The environment variable that limits the size of the recording, in bytes.
 pub const MAX_BYTES: &str = "DENOBRIDGE_RECORD_MAX_BYTES";
 
-/// How large it may become if nobody says.
+/// The default size limit.
 pub const DEFAULT_MAX_BYTES: u64 = 1 << 30;
 
-/// What is asked for cannot be recorded.
+/// An error while starting a recording.
 #[derive(Debug, Error)]
 pub enum RecordError {
     /// The file cannot be written.
-    #[error("{RECORD} names {}, which cannot be written: {reason}", path.display())]
+    #[error("failed to open the {RECORD} file {}: {reason}", path.display())]
     File {
-        /// Which.
+        /// The recording file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         #[source]
         reason: io::Error,
     },
-    /// The limit is none.
-    #[error("{MAX_BYTES} is {0:?}, and must be a whole number above 0")]
+    /// The size limit is invalid.
+    #[error("invalid {MAX_BYTES}: expected a positive integer, found {0:?}")]
     Limit(String),
 }
 
-/// What records in this process for `tool`, if the environment says that it should; as which plugin, where that matters.
+/// Creates a recorder for `tool` and `plugin` if [`RECORD`] is set.
 ///
 /// # Errors
-/// The file cannot be written, or its limit is no number.
+/// Fails if the file is not writable or the size limit is invalid.
 pub fn from_environment(tool: &str, plugin: Option<&PluginIdentity>) -> Result<Option<Arc<Recorder>>, RecordError> {
     let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
     let Some(path) = variable(RECORD) else { return Ok(None) };
@@ -61,7 +60,7 @@ pub fn from_environment(tool: &str, plugin: Option<&PluginIdentity>) -> Result<O
     recorder(Path::new(&path), max_bytes, tool, plugin).map(Some)
 }
 
-/// What records in that file, as long as it has at most so many bytes; see [`from_environment`].
+/// Creates a recorder that appends to `path` until the file reaches `max_bytes`.
 ///
 /// # Errors
 /// The file cannot be written.
@@ -75,11 +74,11 @@ pub fn recorder(
     let (path, has_failed) = (path.to_owned(), AtomicBool::new(false));
     let process = format!("{:016x}", rand::rng().random::<u64>());
     let recorder = Recorder::new(process, move |line| {
-        // What is being recorded matters more than the recording.
+        // A recording error must not fail the operation.
         if let Err(error) = append(&file, line, max_bytes)
             && !has_failed.swap(true, Ordering::Relaxed)
         {
-            eprintln!("denobridge: the recording {} is not complete: {error}", path.display());
+            eprintln!("denobridge: the recording {} is incomplete: {error}", path.display());
         }
     });
     let at = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
@@ -90,7 +89,7 @@ pub fn recorder(
     Ok(Arc::new(recorder))
 }
 
-/// Opens the file, which only its owner may read: secrets are replaced, but the rest may be nobody else's business either.
+/// Opens the file with owner-only permissions. Secrets are redacted, but other values may be private too.
 fn open(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
     options.create(true).append(true);
@@ -99,14 +98,12 @@ fn open(path: &Path) -> io::Result<File> {
     options.open(path)
 }
 
-/// Appends a line as a whole, whatever other processes do, or nothing of it.
+/// Appends a whole line under a lock, because several processes share the file.
 fn append(file: &File, line: &str, max_bytes: u64) -> io::Result<()> {
     file.lock()?;
     let written = file.metadata().and_then(|metadata| {
         if metadata.len().saturating_add(line.len() as u64) > max_bytes {
-            return Err(io::Error::other(format!(
-                "it would be larger than {max_bytes} bytes, which is what {MAX_BYTES} allows"
-            )));
+            return Err(io::Error::other(format!("the file would exceed the {MAX_BYTES} limit of {max_bytes} bytes")));
         }
         (&*file).write_all(line.as_bytes())
     });
@@ -114,7 +111,7 @@ fn append(file: &File, line: &str, max_bytes: u64) -> io::Result<()> {
     written
 }
 
-/// The provider, recorded if anything is.
+/// Wraps the provider in the recording layer, if there is a recorder.
 #[must_use]
 pub fn recorded(provider: Arc<dyn Provider>, recorder: Option<&Arc<Recorder>>) -> Arc<dyn Provider> {
     match recorder {

@@ -1,26 +1,26 @@
-//! Which role this process plays: one binary, several names.
+//! Detects whether the executable was started as a plugin or as the CLI.
 
 use std::ffi::OsStr;
 use std::path::Path;
 
-/// What the process was started as.
+/// The mode in which the process runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// A Pulumi resource plugin, with the plugin name that it was called under (`denobridge`, `terraform-provider`).
+    /// A Pulumi resource plugin with this name, such as `denobridge` or `terraform-provider`.
     PulumiPlugin(String),
     /// A Terraform provider, started by Terraform.
     TerraformPlugin,
-    /// A Terraform provider, started by a person: all it can do is say so.
+    /// A Terraform provider started directly, which only prints a notice.
     TerraformPluginHelp,
     /// The command line.
     CommandLine,
 }
 
 impl Role {
-    /// Decides by the name the process was called under and by whether Terraform's cookie is in the environment.
+    /// Detects the role from the program name and the presence of Terraform's magic cookie.
     ///
-    /// The name is taken as it is: a symbolic link is how one binary gets several names, so it is not followed. The first
-    /// rule that fits wins; Pulumi's comes first since a Terraform that runs inside a Pulumi program hands its cookie down.
+    /// Symbolic links are not followed, because they give the executable its names. The Pulumi name takes precedence,
+    /// because the cookie can be inherited when Terraform runs inside a Pulumi program.
     #[must_use]
     pub fn of(program: Option<&OsStr>, cookie_present: bool) -> Self {
         if let Some(plugin) = denobridge_pulumi::plugin_name(program) {

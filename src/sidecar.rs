@@ -1,8 +1,7 @@
-//! What stands beside the executable and decides what is served under its name: `NAME.denobridge.json`, where the executable is
-//! `terraform-provider-NAME` or `pulumi-resource-NAME`, with or without a version.
+//! The sidecar file `NAME.denobridge.json`, which selects the provider that an executable serves. It sits next to
+//! `terraform-provider-NAME` or `pulumi-resource-NAME`, with or without a version suffix.
 //!
-//! Names begin with the provider's, so that Terraform, which takes the first `terraform-provider-NAME…` in a folder for the
-//! provider, finds the program.
+//! The file name has no such prefix, because Terraform executes the first `terraform-provider-NAME…` in a folder.
 
 use std::ffi::OsStr;
 use std::io::ErrorKind;
@@ -12,53 +11,51 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 
-/// The form that is written here. One of a later version of ours has a higher number.
+/// The current format version. Later formats have higher numbers.
 pub(crate) const FORM: u32 = 1;
 
-/// How names of programs begin that can have such a file.
+/// The name prefixes of executables that can have a sidecar file.
 const PROGRAMS: [&str; 2] = ["terraform-provider-", "pulumi-resource-"];
 
-/// Such a file.
+/// A loaded sidecar file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sidecar {
-    /// Where it is.
     pub path: PathBuf,
-    /// The folder that it is in.
+    /// The folder that contains the file.
     pub folder: PathBuf,
     text: String,
 }
 
-/// Why it cannot be used.
+/// An unreadable or invalid sidecar file.
 #[derive(Debug, Error)]
-#[error("{} cannot be used: {reason}", path.display())]
+#[error("failed to load {}: {reason}", path.display())]
 pub struct SidecarError {
     /// The file beside the executable.
     pub path: PathBuf,
-    /// What is wrong with it.
+    /// The cause of the error.
     pub reason: String,
 }
 
 impl Sidecar {
-    /// Its name.
+    /// The sidecar file name for the provider `name`.
     pub fn file_name(name: &str) -> String {
         format!("{name}.denobridge.json")
     }
 
-    /// That of this process.
+    /// Loads the sidecar file of this process, if any.
     ///
     /// # Errors
-    /// It cannot be read.
+    /// Fails if the file is unreadable.
     pub fn of_process() -> Result<Option<Self>, SidecarError> {
         let called = std::env::args_os().next().map(PathBuf::from);
         let ours = std::env::current_exe().ok();
         Self::beside(called.as_deref(), ours.as_deref())
     }
 
-    /// The one beside the program under the name it was called by, where links are not followed, or beside the file that it
-    /// is.
+    /// Looks next to the invoked path, without following links, and then next to the real executable.
     ///
     /// # Errors
-    /// It cannot be read.
+    /// Fails if the file is unreadable.
     pub fn beside(called: Option<&Path>, ours: Option<&Path>) -> Result<Option<Self>, SidecarError> {
         let programs: Vec<&Path> = called.into_iter().chain(ours).collect();
         let Some(name) = programs.iter().find_map(|program| name_of(program.file_name()?)) else { return Ok(None) };
@@ -74,34 +71,34 @@ impl Sidecar {
         Ok(None)
     }
 
-    /// What it says.
+    /// Parses the file.
     ///
     /// # Errors
-    /// It says something else.
+    /// Fails if the content is invalid or has an unsupported format.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, SidecarError> {
         #[derive(Deserialize)]
         struct Form {
             form: u32,
         }
-        let Form { form } = serde_json::from_str(&self.text).map_err(|error| self.fault(error))?;
+        let Form { form } = serde_json::from_str(&self.text).map_err(|error| self.error(error))?;
         if form != FORM {
-            return Err(self.fault(format!("it has the form {form}, of a later version of this program")));
+            return Err(self.error(format!("format {form} requires a later version of denobridge")));
         }
-        serde_json::from_str(&self.text).map_err(|error| self.fault(error))
+        serde_json::from_str(&self.text).map_err(|error| self.error(error))
     }
 
-    /// The same, as a fault of the file.
-    pub fn fault(&self, reason: impl ToString) -> SidecarError {
+    /// Creates an error for this file.
+    pub fn error(&self, reason: impl ToString) -> SidecarError {
         SidecarError { path: self.path.clone(), reason: reason.to_string() }
     }
 }
 
-/// What a program is called after: `infra` for `terraform-provider-infra_v1.2.0.exe`.
+/// The provider name of an executable: `infra` for `terraform-provider-infra_v1.2.0.exe`.
 pub(crate) fn name_of(program: &OsStr) -> Option<String> {
     let name = program.to_str()?;
     let name = name.strip_suffix(".exe").unwrap_or(name);
     let name = PROGRAMS.iter().find_map(|beginning| name.strip_prefix(beginning))?;
-    // No provider that is called so has an underscore in its name: a version follows it.
+    // Provider names contain no underscore, so an underscore starts the version.
     Some(name.split('_').next().unwrap_or(name).to_owned()).filter(|name| !name.is_empty())
 }
 

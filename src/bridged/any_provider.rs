@@ -1,5 +1,4 @@
-//! What the plugin is under the names of the Go plugin as long as it was not told which provider to be: a package with
-//! nothing in it.
+//! The empty package that the plugin serves under the Go plugin's names until it is parameterized.
 
 use std::sync::Arc;
 
@@ -14,17 +13,18 @@ use denobridge_sdk_gen::{BridgedOptions, Package, generate_bridged, unparameteri
 
 use super::PluginIdentity;
 
-/// A provider without anything.
+/// A provider with an empty schema.
 pub struct AnyProvider;
 
 impl AnyProvider {
-    /// The package that the Go plugin has before it is told more. Its version has a `v` there.
+    /// The Go plugin's unparameterized package. The version in its schema has a `v` prefix.
     ///
     /// # Errors
-    /// None that depends on input.
+    /// No input causes an error.
     pub fn package(plugin: &PluginIdentity) -> Result<ServedPackage, PackageError> {
         let PluginIdentity { name, version } = plugin.clone();
-        let unavailable = |error| PackageError::Unavailable(format!("the package {name} cannot be described: {error}"));
+        let unavailable =
+            |error| PackageError::Unavailable(format!("failed to generate the schema of the package {name}: {error}"));
         let nothing = generate_bridged(&ProviderSchema::default(), &BridgedOptions::new(&name, &version));
         let names = nothing.map_err(unavailable)?.names;
         let schema = unparameterized(&name, &format!("v{version}")).map_err(unavailable)?;

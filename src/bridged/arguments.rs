@@ -1,109 +1,110 @@
-//! The words after `--` of `pulumi package add PLUGIN -- …`: the grammar of the Go plugin, and more paths than it takes for
-//! paths. What names scripts is told from it here, and is for [`crate::typed`].
+//! Parses the parameters of `pulumi package add PLUGIN -- …`. The grammar is the Go plugin's, but recognizes more path
+//! syntaxes. Script locations are detected here and served by [`crate::typed`].
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, CommandFactory as _, FromArgMatches as _, Parser};
 use denobridge_core::url::redact_urls;
 use denobridge_pulumi::PackageError;
 use denobridge_registry::{Environment, is_local_path};
+use denobridge_scripts::typed::folder::check_permission;
+use denobridge_scripts::typed::{WantedScripts, is_url};
 use denobridge_sdk_gen::Repairs;
 
 use super::value::repairs_named;
 use super::{View, Wanted, WantedProvider};
-use denobridge_scripts::typed::folder::check_permission;
-use denobridge_scripts::typed::{WantedScripts, is_url};
 
-/// Set to something true, it shows options in the help that are for the makers of documentation.
+/// If set to `1` or `true`, the help also lists the options for generating documentation.
 const SHOW_ALL: &str = "PULUMI_DEV";
 
-/// What the words ask for.
+/// The package that the parameters request.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Asked {
+pub(crate) enum Request {
     /// A Terraform provider.
     Provider(Parsed),
     /// A script, or a package of scripts.
     Scripts(WantedScripts),
 }
 
-/// What the words come to that ask for a provider.
+/// A parsed request for a Terraform provider.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Parsed {
     pub(super) wanted: Wanted,
-    /// A sentence for the user about words that have no effect.
+    /// A warning about options that have no effect.
     pub(super) notice: Option<String>,
 }
 
-/// Makes any Terraform provider, or scripts that describe themselves, a Pulumi package.
+/// Add a Terraform provider or a package of typed scripts to a Pulumi project.
 #[derive(Debug, Parser)]
 #[command(no_binary_name = true, disable_version_flag = true)]
-struct Words {
-    /// An address, [HOSTNAME/][NAMESPACE/]TYPE, and the versions that will do, such as 3.6.3 or '~> 3.6'; or the path of a
-    /// file whose name begins with terraform-provider-. Any other path, and any URL, is a script or a folder of scripts.
+struct Parameters {
+    /// A provider address ([HOSTNAME/][NAMESPACE/]TYPE) with an optional version constraint, such as 3.6.3 or '~> 3.6',
+    /// or the path to a terraform-provider-* executable. Any other path or URL is treated as a script or a script
+    /// package.
     #[arg(value_name = "PROVIDER [VERSION] | PATH | URL")]
     provider: Vec<String>,
-    /// Terraform names of the resources, data sources and functions to include, separated by commas; all of them if nothing
-    /// is said.
+    /// Include only these resources, data sources and functions (comma-separated Terraform names). Defaults to all.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     include: Vec<String>,
-    /// Terraform names of those to leave out.
+    /// Exclude these resources, data sources and functions (comma-separated Terraform names).
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     exclude: Vec<String>,
-    /// What to call the package, if not as the provider or as the scripts' package says.
+    /// Override the package name. Defaults to the name of the provider or script package.
     #[arg(long, visible_alias = "name", value_name = "NAME")]
     provider_name: Option<String>,
-    /// A permission that scripts ask for beside those in their denobridge.json, such as read=/srv. May be repeated.
+    /// Request a script permission in addition to those in denobridge.json, such as read=/srv. May be repeated.
     #[arg(long, value_name = "PERMISSION")]
     allow: Vec<String>,
-    /// What to do better than Pulumi's own terraform-provider plugin: `all`, `none`, or names separated by commas.
+    /// Schema fixes to apply over Pulumi's terraform-provider plugin: `all`, `none`, or comma-separated names.
     #[arg(long, value_name = "NAMES", value_delimiter = ',', default_value = "all")]
     repairs: Vec<String>,
-    /// Documentation of the whole provider (no effect: it is what the provider's schema says).
+    /// Ignored; accepted for compatibility. Documentation comes from the provider schema.
     #[arg(long = "fullDocs", num_args = 0..=1, require_equals = true, default_missing_value = "true", action = ArgAction::Set)]
     full_docs: Option<bool>,
-    /// The provider's repository (no effect: documentation is what the provider's schema says).
+    /// Ignored; accepted for compatibility. The provider's repository is not read.
     #[arg(long = "upstreamRepoPath", value_name = "FOLDER")]
     upstream_repo_path: Option<String>,
-    /// A folder for _index.md (no effect: none is written).
+    /// Ignored; accepted for compatibility. No _index.md is written.
     #[arg(long = "indexDocOutDir", value_name = "FOLDER")]
     index_doc_out_dir: Option<String>,
 }
 
-/// Reads the words given to the plugin of that name, which takes scripts or does not.
+/// Parses the parameters of `plugin`. Script locations are recognized only if `takes_scripts` is set.
 ///
 /// # Errors
-/// They ask for help, or make no sense.
+/// Fails if the parameters are invalid or request help.
 pub(super) fn parse(
     plugin: &str,
     takes_scripts: bool,
     words: &[String],
     environment: &Environment,
-) -> Result<Asked, PackageError> {
+) -> Result<Request, PackageError> {
     let mut command = command(plugin, takes_scripts, environment);
-    let parsed = command.try_get_matches_from_mut(words).and_then(|matches| Words::from_arg_matches(&matches));
+    let parsed = command.try_get_matches_from_mut(words).and_then(|matches| Parameters::from_arg_matches(&matches));
     let words = parsed.map_err(|error| PackageError::InvalidParameter(redact_urls(&text(error))))?;
     let usage = command.render_usage();
     let refuse = |problem| PackageError::InvalidParameter(redact_urls(&format!("{problem}\n\n{usage}")));
     if takes_scripts && words.provider.first().is_some_and(|word| is_of_scripts(word)) {
-        return words.scripts().map(Asked::Scripts).map_err(refuse);
+        return words.scripts().map(Request::Scripts).map_err(refuse);
     }
     words.check().map_err(refuse)?;
-    Ok(Asked::Provider(Parsed { notice: words.notice(plugin), wanted: words.wanted().map_err(refuse)? }))
+    Ok(Request::Provider(Parsed { notice: words.notice(plugin), wanted: words.wanted().map_err(refuse)? }))
 }
 
-fn command(plugin: &str, takes_scripts: bool, environment: &Environment) -> clap::Command {
+pub(crate) fn command(plugin: &str, takes_scripts: bool, environment: &Environment) -> clap::Command {
     let shows_all = environment.variable(SHOW_ALL).is_some_and(|value| matches!(value, "1" | "true"));
     let mut usage = format!(
         "pulumi package add {plugin} -- [OPTIONS] PROVIDER [VERSION]\n       pulumi package add {plugin} -- [OPTIONS] PATH"
     );
-    let mut command = Words::command();
+    let mut command = Parameters::command();
     if takes_scripts {
         usage.push_str(&format!("\n       pulumi package add {plugin} -- [OPTIONS] URL"));
     } else {
-        command = command.about("Makes any Terraform provider a Pulumi package");
+        command = command.about("Add a Terraform provider to a Pulumi project");
         command = command.mut_arg("allow", |argument| argument.hide(true));
         command = command.mut_arg("provider", |argument| {
             argument.value_name("PROVIDER [VERSION] | PATH").help(
-                "An address, [HOSTNAME/][NAMESPACE/]TYPE, and the versions that will do, such as 3.6.3 or '~> 3.6'; or the path of a file whose name begins with terraform-provider-",
+                "A provider address ([HOSTNAME/][NAMESPACE/]TYPE) with an optional version constraint, such as \
+                 3.6.3 or '~> 3.6', or the path to a terraform-provider-* executable",
             )
         });
     }
@@ -113,26 +114,26 @@ fn command(plugin: &str, takes_scripts: bool, environment: &Environment) -> clap
     command.override_usage(usage)
 }
 
-/// What clap says. Pulumi puts `error:` before it.
+/// Renders a clap error without the `error:` prefix, which Pulumi adds.
 fn text(mut error: clap::Error) -> String {
-    // It advises to write `--` before what is no option; here that makes no path or address of it.
+    // clap suggests escaping an unknown option with `--`, which would not make it a valid path or address.
     error.remove(ContextKind::Suggested);
-    let said = error.render().to_string();
+    let rendered = error.render().to_string();
     match error.kind() {
-        ErrorKind::DisplayHelp => format!("help was asked for, so nothing was added.\n\n{}", said.trim_end()),
-        _ => said.strip_prefix("error: ").unwrap_or(&said).trim_end().to_owned(),
+        ErrorKind::DisplayHelp => format!("no package was added because --help was passed\n\n{}", rendered.trim_end()),
+        _ => rendered.strip_prefix("error: ").unwrap_or(&rendered).trim_end().to_owned(),
     }
 }
 
-impl Words {
+impl Parameters {
     fn is_local(&self) -> bool {
         self.provider.first().is_some_and(|word| is_path(word))
     }
 
-    /// What is asked for when the first word names scripts.
+    /// Builds the request when the first argument is a script location.
     fn scripts(self) -> Result<WantedScripts, String> {
         let [location] = self.provider.as_slice() else {
-            return Err(format!("scripts have no version after their path or URL, found {:?}", &self.provider[1..]));
+            return Err(format!("script packages do not accept a version argument, found {:?}", &self.provider[1..]));
         };
         let only_providers = [
             (!self.include.is_empty(), "--include"),
@@ -143,7 +144,7 @@ impl Words {
             (self.index_doc_out_dir.is_some(), "--indexDocOutDir"),
         ];
         if let Some((_, option)) = only_providers.into_iter().find(|(given, _)| *given) {
-            return Err(format!("{option} only applies to Terraform providers, and {location} names scripts"));
+            return Err(format!("{option} only applies to Terraform providers, but {location} is a script package"));
         }
         for entry in &self.allow {
             check_permission(entry).map_err(|problem| format!("--allow: {problem}"))?;
@@ -155,7 +156,7 @@ impl Words {
     fn check(&self) -> Result<(), String> {
         let count = self.provider.len();
         if !self.allow.is_empty() {
-            return Err("--allow only applies to scripts: a Terraform provider may do everything".to_owned());
+            return Err("--allow only applies to scripts; Terraform providers are not sandboxed".to_owned());
         }
         if !(1..=2).contains(&count) {
             return Err(format!("accepts between 1 and 2 arg(s), received {count}"));
@@ -181,9 +182,8 @@ impl Words {
         ];
         let given: Vec<_> = given.into_iter().filter(|(given, _)| *given).map(|(_, option)| option).collect();
         let which = given.join(" and ");
-        (!given.is_empty()).then(|| {
-            format!("{which} has no effect: documentation made by {plugin} is what the provider's schema says")
-        })
+        (!given.is_empty())
+            .then(|| format!("ignoring {which}: {plugin} generates documentation from the provider schema"))
     }
 
     fn wanted(self) -> Result<Wanted, String> {
@@ -217,13 +217,13 @@ impl Words {
     }
 }
 
-/// Whether a word names scripts and no provider: a URL, or a path whose last part does not begin as providers' files do.
+/// Whether an argument is a script location: a URL, or a path other than `terraform-provider-*`.
 fn is_of_scripts(word: &str) -> bool {
     is_url(word) || (is_path(word) && !is_local_path(word))
 }
 
-/// Whether a word is a path and no address. The Go plugin looks at the first character only; an address can neither hold a
-/// backslash, nor begin with a drive, a tilde or a dot, nor end in a file name of a provider.
+/// Whether an argument is a path. The Go plugin checks only the first character, but an address also cannot contain a
+/// backslash, start with a drive letter, tilde or dot, or end in a provider's file name.
 fn is_path(word: &str) -> bool {
     let has_drive = word.as_bytes().first().is_some_and(u8::is_ascii_alphabetic) && word[1..].starts_with(":\\")
         || word.get(1..3) == Some(":/");
@@ -234,7 +234,7 @@ fn is_path(word: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn asked(plugin: &str, words: &[&str]) -> Result<Asked, String> {
+    fn asked(plugin: &str, words: &[&str]) -> Result<Request, String> {
         let words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
         let environment = Environment::new([], "/srv/project");
         super::parse(plugin, plugin == "denobridge", &words, &environment).map_err(|error| error.to_string())
@@ -242,8 +242,8 @@ mod tests {
 
     fn parse(words: &[&str]) -> Result<Parsed, String> {
         match asked("terraform-provider", words)? {
-            Asked::Provider(parsed) => Ok(parsed),
-            Asked::Scripts(wanted) => Err(format!("scripts: {wanted:?}")),
+            Request::Provider(parsed) => Ok(parsed),
+            Request::Scripts(wanted) => Err(format!("scripts: {wanted:?}")),
         }
     }
 
@@ -266,16 +266,16 @@ mod tests {
             "npm:@acme/infra",
         ] {
             let scripts = WantedScripts { location: location.to_owned(), ..WantedScripts::default() };
-            assert_eq!(asked("denobridge", &[location]), Ok(Asked::Scripts(scripts)), "{location}");
-            assert!(matches!(asked("terraform-provider", &[location]), Ok(Asked::Provider(_))), "{location}");
+            assert_eq!(asked("denobridge", &[location]), Ok(Request::Scripts(scripts)), "{location}");
+            assert!(matches!(asked("terraform-provider", &[location]), Ok(Request::Provider(_))), "{location}");
         }
         for provider in ["random", "hashicorp/random", "./terraform-provider-x", "bin/terraform-provider-x"] {
-            assert!(matches!(asked("denobridge", &[provider]), Ok(Asked::Provider(_))), "{provider}");
+            assert!(matches!(asked("denobridge", &[provider]), Ok(Request::Provider(_))), "{provider}");
         }
         let all = asked("denobridge", &["--name", "mine", "./infra", "--allow", "read=/srv", "--allow=env"]);
         let allow = vec!["read=/srv".to_owned(), "env".to_owned()];
         let (location, name) = ("./infra".to_owned(), Some("mine".to_owned()));
-        assert_eq!(all, Ok(Asked::Scripts(WantedScripts { location, name, allow })));
+        assert_eq!(all, Ok(Request::Scripts(WantedScripts { location, name, allow })));
     }
 
     #[test]
@@ -340,7 +340,7 @@ mod tests {
     fn options_of_the_go_plugin_for_documentation_are_taken() {
         let notice = |words: &[&str]| parse(words).unwrap().notice;
         assert_eq!(notice(&["a/b", "--fullDocs=false"]), None);
-        insta::assert_snapshot!(notice(&["a/b", "--fullDocs", "--indexDocOutDir", "x"]).unwrap(), @"--fullDocs and --indexDocOutDir has no effect: documentation made by terraform-provider is what the provider's schema says");
+        insta::assert_snapshot!(notice(&["a/b", "--fullDocs", "--indexDocOutDir", "x"]).unwrap(), @"ignoring --fullDocs and --indexDocOutDir: terraform-provider generates documentation from the provider schema");
         assert!(notice(&["./x", "--upstreamRepoPath=y"]).is_some());
     }
 

@@ -1,9 +1,10 @@
-//! From what a parameter asks for to a provider that can be started, or that runs already.
+//! Resolves a provider request to an executable or a running provider.
 
 use std::path::{Path, PathBuf};
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
+use denobridge_process::files::without_dots;
 use denobridge_pulumi::PackageError;
 use denobridge_registry::{Environment, InstallError, Installer, LocalProvider, Requirement};
 use denobridge_terraform::launch::Reattach;
@@ -11,42 +12,40 @@ use semver::Version;
 
 use super::value::Record;
 use super::{WantedProvider, reattach};
-use denobridge_process::files::without_dots;
 
-/// Who speaks in the log.
+/// The module name in log entries.
 const MODULE: &str = "registry";
 
-/// The version of a provider that is being developed.
+/// The placeholder version of a provider under development.
 const NO_VERSION: Version = Version::new(0, 0, 0);
 
-/// Where a provider is.
+/// How to reach a provider.
 #[derive(Debug)]
 pub(super) enum Place {
-    /// In this executable.
+    /// Start this executable.
     Program(PathBuf),
-    /// It runs already.
+    /// Attach to a running process.
     Running(Reattach),
 }
 
-/// A provider that can be had.
+/// A resolved provider.
 #[derive(Debug)]
 pub(super) struct Found {
-    /// What people call it, for messages: `hashicorp/random 3.6.3`.
+    /// The display name, such as `hashicorp/random 3.6.3`.
     pub(super) title: String,
-    /// The last part of its address, or of its file's name after `terraform-provider-`.
+    /// The provider type, from the address or from the file name after `terraform-provider-`.
     pub(super) name: String,
-    /// Who publishes it; nobody for a file.
+    /// The publisher. `None` for a local provider.
     pub(super) namespace: Option<String>,
-    /// 0.0.0 where nobody knows it.
+    /// 0.0.0 if the version is unknown.
     pub(super) version: Version,
-    /// Where it is.
     pub(super) place: Place,
-    /// What to keep of it.
+    /// The reference to store in the SDK.
     pub(super) record: Record,
 }
 
 impl Found {
-    /// Its source address; of a file, the name of its type.
+    /// The source address, or the provider type for a local provider.
     pub(super) fn address(&self) -> String {
         match &self.record {
             Record::Remote { address, .. } => address.clone(),
@@ -55,10 +54,10 @@ impl Found {
     }
 }
 
-/// Finds a provider, and installs it if that is needed.
+/// Resolves a provider and installs it if necessary.
 ///
 /// # Errors
-/// It is not to be had; says what to do about it.
+/// Fails if the request is invalid or the provider is unavailable.
 pub(super) async fn find(
     call: &Call,
     wanted: &WantedProvider,
@@ -80,8 +79,9 @@ pub(super) async fn find(
     match running {
         Some(running) => Ok(attached(requirement, running)),
         None if requirement.constraint.exact() == Some(&NO_VERSION) => Err(PackageError::Unavailable(format!(
-            "{} 0.0.0 is a provider that ran already when the SDK was made, and {} does not say where it runs now. Set \
-                 the variable, or generate the SDK again with a released version.",
+            "the SDK was generated from a debug instance of {} (version 0.0.0), but no such instance is \
+             configured\n\
+             hint: set {}, or regenerate the SDK from a released version",
             requirement.address.for_display(),
             reattach::variables()
         ))),
@@ -123,7 +123,7 @@ async fn installed(call: &Call, requirement: Requirement, environment: &Environm
 
 fn local(provider: LocalProvider, environment: &Environment) -> Found {
     Found {
-        record: Record::Local { path: kept_path(&provider.given, environment) },
+        record: Record::Local { path: stored_path(&provider.given, environment) },
         title: provider.given,
         name: provider.name,
         namespace: None,
@@ -132,9 +132,9 @@ fn local(provider: LocalProvider, environment: &Environment) -> Found {
     }
 }
 
-/// A path as it is kept in an SDK: from the project's folder, in which the plugin is started when a program runs. So it
-/// holds for everybody who has the project, wherever it lies. Without a project it is kept as it was given.
-pub(crate) fn kept_path(given: &str, environment: &Environment) -> String {
+/// The path to store in an SDK. It is relative to the project folder, where Pulumi starts the plugin, so it works in
+/// every checkout. Outside a project, the path is unchanged.
+pub(crate) fn stored_path(given: &str, environment: &Environment) -> String {
     let here = environment.resolve("");
     let is_project = |folder: &&Path| ["Pulumi.yaml", "Pulumi.yml"].iter().any(|file| folder.join(file).is_file());
     let Some(project) = here.ancestors().find(is_project) else { return given.to_owned() };
@@ -146,8 +146,8 @@ pub(crate) fn kept_path(given: &str, environment: &Environment) -> String {
     relative(&full, project).unwrap_or_else(|| given.to_owned())
 }
 
-/// A path from a folder, with `/` on every platform, and beginning with a dot, by which the Go plugin knows paths. `None`
-/// where a name is not Unicode.
+/// `path` relative to `folder`, with `/` separators and a leading dot, by which the Go plugin recognizes paths. Returns
+/// `None` if a component is not valid Unicode.
 fn relative(path: &Path, folder: &Path) -> Option<String> {
     let (path, folder) = (without_dots(path), without_dots(folder));
     let names = |path: &Path| path.iter().map(|name| name.to_str().map(str::to_owned)).collect::<Option<Vec<_>>>();
@@ -187,7 +187,7 @@ mod tests {
             ("", "bin/terraform-provider-x", "bin/terraform-provider-x"),
         ] {
             let environment = Environment::new([], folder.path().join(directory));
-            assert_eq!(kept_path(given, &environment), kept, "{given} in {directory:?}");
+            assert_eq!(stored_path(given, &environment), kept, "{given} in {directory:?}");
         }
     }
 }

@@ -1,23 +1,23 @@
-//! How much of a provider's log is shown.
+//! Filters a bridged provider's log by level.
 
 use std::sync::Arc;
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_registry::Environment;
 
-/// Terraform's variables, in the order in which they count.
+/// Terraform's log variables, in order of precedence.
 const VARIABLES: [&str; 2] = ["TF_LOG_PROVIDER", "TF_LOG"];
 
-/// The part of a provider's log that the user has asked for: none of it, if nobody has. What a provider has to tell its users
-/// it says in diagnostics; its log, where it repeats them, is for who looks for a fault.
+/// Forwards only the log levels that the user enabled, by default none. Providers report to users through diagnostics;
+/// their logs repeat those and are meant for troubleshooting.
 pub(super) struct ProviderLog {
     sink: Arc<dyn LogSink>,
-    /// Least severe level that is told; `None` tells nothing.
+    /// The minimum level. `None` disables logging.
     least: Option<LogLevel>,
 }
 
 impl ProviderLog {
-    /// What goes to `sink` is what Terraform's variables for logs ask for.
+    /// Forwards the levels enabled by `TF_LOG_PROVIDER` or `TF_LOG` to `sink`.
     pub(super) fn new(sink: Arc<dyn LogSink>, environment: &Environment) -> Self {
         let asked = VARIABLES.into_iter().find_map(|variable| environment.variable(variable));
         Self { sink, least: asked.and_then(LogLevel::asked_for_by) }

@@ -1,13 +1,13 @@
-//! Any Terraform provider as a Pulumi package: what the plugin becomes when it is given parameters.
+//! Serves any Terraform provider as a parameterized Pulumi package.
 //!
 //! ```text
-//! words of a command line ─► arguments ┐
+//! command-line parameters ─► arguments ┐
 //!                                      ├─► Wanted ─► find ─► start ─► package
-//! bytes kept in an SDK ──────► value ──┘
+//! bytes stored in an SDK ────► value ──┘
 //! ```
 //!
-//! The grammar of the words, the form of the bytes, and the names in the package are those of Pulumi's own
-//! `terraform-provider` plugin, so that SDKs and stacks go from one to the other. What we add is ignored there.
+//! The arguments, the stored parameter and the generated names match Pulumi's `terraform-provider` plugin, so SDKs and
+//! stacks work with either plugin. The Go plugin ignores the fields that denobridge adds.
 
 mod any_provider;
 mod arguments;
@@ -22,6 +22,8 @@ mod value;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use denobridge_core::Call;
+use denobridge_core::provider::schema_of;
+use denobridge_process::children::Watcher;
 use denobridge_pulumi::{PackageError, ServedPackage};
 use denobridge_registry::{Environment, PackageHash};
 use denobridge_sdk_gen::{Repairs, needs_identifier_repair};
@@ -29,52 +31,52 @@ use denobridge_terraform::ForeignProvider;
 use futures::future::join_all;
 
 use crate::layers::Layers;
-use denobridge_core::provider::schema_of;
-use denobridge_process::children::Watcher;
 
 pub use crate::identity::PluginIdentity;
 pub use any_provider::AnyProvider;
-pub(crate) use arguments::{Asked, Parsed};
-pub(crate) use find::kept_path;
+#[cfg(test)]
+pub(crate) use arguments::command as parameters_command;
+pub(crate) use arguments::{Parsed, Request};
+pub(crate) use find::stored_path;
 pub use recorded::RecordedPackage;
 pub(crate) use start::{WatchedSpawner, start_limit};
 
-/// What a parameter asks for.
+/// The provider and package options that a parameter requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Wanted {
     provider: WantedProvider,
     view: View,
 }
 
-/// Which provider.
+/// The source of a provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum WantedProvider {
-    /// One that a registry or a mirror has.
+    /// A provider from a registry or mirror.
     Remote {
-        /// Its address, as it was given.
+        /// The address as the user wrote it.
         address: String,
-        /// The versions that will do, as a constraint; empty for any.
+        /// The version constraint. Empty allows any version.
         versions: String,
-        /// What was recorded of its packages.
+        /// The recorded package checksums.
         hashes: Vec<PackageHash>,
     },
-    /// A file.
+    /// A local executable.
     Local {
-        /// As it was given.
+        /// The path as the user wrote it.
         path: String,
     },
 }
 
-/// What a package shows of its provider, and how.
+/// Options that filter and adjust the generated package.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct View {
-    /// Terraform names of what it shows; empty for everything.
+    /// Terraform names to include. Empty includes everything.
     includes: Vec<String>,
-    /// Terraform names of what it does not show.
+    /// Terraform names to exclude.
     excludes: Vec<String>,
-    /// What the package is called, if not as the provider.
+    /// Overrides the package name.
     package: Option<String>,
-    /// What is done better than the Go plugin does it.
+    /// The enabled fixes for the Go plugin's schema mapping.
     repairs: Repairs,
 }
 
@@ -82,7 +84,7 @@ async fn end(providers: &[Arc<ForeignProvider>]) {
     join_all(providers.iter().map(|provider| provider.shutdown())).await;
 }
 
-/// Makes packages of foreign providers, and ends the providers in the end.
+/// Creates Pulumi packages from Terraform providers and owns the provider processes.
 pub struct Bridge {
     plugin: PluginIdentity,
     environment: Environment,
@@ -92,30 +94,30 @@ pub struct Bridge {
 }
 
 impl Bridge {
-    /// A bridge for this plugin, on the machine that the environment describes.
+    /// Creates a bridge that resolves providers in `environment`.
     #[must_use]
     pub fn new(plugin: PluginIdentity, environment: Environment) -> Self {
         Self { plugin, environment, watcher: Watcher::shared(), running: Mutex::default(), layers: Layers::default() }
     }
 
-    /// The same bridge, with these layers around its providers.
+    /// Wraps every provider in `layers`.
     #[must_use]
     pub fn within(self, layers: Layers) -> Self {
         Self { layers, ..self }
     }
 
-    /// What the words of a command line ask for: a provider, or scripts if the plugin takes them.
+    /// Parses the parameters of `pulumi package add`.
     ///
     /// # Errors
-    /// The words make no sense.
-    pub(crate) fn asked(&self, takes_scripts: bool, words: &[String]) -> Result<Asked, PackageError> {
+    /// Fails if the parameters are invalid.
+    pub(crate) fn asked(&self, takes_scripts: bool, words: &[String]) -> Result<Request, PackageError> {
         arguments::parse(&self.plugin.name, takes_scripts, words, &self.environment)
     }
 
-    /// The package of a provider that words have asked for.
+    /// Creates a package from parsed command-line parameters.
     ///
     /// # Errors
-    /// The provider is not to be had.
+    /// Fails if the provider is unavailable.
     pub(crate) async fn by_arguments(&self, call: &Call, wanted: Parsed) -> Result<ServedPackage, PackageError> {
         if let Some(notice) = wanted.notice {
             call.log(denobridge_core::call::LogLevel::Warn, &self.plugin.name, &notice);
@@ -123,28 +125,28 @@ impl Bridge {
         self.package(call, wanted.wanted, None).await
     }
 
-    /// The package that was described by `parameter` when the SDK of the package `name` was made.
+    /// Recreates the package `name` from the parameter stored in its SDK.
     ///
     /// # Errors
-    /// The bytes are not such a parameter, or the provider is not to be had.
+    /// Fails if the parameter is invalid or the provider is unavailable.
     pub async fn by_parameter(&self, call: &Call, name: &str, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
         let wanted = value::read(parameter).map_err(|reason| {
             PackageError::InvalidParameter(format!(
-                "the parameter in the SDK of the package {name} cannot be read: {reason}. Generate the SDK again with \
-                 `pulumi package add {} -- …`.",
+                "invalid parameter in the SDK of the package {name}: {reason}\n\
+                 hint: regenerate the SDK with `pulumi package add {} -- …`",
                 self.plugin.name
             ))
         })?;
         self.package(call, wanted, Some(parameter)).await
     }
 
-    /// Ends the providers that were started.
+    /// Stops all providers that this bridge started.
     pub async fn shutdown(&self) {
         let running = std::mem::take(&mut *self.running.lock().unwrap_or_else(PoisonError::into_inner));
         end(&running).await;
     }
 
-    /// Finds and starts a provider, and describes it. Whoever hangs up gets a provider that is nowhere installed by half.
+    /// Resolves and starts a provider, then generates its package. Cancellation leaves no partial installation.
     async fn package(
         &self,
         call: &Call,
@@ -154,7 +156,7 @@ impl Bridge {
         let cancelled = call.cancellation().cancelled();
         tokio::select! {
             package = self.made(call, wanted, parameter) => package,
-            () = cancelled => Err(PackageError::Unavailable("cancelled while the provider was being started".to_owned())),
+            () = cancelled => Err(PackageError::Unavailable("cancelled while starting the provider".to_owned())),
         }
     }
 
@@ -170,7 +172,7 @@ impl Bridge {
         }
         let provider = Arc::new(start::start(call, &found, &self.environment, Arc::clone(&self.watcher)).await?);
         if parameter.is_none() {
-            // Not for what an SDK was made of: it may come to a version of the provider that has less.
+            // Skipped for an existing SDK, which may resolve to a provider version with fewer components.
             unknown::warn(call, &self.plugin.name, &provider, &wanted.view).await;
             // Record `identifiers` only where it has an effect, so that other providers keep their parameter.
             if wanted.view.repairs.has_identifiers() {
@@ -201,8 +203,8 @@ impl Bridge {
         schema_of(call, provider).await.is_ok_and(|schema| needs_identifier_repair(&schema, &options).unwrap_or(false))
     }
 
-    /// Keeps a provider until the end, or until nobody needs it any more: a plugin that was started by hand lives through
-    /// many deployments, and gets new providers in each.
+    /// Tracks a provider for shutdown and stops unused ones: a manually started plugin serves many deployments, and
+    /// each starts new providers.
     fn keep(&self, provider: Arc<ForeignProvider>) {
         let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
         let (needed, idle): (Vec<_>, Vec<_>) =

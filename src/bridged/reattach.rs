@@ -1,24 +1,23 @@
-//! Providers that run already, under a debugger for example: found by a variable instead of being started.
+//! Finds providers that are already running, for example under a debugger.
 
 use denobridge_registry::{Environment, ProviderAddress};
 use denobridge_terraform::launch::{Reattach, parse_reattach};
 
-/// The Go plugin's variable, and Terraform's. Both hold what a provider prints in its debug mode.
+/// The Go plugin's variable and Terraform's. Both hold the JSON that a provider prints in debug mode.
 const VARIABLES: [&str; 2] = ["PULUMI_BRIDGE_REATTACH_PROVIDERS", "TF_REATTACH_PROVIDERS"];
 
-/// Registries that publish the same providers: debug mode prints the one, and an address without a host means the other.
+/// Treated as equivalent: debug mode prints Terraform's host, but addresses default to OpenTofu's.
 const PUBLIC_HOSTS: [&str; 2] = ["registry.opentofu.org", "registry.terraform.io"];
 
-/// Where the provider of that address runs, if a variable says so. An error says which variable makes no sense, and why: a
-/// single wrong entry is one for all, since the provider that it means would be started anew without a word.
+/// The reattach configuration for `address`, if any. Any invalid entry is an error, because ignoring it could silently
+/// start a second instance of the provider.
 pub(super) fn running(address: &ProviderAddress, environment: &Environment) -> Result<Option<Reattach>, String> {
     for variable in VARIABLES {
         let Some(text) = environment.variable(variable) else { continue };
-        let entries = parse_reattach(text).map_err(|error| format!("{variable} cannot be used: {error}"))?;
+        let entries = parse_reattach(text).map_err(|error| format!("invalid {variable}: {error}"))?;
         let mut found = None;
         for (source, reattach) in entries {
-            let other =
-                ProviderAddress::parse(&source).map_err(|error| format!("{variable} cannot be used: {error}"))?;
+            let other = ProviderAddress::parse(&source).map_err(|error| format!("invalid {variable}: {error}"))?;
             if is_same(&other, address) {
                 found = Some(reattach);
             }
@@ -30,7 +29,7 @@ pub(super) fn running(address: &ProviderAddress, environment: &Environment) -> R
     Ok(None)
 }
 
-/// The variables that say where providers run, for messages.
+/// The names of the reattach variables, for messages.
 pub(super) fn variables() -> String {
     VARIABLES.join(" or ")
 }
@@ -74,9 +73,9 @@ mod tests {
     #[test]
     fn a_wrong_entry_is_told() {
         let told = running(VARIABLES[0], "a/b/c/d", "hashicorp/time").unwrap_err();
-        insta::assert_snapshot!(told, @r#"PULUMI_BRIDGE_REATTACH_PROVIDERS cannot be used: "a/b/c/d" is not the address of a provider: an address is [HOSTNAME/][NAMESPACE/]TYPE"#);
+        insta::assert_snapshot!(told, @r#"invalid PULUMI_BRIDGE_REATTACH_PROVIDERS: invalid provider address "a/b/c/d": expected [HOSTNAME/][NAMESPACE/]TYPE"#);
         let environment = Environment::new([(VARIABLES[1].to_owned(), "[".to_owned())], "/work");
         let told = super::running(&ProviderAddress::parse("a/b").unwrap(), &environment).unwrap_err();
-        assert!(told.starts_with("TF_REATTACH_PROVIDERS cannot be used: it is not valid JSON"), "{told}");
+        assert!(told.starts_with("invalid TF_REATTACH_PROVIDERS: invalid JSON"), "{told}");
     }
 }

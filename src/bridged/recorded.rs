@@ -1,8 +1,8 @@
-//! What makes a package of a provider, beside the provider: enough to make the same package again when it is played from a
-//! recording.
+//! Records a bridged package so that replay can regenerate it.
 
 use std::sync::Arc;
 
+use denobridge_core::provider::schema_of;
 use denobridge_core::recording::Recorder;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{Conventions, PackageError, ServedPackage};
@@ -12,21 +12,20 @@ use serde_json::json;
 
 use super::find::Found;
 use super::{PluginIdentity, View, value};
-use denobridge_core::provider::schema_of;
 
-/// See the module.
+/// The inputs, other than the provider schema, from which a bridged package is generated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordedPackage {
-    /// What people call the provider: `hashicorp/random 3.6.3`.
+    /// The display name, such as `hashicorp/random 3.6.3`.
     pub title: String,
-    /// The last part of its address, or of its file's name.
+    /// The provider type, from the address or file name.
     pub name: String,
-    /// Who publishes it.
+    /// The provider's publisher.
     #[serde(default)]
     pub namespace: Option<String>,
-    /// Its version.
+    /// The provider's version.
     pub version: String,
-    /// The parameter that leads to it, as it is kept in SDKs.
+    /// The parameter as stored in SDKs.
     pub parameter: String,
 }
 
@@ -37,20 +36,20 @@ impl RecordedPackage {
             name: found.name.clone(),
             namespace: found.namespace.clone(),
             version: found.version.to_string(),
-            // It was read as JSON, or written as such.
+            // The parameter is JSON, so the conversion is lossless.
             parameter: String::from_utf8_lossy(parameter).into_owned(),
         }
     }
 
-    /// Records it.
+    /// Appends the package to a recording.
     pub fn note(&self, recorder: &Recorder) {
         recorder.note("package", [("package".to_owned(), json!(self))].into_iter().collect());
     }
 
-    /// The package over what stands in for the provider.
+    /// Regenerates the package for a replay provider.
     ///
     /// # Errors
-    /// The parameter is none, or the schema of the provider makes no package.
+    /// Fails if the parameter is invalid or the provider schema cannot be converted.
     pub async fn served(
         &self,
         call: &Call,
@@ -58,8 +57,8 @@ impl RecordedPackage {
         provider: Arc<dyn Provider>,
     ) -> Result<ServedPackage, PackageError> {
         let wanted = value::read(self.parameter.as_bytes());
-        let wanted = wanted
-            .map_err(|reason| PackageError::InvalidParameter(format!("the parameter cannot be read: {reason}")))?;
+        let wanted =
+            wanted.map_err(|reason| PackageError::InvalidParameter(format!("invalid package parameter: {reason}")))?;
         self.described(call, plugin, provider, &wanted.view).await
     }
 
@@ -71,13 +70,16 @@ impl RecordedPackage {
         view: &View,
     ) -> Result<ServedPackage, PackageError> {
         let unavailable = |reason: &dyn std::fmt::Display| {
-            PackageError::Unavailable(format!("the provider {} cannot be a Pulumi package: {reason}", self.title))
+            PackageError::Unavailable(format!(
+                "failed to generate a Pulumi package for the provider {}: {reason}",
+                self.title
+            ))
         };
         let schema = schema_of(call, &*provider).await.map_err(|reason| unavailable(&reason))?;
         let options = self.options(plugin, view);
         let package = generate_bridged(&schema, &options).map_err(|error| match error {
             SchemaError::InvalidPackageName { .. } => {
-                unavailable(&format!("{error}. Choose another name with --provider-name"))
+                unavailable(&format!("{error}\nhint: choose another name with --provider-name"))
             }
             other => unavailable(&other),
         })?;

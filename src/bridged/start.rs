@@ -1,4 +1,4 @@
-//! Starts a provider that was found, so that it ends with us; or connects to one that runs already.
+//! Starts a provider as a supervised child process, or attaches to a running one.
 
 use std::io;
 use std::process::Command;
@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use denobridge_core::Call;
 use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_process::children::{self, Watcher};
 use denobridge_pulumi::PackageError;
 use denobridge_registry::Environment;
 use denobridge_terraform::launch::{DEFAULT_START_LIMIT, Spawner, Started};
@@ -15,16 +16,15 @@ use futures::future::BoxFuture;
 
 use super::find::{Found, Place};
 use super::log::ProviderLog;
-use denobridge_process::children::{self, Watcher};
 
-/// The variable for how long a provider may take until it says where it listens, in seconds. Beside [`DEFAULT_START_LIMIT`] a
-/// slow disk or a scanner of new programs may want more.
+/// Overrides the handshake timeout, in seconds. A slow disk or a virus scanner may need more than
+/// [`DEFAULT_START_LIMIT`].
 const START_TIMEOUT: &str = "DENOBRIDGE_PROVIDER_START_TIMEOUT";
 
-/// Starts the provider, or connects to it. The log of one that we start goes where the call's does.
+/// Starts or attaches to the provider. A started provider logs to the call's log sink.
 ///
 /// # Errors
-/// It does not start, or is no provider.
+/// Fails if the executable does not start or is not a provider.
 pub(super) async fn start(
     call: &Call,
     found: &Found,
@@ -43,7 +43,7 @@ pub(super) async fn start(
     // After Ctrl-C, the response is the only record of what the provider created.
     started.map(|provider| provider.with_stop_grace(Duration::MAX)).map_err(|error| {
         let advice = match error {
-            LaunchError::Silent { .. } => format!("\nIf it needs longer, set {START_TIMEOUT} to more seconds."),
+            LaunchError::Silent { .. } => format!("\nhint: to wait longer, increase {START_TIMEOUT} (in seconds)"),
             _ => String::new(),
         };
         PackageError::Unavailable(format!("{error}{advice}"))
@@ -54,11 +54,11 @@ pub(crate) fn start_limit(environment: &Environment) -> Result<Duration, Package
     let Some(text) = environment.variable(START_TIMEOUT) else { return Ok(DEFAULT_START_LIMIT) };
     let seconds = text.parse::<u64>().ok().filter(|seconds| *seconds > 0);
     seconds.map(Duration::from_secs).ok_or_else(|| {
-        PackageError::InvalidParameter(format!("{START_TIMEOUT} is {text:?}, and must be a whole number above 0"))
+        PackageError::InvalidParameter(format!("invalid {START_TIMEOUT}: expected a positive integer, found {text:?}"))
     })
 }
 
-/// Starts processes that end with us, with all that they have started.
+/// Spawns process groups that are terminated when denobridge exits.
 pub(crate) struct WatchedSpawner {
     pub watcher: Arc<Watcher>,
     pub log: Arc<dyn LogSink>,
@@ -70,7 +70,9 @@ impl Spawner for WatchedSpawner {
         Box::pin(async move {
             let spawned = children::spawn(command, watcher).await?;
             if let Some(error) = spawned.unwatched {
-                let message = format!("a provider may outlive this plugin, since it cannot be watched: {error}");
+                let message = format!(
+                    "failed to monitor the provider process, which may keep running after the plugin exits: {error}"
+                );
                 log.log(LogLevel::Warn, "children", &message, &[]);
             }
             Ok(Started { child: spawned.child, group: Box::new(spawned.group) })
@@ -88,7 +90,7 @@ mod tests {
         assert_eq!(limit(""), Ok(DEFAULT_START_LIMIT));
         assert_eq!(limit("90"), Ok(Duration::from_secs(90)));
         for wrong in ["0", "-1", "1.5", "soon"] {
-            let expected = format!("{START_TIMEOUT} is {wrong:?}, and must be a whole number above 0");
+            let expected = format!("invalid {START_TIMEOUT}: expected a positive integer, found {wrong:?}");
             assert_eq!(limit(wrong), Err(PackageError::InvalidParameter(expected)));
         }
     }

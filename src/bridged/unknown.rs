@@ -1,6 +1,6 @@
-//! Names after `--include` and `--exclude` that a provider does not have.
+//! Warns about unknown names in `--include` and `--exclude`.
 //!
-//! The Go plugin passes over them, so they are no error; but a misspelt name would leave out what was wanted without a word.
+//! The Go plugin ignores them, so they are not errors. Without a warning, a typo would silently omit a component.
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
@@ -11,7 +11,7 @@ use denobridge_terraform::ForeignProvider;
 
 use super::View;
 
-/// Warns of names that the provider does not have. Whatever else is wrong with its schema is told by who needs it.
+/// Warns about names that the provider does not define. Schema errors are reported during package generation.
 pub(super) async fn warn(call: &Call, plugin: &str, provider: &ForeignProvider, view: &View) {
     if view.includes.is_empty() && view.excludes.is_empty() {
         return;
@@ -36,8 +36,8 @@ fn notices(schema: &ProviderSchema, view: &View) -> Vec<String> {
     let named = given.into_iter().flat_map(|(option, names)| names.iter().map(move |name| (option, name)));
     let unknown = named.filter(|(_, name)| !known.contains(&name.as_str()));
     let notice = |(option, name): (&str, &String)| {
-        let hint = similar(name, known.iter().copied()).map(|known| format!("; did you mean {known}?"));
-        format!("{option} {name} has no effect: the provider has nothing of that name{}", hint.unwrap_or_default())
+        let hint = similar(name, known.iter().copied()).map(|known| format!("\nhint: did you mean {known}?"));
+        format!("ignoring {option} {name}: not found in the provider schema{}", hint.unwrap_or_default())
     };
     unknown.map(notice).collect()
 }
@@ -62,8 +62,8 @@ mod tests {
         assert_eq!(
             notices(&schema, &view),
             [
-                "--include time_statik has no effect: the provider has nothing of that name; did you mean time_static?",
-                "--exclude other has no effect: the provider has nothing of that name"
+                "ignoring --include time_statik: not found in the provider schema\nhint: did you mean time_static?",
+                "ignoring --exclude other: not found in the provider schema"
             ]
         );
     }

@@ -1,11 +1,11 @@
-//! The parameter as it is kept in SDKs: JSON, in the form and order of the Go plugin's.
+//! The JSON parameter stored in SDKs, with the Go plugin's format and field order.
 //!
 //! ```json
 //! {"remote":{"url":"registry.opentofu.org/hashicorp/random","version":"3.6.3","hashes":["zh:…"]},"includes":["random_pet"]}
 //! {"local":{"path":"./terraform-provider-mine"}}
 //! ```
 //!
-//! `hashes` and `repairs` are ours; the Go plugin reads over them.
+//! `hashes` and `repairs` are denobridge extensions, which the Go plugin ignores.
 
 use denobridge_registry::PackageHash;
 use denobridge_sdk_gen::{Repair, Repairs};
@@ -37,7 +37,7 @@ struct Remote {
     url: String,
     #[serde(default)]
     version: String,
-    /// Not typed: one in a scheme that a later version of ours writes says nothing to this one.
+    /// Strings, so that hash schemes added by later versions can be ignored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     hashes: Vec<String>,
 }
@@ -48,26 +48,26 @@ struct Local {
     path: String,
 }
 
-/// What is to be kept of a provider, so that it is found again.
+/// A stored reference to a provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Record {
     /// From a registry or a mirror.
     Remote {
-        /// The whole address.
+        /// The fully qualified address.
         address: String,
         /// The version.
         version: String,
-        /// Its packages.
+        /// The package checksums.
         hashes: Vec<PackageHash>,
     },
-    /// A file.
+    /// A local executable.
     Local {
-        /// Its path, relative to the project where that is possible.
+        /// The path, relative to the project if possible.
         path: String,
     },
 }
 
-/// The parameter that leads to a provider that was found, seen in this way.
+/// Serializes the parameter for a resolved provider.
 pub(super) fn write(record: &Record, view: &View) -> Vec<u8> {
     let (remote, local) = match record {
         Record::Remote { address, version, hashes } => {
@@ -84,14 +84,13 @@ pub(super) fn write(record: &Record, view: &View) -> Vec<u8> {
         provider_name: view.package.clone().unwrap_or_default(),
         repairs: (view.repairs != Repairs::all()).then(|| view.repairs.names().map(str::to_owned).collect()),
     };
-    // Strings in structs always have a JSON form.
+    // Serializing structs of strings cannot fail.
     serde_json::to_vec(&value).unwrap_or_default()
 }
 
-/// What a parameter asks for; an error says what is wrong with it.
+/// Parses and validates a stored parameter.
 pub(super) fn read(parameter: &[u8]) -> Result<Wanted, String> {
-    let value: Value =
-        serde_json::from_slice(parameter).map_err(|error| format!("it is not the JSON that it should be: {error}"))?;
+    let value: Value = serde_json::from_slice(parameter).map_err(|error| format!("failed to parse JSON: {error}"))?;
     let given = |text: &str, name: &str| match text {
         "" => Err(format!("{name:?} is empty")),
         _ => Ok(()),
@@ -107,8 +106,8 @@ pub(super) fn read(parameter: &[u8]) -> Result<Wanted, String> {
             given(&local.path, "local.path")?;
             WantedProvider::Local { path: local.path }
         }
-        (Some(_), Some(_)) => return Err("it has both \"remote\" and \"local\"".to_owned()),
-        (None, None) => return Err("it has neither \"remote\" nor \"local\"".to_owned()),
+        (Some(_), Some(_)) => return Err("\"remote\" and \"local\" are mutually exclusive".to_owned()),
+        (None, None) => return Err("either \"remote\" or \"local\" is required".to_owned()),
     };
     let repairs = value.repairs.map_or_else(|| Ok(Repairs::all()), |names| repairs_named(&names))?;
     let view = View {
@@ -120,13 +119,13 @@ pub(super) fn read(parameter: &[u8]) -> Result<Wanted, String> {
     Ok(Wanted { provider, view })
 }
 
-/// The repairs of these names; an error names one that there is not.
+/// Parses repair names and rejects unknown ones.
 pub(super) fn repairs_named(names: &[String]) -> Result<Repairs, String> {
     let named = |name: &String| {
         let known = Repair::ALL.into_iter().find(|repair| repair.name() == name);
         known.ok_or_else(|| {
             let all: Vec<_> = Repairs::all().with_identifiers(true).names().collect();
-            format!("there is no repair {name:?}; there are {}", all.join(", "))
+            format!("unknown repair {name:?}; expected one of: {}", all.join(", "))
         })
     };
     let (identifiers, others): (Vec<_>, Vec<_>) = names.iter().partition(|name| *name == Repairs::IDENTIFIERS);
@@ -203,13 +202,13 @@ mod tests {
         ];
         let told = wrong.map(|text| read(text.as_bytes()).unwrap_err());
         insta::assert_snapshot!(told.join("\n"), @r#"
-        it is not the JSON that it should be: EOF while parsing a list at line 1 column 1
-        it has neither "remote" nor "local"
-        it has both "remote" and "local"
+        failed to parse JSON: EOF while parsing a list at line 1 column 1
+        either "remote" or "local" is required
+        "remote" and "local" are mutually exclusive
         "remote.url" is empty
         "remote.version" is empty
         "local.path" is empty
-        there is no repair "later"; there are tuples, dynamic-maps, descriptions, deprecations, distinct-types, resource-ids, foreign-prefixes, property-names, new-kinds, dotnet-members, identifiers
+        unknown repair "later"; expected one of: tuples, dynamic-maps, descriptions, deprecations, distinct-types, resource-ids, foreign-prefixes, property-names, new-kinds, dotnet-members, identifiers
         "#);
     }
 }

@@ -1,9 +1,8 @@
-//! `denobridge contract`: what a script must answer, as a document for tools.
+//! `denobridge contract`: prints the machine-readable specification of a script protocol.
 
 use std::process::ExitCode;
 
 use clap::Args;
-
 use denobridge_scripts::contracts::Contract;
 
 /// Arguments of `denobridge contract`.

@@ -1,4 +1,4 @@
-//! The command line: what people and their shells call. Each command is a module with its arguments and a `run`.
+//! The command-line interface. Each command is a module with its `Arguments` and a `run` function.
 
 mod build;
 mod check;
@@ -8,6 +8,9 @@ mod install;
 mod integrations;
 mod local;
 mod new;
+mod placement;
+#[cfg(test)]
+mod reference;
 mod replay;
 mod run;
 mod serve;
@@ -19,7 +22,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
-/// Infrastructure written once as TypeScript, used from Terraform and from Pulumi.
+/// Write infrastructure providers in TypeScript and use them from Terraform and Pulumi.
 #[derive(Debug, Parser)]
 #[command(name = "denobridge", version, arg_required_else_help = true)]
 struct CommandLine {
@@ -38,39 +41,39 @@ enum Command {
     Check(Box<check::Arguments>),
     /// Create a package or a script, or update a project's copy of the script library.
     New(new::Arguments),
-    /// Make a provider of its own of a package of scripts, for Terraform's registries and for Pulumi.
+    /// Build a standalone Terraform provider or Pulumi plugin from scripts.
     Build(Box<build::Arguments>),
     /// Let Terraform and OpenTofu run a package's scripts without a build.
     Dev(build::dev::Arguments),
-    /// Put this program where Terraform, OpenTofu or Pulumi looks for its plugins.
+    /// Install denobridge as a Terraform, OpenTofu or Pulumi plugin.
     Install(install::Arguments),
-    /// Look at what the bridge needs on this machine, and say what is wrong and what to do about it.
+    /// Check the installed tools and plugins for problems.
     Doctor(doctor::Arguments),
-    /// Print the contract of a kind of script: OpenRPC, or OpenAPI for scripts that answer HTTP requests.
+    /// Print the OpenRPC specification of a script kind, or the OpenAPI specification for HTTP scripts.
     Contract(contract::Arguments),
-    /// Serve the provider to a Terraform that was not started yet, for looking into it with a debugger.
+    /// Start the provider in debug mode for Terraform to attach to.
     Serve(serve::Arguments),
-    /// Look at what stands beside providers and sees what they do.
+    /// Validate and test integrations (policy hooks).
     Integrations(integrations::Arguments),
-    /// Play what was recorded with DENOBRIDGE_RECORD, without the provider, and say what this version does otherwise.
+    /// Replay a DENOBRIDGE_RECORD recording without the provider and report any differences.
     Replay(replay::Arguments),
-    /// Run Terraform, OpenTofu or Pulumi with one set of integrations for all of it.
+    /// Run Terraform, OpenTofu or Pulumi with integrations shared across all providers.
     Run(run::Arguments),
-    /// Put this program before a Terraform provider, so that integrations are asked about what it does.
+    /// Wrap a third-party Terraform provider so that integrations apply to its resources.
     Wrap(wrap::Arguments),
 }
 
-/// Runs the command in `arguments`, of which the first is the program's name.
+/// Runs a command. The first argument is the program name.
 ///
-/// Exit codes: 0 all well, 1 something failed, 2 the arguments cannot be understood. Those of `denobridge run` are mostly its
-/// command's, so it has others.
+/// Exits with 0 on success, 1 on failure and 2 on a usage error. `denobridge run` forwards its child's exit code, so it
+/// uses different codes for its own errors.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let arguments: Vec<OsString> = arguments.into_iter().collect();
     let is_run = arguments.get(1).is_some_and(|command| command == "run");
     let command_line = match CommandLine::try_parse_from(arguments) {
         Ok(command_line) => command_line,
         Err(error) => {
-            // Help and version are such errors too; clap knows which stream and exit code each has.
+            // clap also returns help and version as errors, each with its own stream and exit code.
             let _ = error.print();
             if is_run && error.use_stderr() {
                 return ExitCode::from(run::NOT_STARTED);
@@ -79,27 +82,27 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         }
     };
     match command_line.command {
-        Command::Try(arguments) => with_threads(try_script::run(&arguments)),
-        Command::Check(arguments) => with_threads(check::run(&arguments)),
+        Command::Try(arguments) => block_on(try_script::run(&arguments)),
+        Command::Check(arguments) => block_on(check::run(&arguments)),
         Command::New(arguments) => new::run(&arguments),
-        Command::Build(arguments) => with_threads(build::run(*arguments)),
-        Command::Dev(arguments) => with_threads(build::dev::run(arguments)),
+        Command::Build(arguments) => block_on(build::run(*arguments)),
+        Command::Dev(arguments) => block_on(build::dev::run(arguments)),
         Command::Install(arguments) => install::run(&arguments),
-        Command::Doctor(arguments) => with_threads(doctor::run(&arguments)),
+        Command::Doctor(arguments) => block_on(doctor::run(&arguments)),
         Command::Contract(arguments) => contract::run(&arguments),
-        Command::Serve(arguments) => with_threads(serve::run(arguments)),
-        Command::Integrations(arguments) => with_threads(integrations::run(arguments)),
-        Command::Replay(arguments) => with_threads(replay::run(&arguments)),
-        Command::Run(arguments) => with_threads(run::run(arguments)),
-        Command::Wrap(arguments) => with_threads(wrap::run(&arguments)),
+        Command::Serve(arguments) => block_on(serve::run(arguments)),
+        Command::Integrations(arguments) => block_on(integrations::run(arguments)),
+        Command::Replay(arguments) => block_on(replay::run(&arguments)),
+        Command::Run(arguments) => block_on(run::run(arguments)),
+        Command::Wrap(arguments) => block_on(wrap::run(&arguments)),
     }
 }
 
-/// Prints what a command did, or why it could not.
+/// Prints a command's report or error.
 fn tell(outcome: Result<String, impl std::fmt::Display>) -> ExitCode {
     match outcome {
-        Ok(told) => {
-            print!("{told}");
+        Ok(report) => {
+            print!("{report}");
             ExitCode::SUCCESS
         }
         Err(error) => {
@@ -109,12 +112,12 @@ fn tell(outcome: Result<String, impl std::fmt::Display>) -> ExitCode {
     }
 }
 
-/// Runs a command that waits for others.
-fn with_threads(command: impl Future<Output = ExitCode>) -> ExitCode {
+/// Runs an async command.
+fn block_on(command: impl Future<Output = ExitCode>) -> ExitCode {
     match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime.block_on(command),
         Err(error) => {
-            eprintln!("error: cannot start the program's threads: {error}");
+            eprintln!("error: failed to start the async runtime: {error}");
             ExitCode::FAILURE
         }
     }

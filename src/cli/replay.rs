@@ -1,4 +1,4 @@
-//! `denobridge replay`: a recording, played without the provider.
+//! `denobridge replay`: replays a recording without the provider.
 
 use std::io::ErrorKind;
 use std::path::PathBuf;
@@ -11,11 +11,11 @@ use crate::recording::{self, CallOutcome, Contents, Outcome};
 /// Arguments of `denobridge replay`.
 #[derive(Debug, Args)]
 pub struct Arguments {
-    /// What was recorded with DENOBRIDGE_RECORD.
+    /// A recording created with DENOBRIDGE_RECORD.
     file: PathBuf,
 }
 
-/// Plays the recording; fails where this version answers otherwise than what was recorded.
+/// Replays the recording. Exits with 1 if any response differs.
 pub async fn run(arguments: &Arguments) -> ExitCode {
     match replay(arguments).await {
         Ok(true) => ExitCode::SUCCESS,
@@ -27,10 +27,10 @@ pub async fn run(arguments: &Arguments) -> ExitCode {
     }
 }
 
-/// Whether everything is as it was recorded.
+/// Returns whether every call matches the recording.
 async fn replay(arguments: &Arguments) -> Result<bool, String> {
     let text = std::fs::read_to_string(&arguments.file).map_err(|error| match error.kind() {
-        ErrorKind::InvalidData => "it is no recording: it is not text".to_owned(),
+        ErrorKind::InvalidData => "invalid recording: the file is not UTF-8 text".to_owned(),
         _ => error.to_string(),
     })?;
     let mut counts = Counts::default();
@@ -39,22 +39,22 @@ async fn replay(arguments: &Arguments) -> Result<bool, String> {
             for (index, process) in processes.iter().enumerate() {
                 println!("process {} of {}, for {}:", index + 1, processes.len(), process.tool);
                 let unused = recording::play(process, |call| counts.tell(&call)).await?;
-                tell_unused(unused);
+                print_unused(unused);
             }
         }
         Contents::GoLog(log) => {
-            println!("a log of the Go bridge, of a provider of protocol {}:", log.protocol);
+            println!("Go bridge log (provider protocol {}):", log.protocol);
             let unused = recording::play_log(log, |call| counts.tell(&call)).await?;
-            tell_unused(unused);
+            print_unused(unused);
         }
     }
-    println!("{} as recorded, {} different", counts.same, counts.different);
+    println!("{} matched, {} different", counts.same, counts.different);
     Ok(counts.different == 0)
 }
 
-fn tell_unused(unused: usize) {
+fn print_unused(unused: usize) {
     if unused > 0 {
-        println!("  (of what the provider was asked, it was not asked again {unused} times)");
+        println!("  (unused provider responses in the recording: {unused})");
     }
 }
 
@@ -77,13 +77,13 @@ impl Counts {
 
 fn described(CallOutcome { procedure, about, unknown, outcome }: &CallOutcome) -> String {
     let word = match outcome {
-        Outcome::NotPlayed => "not played",
+        Outcome::NotPlayed => "skipped",
         Outcome::Same if unknown.is_empty() => "same",
         _ => "different",
     };
     let mut text = format!("  {word:<10} {procedure} {about}").trim_end().to_owned();
     text.push('\n');
-    let unknown = unknown.iter().map(|unknown| format!("the provider was asked something else: {unknown}"));
+    let unknown = unknown.iter().map(|unknown| format!("unexpected provider request: {unknown}"));
     let different = match outcome {
         Outcome::Different(found) => found.iter().map(ToString::to_string).collect(),
         _ => Vec::new(),

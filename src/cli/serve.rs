@@ -1,4 +1,4 @@
-//! `denobridge serve`: the provider without a tool that started it.
+//! `denobridge serve`: runs the provider in debug mode.
 
 use std::process::ExitCode;
 
@@ -9,18 +9,12 @@ use crate::plugins;
 /// Arguments of `denobridge serve`.
 #[derive(Debug, Args)]
 pub struct Arguments {
-    /// Print TF_REATTACH_PROVIDERS and serve every Terraform that has it in its environment, until interrupted.
+    /// Print a TF_REATTACH_PROVIDERS value and serve Terraform commands that use it, until interrupted.
     #[arg(long, required = true)]
     debug: bool,
 }
 
 /// Serves until interrupted.
 pub async fn run(Arguments { debug: _ }: Arguments) -> ExitCode {
-    match plugins::serve_terraform_debug().await {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("error: {error}");
-            ExitCode::FAILURE
-        }
-    }
+    super::tell(plugins::serve_terraform_debug().await.map(|()| String::new()))
 }

@@ -1,4 +1,4 @@
-//! Plays what one process has recorded: the tool's calls come again, and the provider's answers are those that it gave.
+//! Replays the host's calls against the provider's recorded responses.
 
 use std::sync::Arc;
 
@@ -7,6 +7,7 @@ use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaRespo
 use denobridge_core::recording::{Difference, differences};
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{Options, PackageError, PackageSource, Parameter, Player, ServedPackage};
+use denobridge_scripts::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
 use denobridge_terraform::recording::go_log::Log;
 use denobridge_terraform::recording::replay;
 use denobridge_terraform::recording::{Host, Tape, Unknown, recorded_schema};
@@ -16,29 +17,28 @@ use super::read::Process;
 use crate::bridged::{AnyProvider, PluginIdentity, RecordedPackage};
 use crate::packages::{VERSION, scripts_package};
 use crate::typed::RecordedScripts;
-use denobridge_scripts::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
 
-/// What became of one call of the tool.
+/// The result of replaying one host call.
 #[derive(Debug)]
 pub struct CallOutcome {
-    /// The protocol's name of the procedure.
+    /// The RPC name.
     pub procedure: String,
-    /// What it was about.
+    /// The resource or other subject of the call.
     pub about: String,
-    /// What the provider was asked for, and was not when this was recorded.
+    /// Provider requests that are not in the recording.
     pub unknown: Vec<Unknown>,
-    /// What became of it.
+    /// The comparison with the recorded response.
     pub outcome: Outcome,
 }
 
-/// What became of a call.
+/// How a replayed response compares with the recording.
 #[derive(Debug)]
 pub enum Outcome {
-    /// The answer is the recorded one.
+    /// The response matches.
     Same,
-    /// The answer differs there.
+    /// The response has these differences.
     Different(Vec<Difference>),
-    /// The call is one that cannot be played.
+    /// The call cannot be replayed.
     NotPlayed,
 }
 
@@ -52,33 +52,33 @@ impl Outcome {
     }
 }
 
-/// Plays all calls of the tool, in the order in which they began: those of the Pulumi engine, or, where there are none, those
-/// of Terraform. The result is how many recorded answers of the provider were not asked for.
+/// Replays the Pulumi engine's calls, or Terraform's if there are none, in start order. Returns the number of unused
+/// provider responses.
 ///
 /// # Errors
-/// The recording cannot be played; says why.
+/// Fails if the recording cannot be replayed.
 pub async fn play(process: &Process, each: impl FnMut(CallOutcome)) -> Result<usize, String> {
     let tape = Arc::new(tape(process).await?);
     if process.door.is_empty() {
         let schema = process.package.is_none().then(|| tape.schema().clone());
         let provider = replay::provider(PROVIDER_NAME, Arc::clone(&tape), schema);
-        play_to_terraforms_door(tape, provider, each).await
+        play_terraform(tape, provider, each).await
     } else {
-        play_to_pulumis_door(process, tape, each).await
+        play_pulumi(process, tape, each).await
     }
 }
 
-/// Plays a log of the Go bridge, which has the provider's side only: what it asked, our door is asked, and has to pass on.
+/// Replays a Go bridge log, which has only provider calls, through the Terraform protocol server.
 ///
 /// # Errors
-/// The log cannot be played; says why.
+/// Fails if the log cannot be replayed.
 pub async fn play_log(log: Log, each: impl FnMut(CallOutcome)) -> Result<usize, String> {
     let tape = Arc::new(Tape::of_go_log(log)?);
-    let provider = replay::provider("the provider of the log", Arc::clone(&tape), None);
-    play_to_terraforms_door(tape, provider, each).await
+    let provider = replay::provider("the recorded provider", Arc::clone(&tape), None);
+    play_terraform(tape, provider, each).await
 }
 
-async fn play_to_terraforms_door(
+async fn play_terraform(
     tape: Arc<Tape>,
     provider: Arc<dyn Provider>,
     mut each: impl FnMut(CallOutcome),
@@ -86,7 +86,7 @@ async fn play_to_terraforms_door(
     let host = Host::new(Arc::clone(&tape), provider);
     for call in tape.calls() {
         let asked = host.ask(call).await;
-        let asked = asked.map_err(|error| format!("{} cannot be played: {error}", call.procedure))?;
+        let asked = asked.map_err(|error| format!("failed to replay {}: {error}", call.procedure))?;
         each(CallOutcome {
             procedure: call.procedure.clone(),
             about: call.resource.clone().unwrap_or_default(),
@@ -97,11 +97,7 @@ async fn play_to_terraforms_door(
     Ok(tape.unused())
 }
 
-async fn play_to_pulumis_door(
-    process: &Process,
-    tape: Arc<Tape>,
-    mut each: impl FnMut(CallOutcome),
-) -> Result<usize, String> {
+async fn play_pulumi(process: &Process, tape: Arc<Tape>, mut each: impl FnMut(CallOutcome)) -> Result<usize, String> {
     let plugin = process.plugin.clone().unwrap_or_else(this_plugin);
     let options = Options::new(&plugin.name, &plugin.version, None);
     let (package, scripts) = (process.package.clone(), process.scripts.clone());
@@ -115,7 +111,7 @@ async fn play_to_pulumis_door(
             played = player.play(&call.procedure, &without(&call.request, "resource_status_token")).await;
             unknown = tape.take_unknown();
         }
-        let played = played.map_err(|error| format!("{} cannot be played: {error}", call.procedure))?;
+        let played = played.map_err(|error| format!("failed to replay {}: {error}", call.procedure))?;
         each(CallOutcome {
             procedure: call.procedure.clone(),
             about: call.about.clone(),
@@ -159,7 +155,7 @@ fn this_plugin() -> PluginIdentity {
     PluginIdentity { name: PROVIDER_NAME.to_owned(), version: VERSION.to_owned() }
 }
 
-/// The provider's answers. What our own provider's schema is, this version knows better than the recording.
+/// The recorded provider responses. Schemas of script providers are regenerated by the current version.
 async fn tape(process: &Process) -> Result<Tape, String> {
     let schema = match (&process.package, process.schemas.get("GetProviderSchema")) {
         (None, _) => match &process.scripts {
@@ -168,14 +164,15 @@ async fn tape(process: &Process) -> Result<Tape, String> {
         },
         (Some(_), Some(schema)) => {
             let identities = process.schemas.get("GetResourceIdentitySchemas");
-            recorded_schema(schema, identities).map_err(|error| format!("the schema cannot be read: {error}"))?
+            recorded_schema(schema, identities)
+                .map_err(|error| format!("failed to read the recorded schema: {error}"))?
         }
         (Some(package), None) => return Err(format!("the schema of {} was not recorded", package.title)),
     };
     Ok(Tape::new(schema, process.seam.clone()))
 }
 
-/// The packages of the process that was recorded, with the recorded answers instead of a provider.
+/// Resolves the recorded packages, backed by recorded responses.
 struct Recorded {
     plugin: PluginIdentity,
     package: Option<RecordedPackage>,
@@ -193,7 +190,7 @@ impl PackageSource for Recorded {
         }
         if let Some(scripts) = &self.scripts {
             let schema = self.tape.schema().clone();
-            let provider = replay::provider("the package of scripts", Arc::clone(&self.tape), Some(schema));
+            let provider = replay::provider("the script package", Arc::clone(&self.tape), Some(schema));
             return scripts.served(call, &self.plugin, provider).await;
         }
         match (&parameter, &self.package) {

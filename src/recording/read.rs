@@ -11,80 +11,80 @@ use thiserror::Error;
 use crate::bridged::{PluginIdentity, RecordedPackage};
 use crate::typed::RecordedScripts;
 
-/// Why a file is no recording.
+/// An error while parsing a recording.
 #[derive(Debug, Error)]
 pub enum ReadError {
-    /// A line is not understood.
-    #[error("line {line} is not understood: {reason}")]
+    /// A line is invalid.
+    #[error("invalid recording at line {line}: {reason}")]
     Line {
-        /// Counted from 1.
+        /// The line number, starting at 1.
         line: usize,
-        /// What is wrong with it.
+        /// The parse error.
         reason: String,
     },
-    /// It was made by a later version.
-    #[error("line {line} is in form {found} of recordings, and this version of denobridge knows form {FORMAT} only")]
+    /// The recording was written by a later version.
+    #[error("unsupported recording format {found} at line {line}; this version of denobridge supports format {FORMAT}")]
     Form {
-        /// Counted from 1.
+        /// The line number, starting at 1.
         line: usize,
-        /// Its form.
+        /// The format version of the line.
         found: Json,
     },
-    /// It looks like a log of the Go bridge, but is none.
+    /// The file is an invalid Go bridge log.
     #[error("{0}")]
     GoLog(String),
-    /// There is nothing in it.
-    #[error("it is empty")]
+    /// The file is empty.
+    #[error("the recording is empty")]
     Empty,
 }
 
-/// What a file holds.
+/// The contents of a recording file.
 pub enum Contents {
-    /// What we have recorded, by process in the order in which they began.
+    /// A denobridge recording, with its processes in start order.
     Ours(Vec<Process>),
-    /// What the Go bridge has logged.
+    /// A Go bridge log.
     GoLog(Log),
 }
 
-/// What one process has recorded.
+/// The recording of one process.
 #[derive(Debug, Default)]
 pub struct Process {
     name: String,
-    /// For which tool it worked.
+    /// The host: `terraform` or `pulumi`.
     pub tool: String,
-    /// Which plugin it was, where it was one.
+    /// The Pulumi plugin, if the process was one.
     pub plugin: Option<PluginIdentity>,
-    /// What the bridge was told to be, if it was.
+    /// The bridged package that the process served, if any.
     pub package: Option<RecordedPackage>,
-    /// The package of scripts that it was, if it was one.
+    /// The script package that the process served, if any.
     pub scripts: Option<RecordedScripts>,
-    /// The provider's schema: the answers to GetProviderSchema and GetResourceIdentitySchemas.
+    /// The responses to GetProviderSchema and GetResourceIdentitySchemas.
     pub schemas: BTreeMap<String, Json>,
-    /// What the provider was asked.
+    /// Calls to the provider.
     pub seam: Vec<RecordedCall>,
-    /// What the engine asked.
+    /// Calls from the Pulumi engine.
     pub door: Vec<DoorCall>,
 }
 
-/// A call of the engine.
+/// A call from the Pulumi engine.
 #[derive(Clone, Debug)]
 pub struct DoorCall {
-    /// When it began among the calls of the process.
+    /// The sequence number within the process, in start order.
     pub number: u64,
-    /// The protocol's name of the procedure.
+    /// The RPC name.
     pub procedure: String,
-    /// What it was about.
+    /// The resource or other subject of the call.
     pub about: String,
-    /// What was asked.
+    /// The request.
     pub request: Json,
-    /// What was answered, or the error that there was instead.
+    /// The response or error.
     pub answer: Result<Json, Json>,
 }
 
-/// Reads a recording, or a log of the Go bridge. What a process that was killed has begun to write at the end is left out.
+/// Parses a recording or a Go bridge log. Ignores a truncated last line, which a killed process can leave.
 ///
 /// # Errors
-/// It is neither.
+/// Fails if the text is in neither format.
 pub fn read(text: &str) -> Result<Contents, ReadError> {
     let first = text.lines().find(|line| !line.trim().is_empty()).ok_or(ReadError::Empty)?;
     let is_ours = serde_json::from_str::<Json>(first).is_ok_and(|line| line.get("format").is_some());
@@ -102,11 +102,11 @@ pub fn read(text: &str) -> Result<Contents, ReadError> {
     Ok(Contents::Ours(reader.finish()))
 }
 
-/// What was read so far. Lines are in the order in which calls ended; what they are put in is that in which they began.
+/// Parser state. Lines are written in completion order, and sorted here into start order.
 #[derive(Default)]
 struct Reader {
     processes: Vec<Process>,
-    seam: BTreeMap<(usize, u64), RecordedCall>,
+    provider_calls: BTreeMap<(usize, u64), RecordedCall>,
 }
 
 impl Reader {
@@ -114,13 +114,13 @@ impl Reader {
         if json["format"] != FORMAT {
             return Err(match json.get("format") {
                 Some(found) => ReadError::Form { line, found: found.clone() },
-                None => ReadError::Line { line, reason: "it is no line of a recording".to_owned() },
+                None => ReadError::Line { line, reason: "missing field `format`".to_owned() },
             });
         }
         let wrong = |reason: &str| ReadError::Line { line, reason: reason.to_owned() };
-        let at = self.process(json["process"].as_str().ok_or_else(|| wrong("it names no process"))?);
+        let at = self.process(json["process"].as_str().ok_or_else(|| wrong("missing or invalid field `process`"))?);
         let process = &mut self.processes[at];
-        let number = || json["call"].as_u64().ok_or_else(|| wrong("it has no number"));
+        let number = || json["call"].as_u64().ok_or_else(|| wrong("missing or invalid field `call`"));
         match json["kind"].as_str() {
             Some("process") => {
                 process.tool = text_of(json, "tool");
@@ -141,11 +141,11 @@ impl Reader {
             Some("schema") => {
                 process.schemas.insert(text_of(json, "procedure"), json["response"].clone());
             }
-            Some("door") => process.door.push(door_call(number()?, json)),
+            Some("door") => process.door.push(engine_call(number()?, json)),
             Some("seam") => {
-                self.seam.insert((at, number()?), seam_call(json));
+                self.provider_calls.insert((at, number()?), provider_call(json));
             }
-            // What a later version adds to this form may be read over.
+            // Later versions may add kinds without changing the format.
             _ => {}
         }
         Ok(())
@@ -160,7 +160,7 @@ impl Reader {
     }
 
     fn finish(mut self) -> Vec<Process> {
-        for ((at, _), call) in self.seam {
+        for ((at, _), call) in self.provider_calls {
             self.processes[at].seam.push(call);
         }
         self.processes.iter_mut().for_each(|process| process.door.sort_by_key(|call| call.number));
@@ -172,7 +172,7 @@ fn text_of(json: &Json, name: &str) -> String {
     json[name].as_str().unwrap_or_default().to_owned()
 }
 
-fn door_call(number: u64, json: &Json) -> DoorCall {
+fn engine_call(number: u64, json: &Json) -> DoorCall {
     let about = ["subject", "resource"].iter().find_map(|name| json[*name].as_str());
     DoorCall {
         number,
@@ -186,7 +186,7 @@ fn door_call(number: u64, json: &Json) -> DoorCall {
     }
 }
 
-fn seam_call(json: &Json) -> RecordedCall {
+fn provider_call(json: &Json) -> RecordedCall {
     RecordedCall {
         procedure: text_of(json, "procedure"),
         resource: json["resource"].as_str().map(str::to_owned),

@@ -7,15 +7,15 @@ use std::time::Duration;
 use async_trait::async_trait;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
 use denobridge_core::{Call, CallError, Diagnostic, Provider};
+use denobridge_process::files::write_atomically;
+use denobridge_scripts::scripted::Runtime;
+use denobridge_scripts::typed::unavailable::{guarded_provider, placeholders};
 use serde::{Deserialize, Serialize};
 
 use super::folder::{Host, Inventory, Opened, Skipped, Wishes, open_tolerant};
-use super::unavailable::{guarded_provider, placeholders};
 use super::{CollectorOptions, PackageScript, RecordedScripts, Release, ScriptPackage};
 use crate::layers::Layers;
 use crate::sidecar::{FORM, Sidecar, SidecarError};
-use denobridge_process::files::write_atomically;
-use denobridge_scripts::scripted::Runtime;
 
 /// Terraform waits 60 seconds for a provider to start.
 const START_TIMEOUT: Duration = Duration::from_secs(55);

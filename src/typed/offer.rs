@@ -1,5 +1,4 @@
-//! What a Pulumi package offers to programs, short enough to be kept in SDKs: so that when scripts have changed since an SDK
-//! was made, it can be said what has.
+//! A compact summary of a Pulumi package's API. SDKs store it so that later script changes can be reported.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read as _, Write as _};
@@ -12,36 +11,35 @@ use flate2::write::ZlibEncoder;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value as Json;
 
-/// The largest offer that is read, in bytes of JSON: thousands of components.
+/// The maximum decompressed size in bytes, enough for thousands of components.
 const LARGEST: u64 = 32 << 20;
 
 /// The type of the `deno` setting, which grows with denobridge and not with the scripts.
 const DENO_SETTINGS: &str = "type ProviderDeno";
 
-/// Marks what must be given.
+/// The suffix that marks a required input.
 const REQUIRED: &str = "!";
 
-/// What a package offers, by what people call it: `resource Bucket`, `function getZone`, `type BucketWebsite`.
+/// The components and types by display name: `resource Bucket`, `function getZone`, `type BucketWebsite`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Offer(BTreeMap<String, Component>);
 
-/// The properties of a component or a type, with their types as people say them.
+/// The properties of a component or type, with readable type names.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Component {
-    /// What programs give; what they must give has a mark.
+    /// The types of required inputs end in [`REQUIRED`].
     #[serde(rename = "i", default, skip_serializing_if = "BTreeMap::is_empty")]
     inputs: BTreeMap<String, String>,
-    /// What they get.
     #[serde(rename = "o", default, skip_serializing_if = "BTreeMap::is_empty")]
     outputs: BTreeMap<String, String>,
 }
 
-/// How a package differs from what an SDK was made of.
+/// The differences between a package and its generated SDK.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
-    /// What programs may use and cannot any more, a sentence each.
+    /// Changes that can break existing programs.
     pub breaking: Vec<String>,
-    /// What they could use and the SDK does not know, a sentence each.
+    /// Additions that the SDK does not expose yet.
     pub new: Vec<String>,
 }
 
@@ -54,7 +52,7 @@ impl Changes {
 }
 
 impl Offer {
-    /// What the package schema offers.
+    /// Summarizes a package schema.
     #[must_use]
     pub fn of(schema: &Json) -> Self {
         let mut offer = BTreeMap::new();
@@ -94,18 +92,18 @@ impl Offer {
         self.0.keys().filter(|name| !now.0.contains_key(*name)).filter_map(|name| name.strip_prefix("resource "))
     }
 
-    /// How `now` differs from this, which an SDK was made of.
+    /// Compares the SDK's summary with the current one.
     #[must_use]
     pub fn changes(&self, now: &Self) -> Changes {
         let mut changes = Changes::default();
         for (name, then) in self.0.iter().filter(|(name, _)| *name != DENO_SETTINGS) {
             match now.0.get(name) {
                 Some(now) => then.compare(name, now, &mut changes),
-                None => changes.breaking.push(format!("{name} is gone")),
+                None => changes.breaking.push(format!("{name} was removed")),
             }
         }
         let new = now.0.keys().filter(|name| !self.0.contains_key(*name) && !name.starts_with("type "));
-        changes.new.extend(new.map(|name| format!("{name} is new")));
+        changes.new.extend(new.map(|name| format!("{name} was added")));
         changes
     }
 }
@@ -119,39 +117,39 @@ impl Component {
                 Some(now) => compare_input(name, property, then, now, changes),
                 None => {
                     let hint = match renamed {
-                        Some((from, to)) if from == property => format!("; is it `{to}` now?"),
+                        Some((from, to)) if from == property => format!(" (possibly renamed to `{to}`)"),
                         _ => String::new(),
                     };
-                    changes.breaking.push(format!("{name} takes no `{property}` any more{hint}"));
+                    changes.breaking.push(format!("{name} no longer accepts `{property}`{hint}"));
                 }
             }
         }
         for (property, type_name) in now.inputs.iter().filter(|(property, _)| !self.inputs.contains_key(*property)) {
             match type_name.strip_suffix(REQUIRED) {
-                Some(_) => changes.breaking.push(format!("{name} needs `{property}` now")),
-                None => changes.new.push(format!("{name} takes `{property}` now")),
+                Some(_) => changes.breaking.push(format!("{name} now requires `{property}`")),
+                None => changes.new.push(format!("{name} now accepts `{property}`")),
             }
         }
         self.compare_outputs(name, now, changes);
     }
 
-    /// What programs get. What they give as well has been told.
+    /// Compares outputs, except those already reported as inputs.
     fn compare_outputs(&self, name: &str, now: &Self, changes: &mut Changes) {
         let is_told = |property: &&String| self.inputs.contains_key(*property) || now.inputs.contains_key(*property);
         let all: BTreeSet<&String> = self.outputs.keys().chain(now.outputs.keys()).collect();
         for property in all.into_iter().filter(|property| !is_told(property)) {
             match (self.outputs.get(property), now.outputs.get(property)) {
                 (Some(then), Some(now)) if then != now => {
-                    changes.breaking.push(format!("`{property}` of {name} is {now} instead of {then}"));
+                    changes.breaking.push(format!("`{property}` of {name} changed from {then} to {now}"));
                 }
-                (Some(_), None) => changes.breaking.push(format!("{name} has no `{property}` any more")),
-                (None, Some(_)) => changes.new.push(format!("{name} has `{property}` now")),
+                (Some(_), None) => changes.breaking.push(format!("{name} no longer returns `{property}`")),
+                (None, Some(_)) => changes.new.push(format!("{name} now returns `{property}`")),
                 _ => {}
             }
         }
     }
 
-    /// The property that seems to be called otherwise now: the only one that is gone, when the only new one has its type.
+    /// Detects a likely rename: exactly one input was removed, and one of the same type was added.
     fn renamed<'a>(&'a self, now: &'a Self) -> Option<(&'a String, &'a String)> {
         let mut gone = self.inputs.iter().filter(|(property, _)| !now.inputs.contains_key(*property));
         let mut new = now.inputs.iter().filter(|(property, _)| !self.inputs.contains_key(*property));
@@ -164,11 +162,11 @@ impl Component {
 fn compare_input(name: &str, property: &str, then: &str, now: &str, changes: &mut Changes) {
     let bare = |type_name: &str| type_name.trim_end_matches(REQUIRED).to_owned();
     if bare(then) != bare(now) {
-        changes.breaking.push(format!("`{property}` of {name} is {} instead of {}", bare(now), bare(then)));
+        changes.breaking.push(format!("`{property}` of {name} changed from {} to {}", bare(then), bare(now)));
     } else if now.ends_with(REQUIRED) {
-        changes.breaking.push(format!("{name} needs `{property}` now"));
+        changes.breaking.push(format!("{name} now requires `{property}`"));
     } else {
-        changes.new.push(format!("{name} does not need `{property}` any more"));
+        changes.new.push(format!("{name} no longer requires `{property}`"));
     }
 }
 
@@ -182,12 +180,12 @@ fn properties(all: &Json, required: &Json) -> BTreeMap<String, String> {
     members(all).map(|(name, spec)| (name.clone(), type_name(spec) + &default(spec) + mark(name))).collect()
 }
 
-/// What SDKs send where a program gives nothing.
+/// The default value that SDKs send for an omitted input.
 fn default(spec: &Json) -> String {
     spec.get("default").map(|default| format!(" = {default}")).unwrap_or_default()
 }
 
-/// What a function returns: by name where it is an object, as one otherwise.
+/// A function's outputs: the fields of an object, or a single `result`.
 fn results(function: &Json) -> BTreeMap<String, String> {
     let outputs = [&function["outputs"], &function["returnType"]].into_iter().find(|outputs| !outputs.is_null());
     let Some(outputs) = outputs else { return BTreeMap::new() };
@@ -197,7 +195,7 @@ fn results(function: &Json) -> BTreeMap<String, String> {
     }
 }
 
-/// A type as people say it.
+/// A readable type name.
 fn type_name(spec: &Json) -> String {
     if let Some(either) = spec["oneOf"].as_array() {
         return either.iter().map(type_name).collect::<Vec<_>>().join(" or ");

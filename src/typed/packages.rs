@@ -1,41 +1,42 @@
-//! Packages of scripts as Pulumi packages: from words of a command line, and again from what an SDK keeps.
+//! Serves script packages to Pulumi, from command-line arguments or from the parameter stored in an SDK.
 //!
 //! ```text
-//! words ────────────► location ─► folder ─► provider ─► package, with the parameter that leads there
-//! parameter in an SDK ──┘                                 └─► offer: has anything changed since?
+//! arguments ────────► location ─► folder ─► provider ─► package, with its parameter
+//! parameter in an SDK ──┘                                 └─► offer: changes since SDK generation
 //! ```
 //!
-//! What an SDK was made of holds: the name, and the permissions that were shown when it was made. What the scripts say of
-//! themselves is read anew each time, so that an edit that changes nothing for programs needs no new SDK.
+//! The SDK fixes the package name and the permissions that were shown when it was generated. Schemas are reloaded on
+//! every run, so an edit that leaves the API unchanged needs no new SDK.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
 
 use denobridge_core::call::LogLevel;
+use denobridge_core::provider::schema_of;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{Conventions, PackageError, PackageOptions, ServedPackage};
 use denobridge_registry::Environment;
+use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
+use denobridge_scripts::typed::location::{WantedScripts, is_local, is_url, local};
+use denobridge_scripts::typed::remote::{Pin, Remote};
+use denobridge_scripts::typed::schema_warnings;
+use denobridge_scripts::typed::sdk::{self, Target, package_options};
 use denobridge_sdk_gen::BasePlugin;
 
 use super::folder::{self, Host, Inventory, Manifest, Opened, Skipped, Wishes};
-use super::location::{WantedScripts, is_local, is_url, local};
 use super::offer::{Changes, Offer};
 use super::parameter::{Kept, ScriptParameter};
-use super::remote::{Pin, Remote};
-use super::sdk::{self, Target, package_options};
-use super::{Collector, CollectorOptions, RecordedScripts, ScriptPackage, provider, schema_warnings};
-use crate::bridged::{PluginIdentity, kept_path};
+use super::{Collector, CollectorOptions, RecordedScripts, ScriptPackage, provider};
+use crate::bridged::{PluginIdentity, stored_path};
 use crate::generic_package::generic_resource;
 use crate::layers::{Layers, layered};
-use denobridge_core::provider::schema_of;
-use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
 
-/// Who speaks in the log.
+/// The module name in log entries.
 const MODULE: &str = "package";
 
-/// Makes Pulumi packages of scripts.
+/// Creates Pulumi packages from scripts.
 pub struct ScriptPackages {
     plugin: PluginIdentity,
     environment: Environment,
@@ -51,22 +52,22 @@ struct Loaded {
 }
 
 impl ScriptPackages {
-    /// For this plugin, on the machine that the environment describes, with scripts that end with `runtime`.
+    /// Creates a source that resolves paths in `environment` and runs scripts in `runtime`.
     #[must_use]
     pub fn new(plugin: PluginIdentity, environment: Environment, runtime: Runtime) -> Self {
         Self { plugin, environment, runtime, layers: Layers::default() }
     }
 
-    /// The same, with these layers around its providers.
+    /// Wraps every provider in `layers`.
     #[must_use]
     pub fn within(self, layers: Layers) -> Self {
         Self { layers, ..self }
     }
 
-    /// The package that the words of a command line ask for.
+    /// Creates a package from parsed command-line parameters.
     ///
     /// # Errors
-    /// It is not there, or is no package.
+    /// Fails if the package is missing or invalid.
     pub async fn by_arguments(&self, call: &Call, wanted: &WantedScripts) -> Result<ServedPackage, PackageError> {
         let wishes = Wishes { name: wanted.name.clone(), allow: wanted.allow.clone(), is_known: false };
         let opened = self.open(call, &wanted.location, &wishes, None).await;
@@ -88,20 +89,20 @@ impl ScriptPackages {
         kept.pin = pin;
         let script = match is_url(&wanted.location) {
             true => wanted.location.clone(),
-            false => kept_path(&wanted.location, &self.environment),
+            false => stored_path(&wanted.location, &self.environment),
         };
         self.served(described, &ScriptParameter { script, denobridge: kept }.write())
     }
 
-    /// The package that was described by `parameter` when the SDK of the package `name` was made.
+    /// Recreates the package `name` from the parameter stored in its SDK.
     ///
     /// # Errors
-    /// The bytes are not such a parameter, or the package is not there any more, or none any more.
+    /// Fails if the parameter is invalid, or the package is missing or invalid.
     pub async fn by_parameter(&self, call: &Call, name: &str, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
         let ScriptParameter { script, denobridge: kept } = ScriptParameter::read(parameter).map_err(|reason| {
             PackageError::InvalidParameter(format!(
-                "the parameter in the SDK of the package {name} cannot be read: {reason}. Generate the SDK again with \
-                 `pulumi package add {} -- …`.",
+                "invalid parameter in the SDK of the package {name}: {reason}\n\
+                 hint: regenerate the SDK with `pulumi package add {} -- …`",
                 self.plugin.name
             ))
         })?;
@@ -118,7 +119,7 @@ impl ScriptPackages {
             ))
         })?;
         restrict(call, &mut opened.package, &kept, &again);
-        // Programs and stacks know the package by the version of the SDK.
+        // Programs and stacks refer to the package by the SDK's version.
         opened.package.version.clone_from(&kept.version);
         let served = self.served(self.describe(call, opened).await?, parameter)?;
         for warning in warnings(&kept, &Offer::of(&served.package.schema.to_value()), &skipped, &again) {
@@ -127,7 +128,7 @@ impl ScriptPackages {
         Ok(served)
     }
 
-    /// The command that makes an SDK again.
+    /// The command that regenerates the SDK.
     fn command(&self, script: &str, kept: &Kept) -> String {
         let allow: String = kept.allow.iter().map(|entry| format!(" --allow {entry}")).collect();
         format!("`pulumi package add {} -- {script} --provider-name {}{allow}`", self.plugin.name, kept.name)
@@ -137,7 +138,7 @@ impl ScriptPackages {
     async fn open(&self, call: &Call, location: &str, wishes: &Wishes, kept: Option<&Kept>) -> Result<Loaded, String> {
         tokio::select! {
             opened = self.read(call, location, wishes, kept) => opened.map_err(|error| redact_urls(&error)),
-            () = call.cancellation().cancelled() => Err("cancelled while the scripts were being read".to_owned()),
+            () = call.cancellation().cancelled() => Err("cancelled while loading the scripts".to_owned()),
         }
     }
 
@@ -155,22 +156,22 @@ impl ScriptPackages {
             let (opened, skipped) = loaded.map_err(|error| error.to_string())?;
             return Ok(Loaded { opened, pin: None, skipped });
         }
-        let cache = options.cache.as_deref().ok_or("there is no place for caches on this machine: set HOME")?;
+        let cache = options.cache.as_deref().ok_or("failed to determine the cache folder: HOME is not set")?;
         let remote = Remote { collector: &collector, deno: &options.deno, cache };
         let opened = remote.open(call, location, wishes, kept.and_then(|kept| kept.pin.as_ref())).await;
         let (opened, pin) = opened.map_err(|error| error.to_string())?;
         Ok(Loaded { opened, pin: Some(pin), skipped: Skipped::new() })
     }
 
-    /// Asks the provider that is made of the package what it has.
+    /// Creates the package's provider and fetches its schema.
     async fn describe(&self, call: &Call, opened: Opened) -> Result<Described, PackageError> {
         let options = ScriptedOptions { runtime: self.runtime.clone(), deno: None };
-        let provider = provider(&opened.package, options).map_err(|error| cannot_be(&opened.package, &error))?;
+        let provider = provider(&opened.package, options).map_err(|error| generation_error(&opened.package, &error))?;
         let provider = self.layers.around(layered(provider), &opened.package.name);
         Described::of(call, self.plugin.clone(), provider, opened.package, opened.manifest).await
     }
 
-    /// The package, to be found again by `parameter`.
+    /// Records and serves the package, with `parameter` embedded in its schema.
     fn served(&self, described: Described, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
         if let Some(recorder) = self.layers.recorder() {
             let (package, manifest) = (described.package.clone(), described.manifest.clone());
@@ -180,11 +181,11 @@ impl ScriptPackages {
     }
 }
 
-fn cannot_be(package: &ScriptPackage, reason: &dyn Display) -> PackageError {
-    PackageError::Unavailable(format!("the scripts of {} cannot be a Pulumi package: {reason}", package.name))
+fn generation_error(package: &ScriptPackage, reason: &dyn Display) -> PackageError {
+    PackageError::Unavailable(format!("failed to generate the Pulumi package {}: {reason}", package.name))
 }
 
-/// A package whose provider has told what it has.
+/// A package with its provider and schema.
 pub(super) struct Described {
     plugin: PluginIdentity,
     provider: Arc<dyn Provider>,
@@ -195,7 +196,7 @@ pub(super) struct Described {
 }
 
 impl Described {
-    /// Asks the provider of the package, or what stands in for it.
+    /// Fetches the schema from `provider`, which may be a replay provider.
     pub async fn of(
         call: &Call,
         plugin: PluginIdentity,
@@ -203,21 +204,22 @@ impl Described {
         package: ScriptPackage,
         manifest: Manifest,
     ) -> Result<Self, PackageError> {
-        let schema = schema_of(call, &*provider).await.map_err(|reason| cannot_be(&package, &reason))?;
-        let options = package_options(&package, &manifest).map_err(|error| cannot_be(&package, &error))?;
+        let schema = schema_of(call, &*provider).await.map_err(|reason| generation_error(&package, &reason))?;
+        let options = package_options(&package, &manifest).map_err(|error| generation_error(&package, &error))?;
         Ok(Self { plugin, provider, schema, options, package, manifest })
     }
 
     fn generate(&self, options: &PackageOptions, target: Target) -> Result<denobridge_sdk_gen::Package, PackageError> {
-        sdk::generate(&self.package, &self.schema, options, target).map_err(|error| cannot_be(&self.package, &error))
+        sdk::generate(&self.package, &self.schema, options, target)
+            .map_err(|error| generation_error(&self.package, &error))
     }
 
-    /// What programs can use.
+    /// Summarizes the package's API.
     fn offer(&self, target: Target) -> Result<Offer, PackageError> {
         Ok(Offer::of(&self.generate(&self.options, target)?.schema.to_value()))
     }
 
-    /// The package, to be found again by `parameter`, or that of a plugin of its own.
+    /// Generates the package. A standalone plugin has no `parameter`.
     pub fn served(self, parameter: Option<&[u8]>) -> Result<ServedPackage, PackageError> {
         let PluginIdentity { name, version } = self.plugin.clone();
         let parameterization = parameter.map(|bytes| BasePlugin { name, version, parameter: bytes.to_vec() });
@@ -235,27 +237,28 @@ impl Described {
     }
 }
 
-/// What each script asks for.
+/// The permissions that each script requests.
 fn asks(package: &ScriptPackage) -> BTreeMap<String, Vec<String>> {
     let asking = package.scripts.iter().filter(|script| !script.asks.is_empty());
     asking.map(|script| (script.file.clone(), script.asks.clone())).collect()
 }
 
-/// What a package asks for, to be told to who is about to use it; nothing where it asks for nothing.
+/// A notice that lists the permissions that a package requests, or `None` if it requests none.
 #[must_use]
 pub fn told_permissions(package: &ScriptPackage) -> Option<String> {
     let asks = asks(package);
     let lines: String = asks.iter().map(|(file, asked)| format!("\n  {file}: {}", asked.join(", "))).collect();
     (!asks.is_empty()).then(|| {
         format!(
-            "the scripts of {} ask for these permissions:{lines}\nNone is in force until the provider's configuration grants \
-             it, such as by `permissions: {{ all: true }}`.",
+            "the package {} requests these permissions:{lines}\n\
+             hint: permissions are denied until you grant them in the provider configuration, for example with \
+             `permissions: {{ all: true }}`",
             package.name
         )
     })
 }
 
-/// Takes away what a script asks for now and did not when the SDK was made: nobody has seen that.
+/// Drops permission requests added after SDK generation, because the user has not reviewed them.
 fn restrict(call: &Call, package: &mut ScriptPackage, kept: &Kept, again: &str) {
     for script in &mut package.scripts {
         let known = kept.asks.get(&script.file).map(Vec::as_slice).unwrap_or_default();
@@ -264,7 +267,8 @@ fn restrict(call: &Call, package: &mut ScriptPackage, kept: &Kept, again: &str) 
         script.asks = asks;
         if !more.is_empty() {
             let message = format!(
-                "{} of {} asks for {} since the SDK was made, and does not get it. Make the SDK again to have it recorded: {again}",
+                "{} in the package {} requests new permissions, which are denied: {}\n\
+                 hint: to accept the request, regenerate the SDK: {again}",
                 script.file,
                 kept.name,
                 more.join(", ")
@@ -291,20 +295,20 @@ fn warnings(kept: &Kept, now: &Offer, skipped: &Skipped, again: &str) -> Vec<Str
     // Regenerating the SDK is the wrong advice while scripts are broken or missing.
     let changes = kept.offer.changes(now);
     if warnings.is_empty() && !changes.is_empty() {
-        warnings.push(told(&kept.name, &changes, again));
+        warnings.push(change_notice(&kept.name, &changes, again));
     }
     warnings
 }
 
-/// What has changed since an SDK was made.
-fn told(name: &str, changes: &Changes, again: &str) -> String {
+/// Formats the changes since SDK generation.
+fn change_notice(name: &str, changes: &Changes, again: &str) -> String {
     let mut lines = vec![match changes.breaking.is_empty() {
-        true => format!("the scripts of {name} can do more than the SDK knows:"),
+        true => format!("the package {name} has additions that are missing from its SDK:"),
         false => {
-            format!("the scripts of {name} have changed since the SDK was made, and programs may not fit any more:")
+            format!("the package {name} has breaking changes since its SDK was generated:")
         }
     }];
     lines.extend(changes.breaking.iter().chain(&changes.new).map(|change| format!("  {change}")));
-    lines.push(format!("Make the SDK again: {again}"));
+    lines.push(format!("hint: regenerate the SDK: {again}"));
     lines.join("\n")
 }

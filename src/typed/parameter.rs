@@ -1,5 +1,4 @@
-//! The parameter of a typed package as it is kept in SDKs: JSON, by which another machine finds the same package again, and
-//! is told when it is no longer the same.
+//! The JSON parameter stored in a typed package's SDK. It locates the package on any machine and detects changes.
 //!
 //! ```json
 //! {"script":"./infra","denobridge":{"form":1,"name":"infra","version":"1.2.0","asks":{"bucket.ts":["read=/srv"]},"offer":"H4sI…"}}
@@ -7,44 +6,44 @@
 
 use std::collections::BTreeMap;
 
+use denobridge_scripts::typed::remote::Pin;
+use denobridge_scripts::typed::sdk::Target;
 use serde::{Deserialize, Serialize};
 
 use super::folder::Inventory;
 use super::offer::Offer;
-use super::remote::Pin;
-use super::sdk::Target;
 
-/// The form that is written here. One of a later version of ours has a higher number.
+/// The current format version. Later formats have higher numbers.
 const FORM: u32 = 1;
 
-/// What an SDK keeps of a package.
+/// An SDK's reference to a script package.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ScriptParameter {
-    /// Where the package is: a path, relative to the project where that is possible, or a URL.
+    /// The package's URL or path, relative to the project if possible.
     pub script: String,
-    /// All that is ours.
+    /// Metadata recorded by denobridge.
     pub denobridge: Kept,
 }
 
-/// What there was when the SDK was made.
+/// The package metadata at the time of SDK generation.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Kept {
-    /// Which form this has.
+    /// The format version.
     form: u32,
-    /// What the package is called in programs, whatever it calls itself by now.
+    /// The name that programs use, even if the package was renamed later.
     pub name: String,
-    /// Its version then.
+    /// The package version.
     pub version: String,
-    /// The permissions that it asked for then, by file. More are never in force.
+    /// The requested permissions, by file. Scripts never receive more than these.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub asks: BTreeMap<String, Vec<String>>,
-    /// What was added to what the package asks for by whoever made the SDK.
+    /// Additional permissions requested with `--allow`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub allow: Vec<String>,
-    /// What programs can use, to say what has changed.
+    /// The API summary, used to report changes.
     pub offer: Offer,
-    /// For a package that comes from elsewhere: what pins it.
+    /// Pins the content of a remote package.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pin: Option<Pin>,
     /// The components that each script defined.
@@ -61,7 +60,7 @@ impl Kept {
         if self.scripts.is_empty() { Inventory::partial(self.asks.keys().cloned()) } else { self.scripts.clone() }
     }
 
-    /// What is kept of a package that was just read.
+    /// Creates metadata with only a name and version.
     #[must_use]
     pub fn new(name: String, version: String) -> Self {
         Self {
@@ -79,7 +78,7 @@ impl Kept {
 }
 
 impl ScriptParameter {
-    /// Whether the bytes are meant to be such a parameter, and none of a Terraform provider.
+    /// Whether `parameter` refers to a script package rather than a Terraform provider.
     #[must_use]
     pub fn is_one(parameter: &[u8]) -> bool {
         #[derive(Deserialize)]
@@ -89,10 +88,10 @@ impl ScriptParameter {
         serde_json::from_slice::<Peek>(parameter).is_ok_and(|peek| peek.script.is_some())
     }
 
-    /// Reads what was written; an error says what is wrong with it.
+    /// Parses a stored parameter.
     ///
     /// # Errors
-    /// It is none, or was written by a later version.
+    /// Fails if the parameter is invalid or was written by a later version.
     pub fn read(parameter: &[u8]) -> Result<Self, String> {
         #[derive(Deserialize)]
         struct Form {
@@ -102,18 +101,18 @@ impl ScriptParameter {
         struct Outer {
             denobridge: Form,
         }
-        let wrong = |error: serde_json::Error| format!("it is not the JSON that it should be: {error}");
+        let wrong = |error: serde_json::Error| format!("failed to parse JSON: {error}");
         let Outer { denobridge: Form { form } } = serde_json::from_slice(parameter).map_err(wrong)?;
         if form != FORM {
-            return Err(format!("it has the form {form}, of a later version of the plugin"));
+            return Err(format!("format {form} requires a later version of the plugin"));
         }
         serde_json::from_slice(parameter).map_err(wrong)
     }
 
-    /// The bytes that SDKs keep.
+    /// Serializes the parameter for an SDK.
     #[must_use]
     pub fn write(&self) -> Vec<u8> {
-        // Strings and maps of them always have a JSON form.
+        // Serializing strings and string maps cannot fail.
         serde_json::to_vec(self).unwrap_or_default()
     }
 }

@@ -1,5 +1,4 @@
-//! What makes a package of scripts, beside what the scripts answer: enough to make the same package again when it is played
-//! from a recording.
+//! Records a script package so that replay can regenerate it.
 
 use std::sync::Arc;
 
@@ -7,6 +6,7 @@ use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaRespo
 use denobridge_core::recording::Recorder;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{PackageError, ServedPackage};
+use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -14,48 +14,47 @@ use super::folder::Manifest;
 use super::packages::Described;
 use super::{Release, ScriptPackage, provider};
 use crate::identity::PluginIdentity;
-use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
 
-/// See the module.
+/// The schemas and metadata from which a script package is generated.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RecordedScripts {
     package: ScriptPackage,
     manifest: Manifest,
-    /// The parameter that leads to it, as it is kept in SDKs; none for a plugin of its own.
+    /// The parameter as stored in SDKs. `None` for a standalone plugin.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     parameter: Option<String>,
-    /// Where a plugin of its own is downloaded from.
+    /// The download URL of a standalone plugin.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     download_url: Option<String>,
 }
 
 impl RecordedScripts {
-    /// A package that an SDK leads to.
+    /// Describes a parameterized package.
     pub(super) fn new(package: ScriptPackage, manifest: Manifest, parameter: &[u8]) -> Self {
-        // It was read as JSON, or written as such.
+        // The parameter is JSON, so the conversion is lossless.
         let parameter = String::from_utf8_lossy(parameter).into_owned();
         Self { package, manifest, parameter: Some(parameter), download_url: None }
     }
 
-    /// Records it.
+    /// Appends the package to a recording.
     pub fn note(&self, recorder: &Recorder) {
         recorder.note("scripts", [("scripts".to_owned(), json!(self))].into_iter().collect());
     }
 
-    /// The schema of its provider, which is made of what the scripts have said of themselves.
+    /// Builds the provider schema from the recorded script schemas.
     ///
     /// # Errors
-    /// They make no provider of this version.
+    /// Fails if this version of denobridge rejects the schemas.
     pub async fn schema(&self, call: &Call) -> Result<GetProviderSchemaResponse, String> {
         let options = ScriptedOptions { runtime: Runtime::default(), deno: None };
         let provider = provider(&self.package, options).map_err(|error| error.to_string())?;
         provider.get_provider_schema(call, GetProviderSchemaRequest {}).await.map_err(|error| error.to_string())
     }
 
-    /// The package over what stands in for the provider.
+    /// Regenerates the package for a replay provider.
     ///
     /// # Errors
-    /// The scripts make no package of this version.
+    /// Fails if this version of denobridge cannot generate the package.
     pub async fn served(
         &self,
         call: &Call,

@@ -1,45 +1,44 @@
-//! A package of scripts as a plugin of its own: what stands beside the executable and decides what is served.
+//! A script package released as a standalone plugin.
 //!
 //! ```text
-//! terraform-provider-infra_v1.2.0     this program
-//! infra.denobridge.json               what the package is, with what its scripts say of themselves
+//! terraform-provider-infra_v1.2.0     the denobridge executable
+//! infra.denobridge.json               the manifest and the script schemas
 //! infra.denobridge/                   the scripts and the modules that they load
 //! ```
 //!
-//! Nothing is asked of the scripts at the start.
+//! No script runs at startup.
 
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use denobridge_core::provider::schema_of;
 use denobridge_core::schema::ProviderSchema;
 use denobridge_core::{Call, Provider};
+use denobridge_deno::command::NO_CONFIG;
 use denobridge_pulumi::{OwnPackage, PackageError, PackageOptions, PackageSource, Parameter, ServedPackage};
+use denobridge_scripts::scripted::Runtime;
+use denobridge_scripts::typed::sdk::{self, package_options};
+use denobridge_scripts::typed::unavailable::{guarded_provider, placeholders};
 use denobridge_sdk_gen::Package;
 use serde::{Deserialize, Serialize};
 
 use super::folder::{Manifest, Skipped};
-use super::sdk::package_options;
-use super::unavailable::{guarded_provider, placeholders};
-use super::{PackageScript, ScriptPackage, TypedError, sdk};
+use super::{PackageScript, ScriptPackage, TypedError};
 use crate::sidecar::{FORM, Sidecar, SidecarError};
-use denobridge_core::provider::schema_of;
-use denobridge_deno::command::NO_CONFIG;
-use denobridge_scripts::scripted::Runtime;
 
-/// What a released package is.
+/// The sidecar file of a released package.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Release {
     form: u32,
     /// Terraform's source address, such as `registry.terraform.io/acme/infra`.
     pub address: String,
-    /// Where Pulumi downloads the plugin from.
+    /// The Pulumi plugin's download URL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub download_url: Option<String>,
-    /// What the package says of itself.
+    /// The package's `denobridge.json`.
     pub manifest: Manifest,
-    /// What its provider is made of. Where its scripts are is relative to the release's folder in the file, and absolute once
-    /// it was found.
+    /// The scripts and their schemas. Locations are stored relative to the release folder and made absolute on load.
     pub package: ScriptPackage,
     /// Resources of earlier releases that the package no longer defines.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -70,10 +69,10 @@ impl Release {
         sdk::generate(&self.package, schema, &options, sdk::Target::Portable).map_err(|error| error.to_string())
     }
 
-    /// The package as Pulumi's schema describes it.
+    /// The options for generating the Pulumi schema.
     ///
     /// # Errors
-    /// Its components cannot have the names that they should.
+    /// Fails if a component name is invalid.
     pub fn package_options(&self) -> Result<PackageOptions, TypedError> {
         let options = package_options(&self.package, &self.manifest)?;
         Ok(PackageOptions { plugin_download_url: self.download_url.clone(), ..options })
@@ -91,10 +90,10 @@ impl Release {
         format!("{package}.denobridge")
     }
 
-    /// The package that this process was released with; none for the program without scripts of its own.
+    /// The release that this process serves, or `None` for plain denobridge.
     ///
     /// # Errors
-    /// There is one that makes no sense.
+    /// Fails if the sidecar file is unreadable or invalid.
     pub fn of_process() -> Result<Option<Self>, SidecarError> {
         Sidecar::of_process()?.map(|sidecar| Self::read(&sidecar)).transpose()
     }
@@ -102,7 +101,7 @@ impl Release {
     fn read(sidecar: &Sidecar) -> Result<Self, SidecarError> {
         let mut release: Self = sidecar.read()?;
         let package = &mut release.package;
-        let folder = std::path::absolute(&sidecar.folder).map_err(|error| sidecar.fault(error))?;
+        let folder = std::path::absolute(&sidecar.folder).map_err(|error| sidecar.error(error))?;
         let root = folder.join(Self::folder_name(&package.name));
         let absolute = |path: &str| root.join(path).display().to_string();
         if let Some(config) = package.config_file.as_mut().filter(|config| *config != NO_CONFIG) {

@@ -1,10 +1,10 @@
-//! This program in the place of a Terraform provider that somebody else wrote, which it starts: so integrations are asked about
-//! what that provider is to do, under a Terraform that knows nothing of them.
+//! Runs denobridge as a gRPC proxy for a third-party provider, so that integrations apply to that provider without
+//! support from Terraform.
 //!
-//! `denobridge wrap` makes a folder in which this program has the provider's name. Beside it is a file that names the provider:
+//! `denobridge wrap` installs denobridge under the provider's name, with a sidecar file that locates the provider:
 //!
 //! ```text
-//! terraform-provider-random_v3.6.3     this program
+//! terraform-provider-random_v3.6.3     the denobridge executable
 //! random.denobridge.json               {"form": 1, "wraps": {"address": …, "version": …, "program": …}}
 //! ```
 
@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use denobridge_core::Call;
 use denobridge_integrations::protocol::HostKind;
+use denobridge_process::children::Watcher;
 use denobridge_registry::Environment;
 use denobridge_terraform::{LaunchOptions, TapError, TapOptions, tap};
 use serde::{Deserialize, Serialize};
@@ -23,21 +24,20 @@ use thiserror::Error;
 use crate::bridged::{WatchedSpawner, start_limit};
 use crate::layers::{Layers, LayersError};
 use crate::sidecar::{FORM, Sidecar, SidecarError};
-use denobridge_process::children::Watcher;
 use observer::Around;
 
-/// A provider that this program stands before.
+/// A provider that denobridge proxies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wrapped {
-    /// Its source address, such as `registry.terraform.io/hashicorp/random`.
+    /// The source address, such as `registry.terraform.io/hashicorp/random`.
     pub address: String,
-    /// Its version.
+    /// The provider's version.
     pub version: String,
-    /// Its executable.
+    /// The provider's executable.
     pub program: PathBuf,
 }
 
-/// The file that names it.
+/// The content of a wrapper's sidecar file.
 #[derive(Serialize, Deserialize)]
 struct Written {
     form: u32,
@@ -45,33 +45,33 @@ struct Written {
     wraps: Option<Wrapped>,
 }
 
-/// Why nobody could stand before a provider.
+/// An error while proxying a provider.
 #[derive(Debug, Error)]
 pub enum WrapError {
-    /// It did not start, or the host cannot be served.
+    /// The provider or the proxy failed to start.
     #[error(transparent)]
     Tap(#[from] TapError),
-    /// What was asked for around it cannot be had.
+    /// A layer could not be set up.
     #[error(transparent)]
     Layers(#[from] LayersError),
-    /// A setting makes no sense.
+    /// A setting is invalid.
     #[error("{0}")]
     Setting(String),
 }
 
 impl Wrapped {
-    /// The provider that this process stands before, if it does.
+    /// The provider that this process wraps, if any.
     ///
     /// # Errors
-    /// The file that should say so cannot be read.
+    /// Fails if the sidecar file is unreadable or invalid.
     pub fn of_process() -> Result<Option<Self>, SidecarError> {
         Self::of(Sidecar::of_process()?)
     }
 
-    /// The provider that a program stands before, if it does.
+    /// The provider that `program` wraps, if any.
     ///
     /// # Errors
-    /// The file that should say so cannot be read.
+    /// Fails if the sidecar file is unreadable or invalid.
     pub fn behind(program: &Path) -> Result<Option<Self>, SidecarError> {
         Self::of(Sidecar::beside(Some(program), None)?)
     }
@@ -83,11 +83,11 @@ impl Wrapped {
         }
     }
 
-    /// What is written beside the program. It ends with a new line.
+    /// The content of the sidecar file, with a trailing newline.
     #[must_use]
     pub fn sidecar(&self) -> String {
         let written = Written { form: FORM, wraps: Some(self.clone()) };
-        // It has texts only.
+        // The content consists of strings, which always serialize.
         serde_json::to_string_pretty(&written).unwrap_or_default() + "\n"
     }
 
@@ -98,14 +98,14 @@ impl Wrapped {
     }
 }
 
-/// Stands between the Terraform that started this process and the provider, until that ends it.
+/// Proxies calls from the parent Terraform process to the provider until shutdown.
 ///
 /// # Errors
-/// The provider does not start, or the host cannot be served.
+/// Fails if the provider or the proxy cannot start.
 pub async fn serve(wrapped: Wrapped) -> Result<(), WrapError> {
     let environment = Environment::of_process();
     let start_limit = start_limit(&environment).map_err(|error| WrapError::Setting(error.to_string()))?;
-    // What it writes goes to the host as it is, and there is nothing of ours to add.
+    // The provider's output is forwarded to the host unchanged, so nothing is logged here.
     let silent = Arc::clone(Call::new().log_sink());
     let spawner = Arc::new(WatchedSpawner { watcher: Watcher::shared(), log: Arc::clone(&silent) });
     let title = format!("{} {}", wrapped.address, wrapped.version);
@@ -132,7 +132,7 @@ mod tests {
         std::fs::write(place.path().join("random.denobridge.json"), wrapped.sidecar()).unwrap();
         assert_eq!(wrapped.provider_type(), "random");
         assert_eq!(Wrapped::behind(&program).unwrap(), Some(wrapped));
-        // A package of scripts is none.
+        // A script package is not a wrapper.
         std::fs::write(place.path().join("random.denobridge.json"), r#"{"form": 1, "address": "a/b/c"}"#).unwrap();
         assert_eq!(Wrapped::behind(&program).unwrap(), None);
     }

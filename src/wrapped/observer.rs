@@ -1,4 +1,4 @@
-//! The layers of this process around a provider whose calls pass by.
+//! Applies this process's layers to a proxied provider.
 
 use std::sync::Arc;
 
@@ -9,15 +9,14 @@ use denobridge_terraform::Observer;
 
 use crate::layers::Layers;
 
-/// Asks layers about what passes.
+/// Passes proxied calls through the layers.
 pub(super) struct Around {
     layers: Layers,
     address: String,
 }
 
 impl Around {
-    /// Asks these layers about the provider of that source address; nobody if there are none, so that nothing is read of what
-    /// passes.
+    /// Returns `None` if no layer is enabled, so that the proxy does not decode messages.
     pub(super) fn observer(layers: Layers, address: &str) -> Option<Arc<dyn Observer>> {
         let around = Self { layers, address: address.to_owned() };
         (!around.layers.is_empty()).then(|| Arc::new(around) as _)

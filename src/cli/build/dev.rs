@@ -1,6 +1,5 @@
 //! `denobridge dev`: installs a provider that runs a package's scripts from their source folder.
 
-use std::env::consts::EXE_SUFFIX;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -8,11 +7,11 @@ use std::sync::Arc;
 use clap::Args;
 use denobridge_core::Call;
 use denobridge_registry::Platform;
+use denobridge_release::writing;
 
-use super::layout::writing;
 use super::mirror::{Address, installable_version, reject_conflicts};
 use super::{BuildError, Console, PackageArguments, open, schema};
-use crate::cli::install::place::place;
+use crate::cli::placement::{place, provider_path};
 use crate::cli::tell;
 use crate::sidecar::Sidecar;
 use crate::typed::folder::Skipped;
@@ -52,13 +51,12 @@ async fn install(Arguments { package, mirror }: &Arguments) -> Result<String, Bu
         allow: package.allow.clone(),
         snapshot: absolute(&mirror.join(address.qualified()).join("schemas.json"))?,
     };
-    let executable = std::env::current_exe().map_err(BuildError::Ourselves)?;
+    let executable = std::env::current_exe().map_err(BuildError::CurrentExe)?;
     for folder in folders {
-        let folder = folder.join(version).join(&platform);
-        let provider = folder.join(format!("terraform-provider-{name}_v{version}{EXE_SUFFIX}"));
+        let provider = provider_path(&folder, name, version);
         // With a link, upgrading denobridge would invalidate the checksum in the lock file.
         place(&executable, &provider, true).map_err(writing(&provider))?;
-        let sidecar = folder.join(Sidecar::file_name(name));
+        let sidecar = provider.with_file_name(Sidecar::file_name(name));
         live.sidecar().and_then(|content| std::fs::write(&sidecar, content)).map_err(writing(&sidecar))?;
     }
     live.update_snapshot(&opened.package, &Skipped::new());

@@ -3,13 +3,13 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
+use denobridge_process::files::copy_atomically;
+use denobridge_release::writing;
 use semver::Version;
 
 use super::BuildError;
+use crate::cli::placement::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
 use crate::typed::Release;
-
-const TERRAFORM_REGISTRY: &str = "registry.terraform.io";
-const OPENTOFU_REGISTRY: &str = "registry.opentofu.org";
 
 /// A provider's source address, as a configuration spells it.
 pub(super) struct Address {
@@ -24,10 +24,10 @@ impl Address {
         let invalid = |problem: String| BuildError::Argument { option: "address", given: source.clone(), problem };
         let parts: Vec<&str> = source.split('/').collect();
         if parts.iter().any(|part| matches!(*part, "" | "." | "..")) || !(2..=3).contains(&parts.len()) {
-            return Err(invalid("an address is [HOSTNAME/]NAMESPACE/NAME".to_owned()));
+            return Err(invalid("expected [HOSTNAME/]NAMESPACE/NAME".to_owned()));
         }
         if parts.last() != Some(&name) {
-            return Err(invalid(format!("it must end with the package's name, {name}")));
+            return Err(invalid(format!("the address must end with the package name, {name}")));
         }
         Ok(Self { has_host: parts.len() == 3, source })
     }
@@ -53,6 +53,18 @@ pub(super) fn installable_version(version: &str) -> &str {
 pub(super) fn reject_conflicts(paths: impl Iterator<Item = PathBuf>) -> Result<(), BuildError> {
     let existing: Vec<String> = paths.filter(|path| path.exists()).map(|path| path.display().to_string()).collect();
     if existing.is_empty() { Ok(()) } else { Err(BuildError::MirrorConflict(existing)) }
+}
+
+/// Copies the zip archives among `release_files` into the provider's `folder` in a mirror.
+pub(super) fn copy_archives(release_files: &[PathBuf], folder: &Path) -> Result<Vec<PathBuf>, BuildError> {
+    std::fs::create_dir_all(folder).map_err(writing(folder))?;
+    let copy = |archive: &PathBuf| {
+        let file = folder.join(archive.file_name().unwrap_or_default());
+        // Terraform may be reading the archive that this one replaces.
+        copy_atomically(archive, &file).map_err(writing(&file))?;
+        Ok(file)
+    };
+    release_files.iter().filter(|file| file.extension() == Some("zip".as_ref())).map(copy).collect()
 }
 
 /// The newest release in `folders` that is not newer than `version`, if denobridge built it.
@@ -82,6 +94,29 @@ mod tests {
         assert_eq!(folders(Some("example.com/acme/infra")).unwrap(), [Path::new("m/example.com/acme/infra")]);
         for invalid in ["infra", "acme/other", "../../infra", "/acme/infra"] {
             assert!(folders(Some(invalid)).is_err(), "{invalid}");
+        }
+    }
+
+    /// Compressing a program takes most of the time of a build.
+    #[test]
+    fn a_mirror_has_the_zips_of_the_release() {
+        let place = tempfile::tempdir().unwrap();
+        let path = |name: &str| place.path().join(name);
+        std::fs::write(path("program"), "program").unwrap();
+        let targets = ["linux_amd64", "windows_arm64"]
+            .map(|platform| format!("{platform}={}", path("program").display()).parse().unwrap());
+        let packager = denobridge_release::Packager { name: "infra", version: "1.2.0", targets: &targets, files: &[] };
+        let made = packager.terraform(&path("terraform"), None).unwrap();
+        // Without the executable, the archives cannot be rebuilt.
+        std::fs::remove_file(path("program")).unwrap();
+        for _ in 0..2 {
+            let mirrored = copy_archives(&made, &path("mirror/example.com/acme/infra")).unwrap();
+            assert_eq!(mirrored.len(), 2);
+            for (mirrored, made) in mirrored.iter().zip(&made) {
+                assert!(mirrored.starts_with(path("mirror/example.com/acme/infra")), "{}", mirrored.display());
+                assert_eq!(mirrored.file_name(), made.file_name());
+                assert_eq!(std::fs::read(mirrored).unwrap(), std::fs::read(made).unwrap());
+            }
         }
     }
 }

@@ -1,19 +1,16 @@
-//! `denobridge build`: a package of scripts as a provider of its own, in the layout that each registry wants.
+//! `denobridge build`: packages scripts as a standalone provider, in the layout that each registry expects.
 //!
 //! | folder | for | files |
 //! |---|---|---|
-//! | `terraform` | the registries of Terraform and OpenTofu, by way of a release | a zip for each platform, the manifest, `SHA256SUMS` and its signature |
+//! | `terraform` | the Terraform and OpenTofu registries | a zip for each platform, the manifest, `SHA256SUMS` and its signature |
 //! | `docs` | the same registries | a page for each component |
-//! | `pulumi` | Pulumi's plugin downloads, with `--pulumi` | a tar.gz for each platform, the package's schema, and their sums |
+//! | `pulumi` | Pulumi's plugin downloads, with `--pulumi` | a tar.gz for each platform, the package's schema, and checksums |
 //!
-//! The scripts are asked here what they are, so that nobody has to ask them when the provider starts.
+//! Schemas are collected at build time, so the provider runs no scripts at startup.
 
-mod archive;
 pub(super) mod dev;
-mod layout;
 mod mirror;
 mod modules;
-mod target;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -22,20 +19,21 @@ use std::sync::Arc;
 use clap::Args;
 use denobridge_core::Call;
 use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_core::provider::schema_of;
 use denobridge_core::schema::ProviderSchema;
+use denobridge_deno::FindError;
 use denobridge_framework::documentation::{self, Documentation};
+use denobridge_registry::Platform;
+use denobridge_release::{Content, Entry, Packager, Target, UNSIGNED_NOTICE, require_empty};
+use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
+use denobridge_scripts::typed::schema_warnings;
 use thiserror::Error;
 
-use self::layout::Layout;
-use self::mirror::{Address, installable_version, previous_release, reject_conflicts};
+use self::mirror::{Address, copy_archives, installable_version, previous_release, reject_conflicts};
 use self::modules::{Files, ModulesError};
-use self::target::Target;
 use super::tell;
 use crate::typed::folder::{self, FolderError, Opened, Wishes};
 use crate::typed::{self, CollectError, Collector, CollectorOptions, Release, TypedError};
-use denobridge_core::provider::schema_of;
-use denobridge_deno::FindError;
-use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
 
 /// Arguments shared by `denobridge build` and `denobridge dev`.
 #[derive(Debug, Args)]
@@ -59,27 +57,29 @@ struct PackageArguments {
 pub struct Arguments {
     #[command(flatten)]
     package: PackageArguments,
-    /// Where to put it; must not be there, or be empty.
+    /// The output folder. Must be empty or not exist.
     #[arg(long, value_name = "FOLDER", default_value = "dist")]
     out: PathBuf,
-    /// This program for another platform, by Go's names: linux_arm64=PATH. May be repeated. Without it, this one for this machine.
+    /// Package this denobridge executable for a Go-style platform, such as linux_arm64=PATH. May be repeated. Defaults
+    /// to the running executable.
     #[arg(long, value_name = "PLATFORM=PATH")]
     binary: Vec<Target>,
     /// Also add the provider to this filesystem mirror, for Terraform and OpenTofu.
     #[arg(long, value_name = "FOLDER")]
     mirror: Option<PathBuf>,
-    /// Make the plugin for Pulumi too.
+    /// Also build the Pulumi plugin.
     #[arg(long)]
     pulumi: bool,
-    /// Where Pulumi downloads the plugin from, such as github://api.github.com/OWNER/REPOSITORY.
+    /// The URL from which Pulumi downloads the plugin, such as github://api.github.com/OWNER/REPOSITORY.
     #[arg(long, value_name = "URL", requires = "pulumi")]
     download_url: Option<String>,
-    /// Signs the sums: a command that gets their file as its last word and leaves a detached signature beside it, as FILE.sig.
+    /// Sign the checksums with this command. It receives the checksum file as its last argument and must write a
+    /// detached signature to FILE.sig.
     #[arg(long, value_name = "COMMAND")]
     sign: Option<String>,
 }
 
-/// Why nothing was built.
+/// An error from `denobridge build` or `denobridge dev`.
 #[derive(Debug, Error)]
 enum BuildError {
     #[error(transparent)]
@@ -92,35 +92,29 @@ enum BuildError {
     Modules(#[from] ModulesError),
     #[error("{0}")]
     Deno(#[from] FindError),
-    #[error("--{option} is {given:?}: {problem}")]
+    #[error("invalid value {given:?} for --{option}: {problem}")]
     Argument { option: &'static str, given: String, problem: String },
-    #[error("{} is not empty: name another folder with --out, or remove it", .0.display())]
-    NotEmpty(PathBuf),
-    #[error("the package cannot be one of Pulumi: {0}")]
+    #[error(transparent)]
+    Release(#[from] denobridge_release::Error),
+    #[error("failed to generate the Pulumi package: {0}")]
     Pulumi(String),
     #[error("a mirror cannot hold a release and live scripts with the same version\nhint: pass another --version, or remove {}", .0.join(" and "))]
     MirrorConflict(Vec<String>),
-    #[error("the provider does not tell its schema: {0}")]
+    #[error("failed to get the provider schema: {0}")]
     Schema(String),
-    #[error("the documentation cannot be written: {0}")]
+    #[error("failed to write the documentation: {0}")]
     Documentation(#[from] documentation::Error),
-    #[error("{} cannot be written: {reason}", path.display())]
-    Write { path: PathBuf, reason: std::io::Error },
-    #[error("cannot find this program's own file: {0}")]
-    Ourselves(std::io::Error),
-    #[error("the sums could not be signed: {0}")]
-    Sign(String),
+    #[error("failed to locate the denobridge executable: {0}")]
+    CurrentExe(std::io::Error),
 }
 
-/// Builds, and says what was made.
+/// Builds the release and lists the generated files.
 pub async fn run(arguments: Arguments) -> ExitCode {
     tell(build(arguments).await)
 }
 
 async fn build(arguments: Arguments) -> Result<String, BuildError> {
-    if std::fs::read_dir(&arguments.out).is_ok_and(|mut entries| entries.next().is_some()) {
-        return Err(BuildError::NotEmpty(arguments.out));
-    }
+    require_empty(&arguments.out)?;
     let call = Call::new().with_log(Arc::new(Console));
     let options = CollectorOptions::from_environment()?;
     let opened = open(&call, &arguments.package, Collector::new(options.clone())).await?;
@@ -136,23 +130,34 @@ async fn build(arguments: Arguments) -> Result<String, BuildError> {
     if let Some(previous) = previous_release(&mirrors, name, version) {
         release.record_removed(previous);
     }
-    let targets = match arguments.binary.is_empty() {
-        true => vec![Target::of_process().map_err(BuildError::Ourselves)?],
-        false => arguments.binary.clone(),
-    };
-    let layout = Layout { release: &release, targets: &targets, scripts: files.entries(&opened.package.name) };
-    let terraform = arguments.out.join("terraform");
-    let mut made = layout.terraform(&terraform, arguments.sign.as_deref())?;
+    let mut targets = arguments.binary.clone();
+    if targets.is_empty() {
+        let Platform { system, architecture } = Platform::current();
+        targets.push(Target {
+            system,
+            architecture,
+            program: std::env::current_exe().map_err(BuildError::CurrentExe)?,
+        });
+    }
+    // Serializing strings and string maps cannot fail.
+    let sidecar = Content::Bytes(serde_json::to_vec_pretty(&release).unwrap_or_default());
+    let mut entries = vec![Entry { name: Release::file_name(name), content: sidecar, is_program: false }];
+    entries.extend(files.entries(name));
+    let packager = Packager { name, version, targets: &targets, files: &entries };
+    let terraform = packager.terraform(&arguments.out.join("terraform"), arguments.sign.as_deref())?;
+    let mut made = terraform.clone();
     let pages = Documentation::new(typed::type_prefix(&opened.package)?, Arc::clone(&schema)).generate().pages;
     documentation::write(&arguments.out, &pages)?;
     if arguments.pulumi {
         let package = release.pulumi_package(&schema).map_err(BuildError::Pulumi)?;
-        made.extend(layout.pulumi(&arguments.out.join("pulumi"), &package.schema.to_value())?);
+        // Unlike Terraform, Pulumi installs version 0.0.0.
+        let packager = Packager { version: &opened.package.version, ..packager };
+        made.extend(packager.pulumi(&arguments.out.join("pulumi"), Some(&package.schema.to_value()))?);
     }
     for mirror in &mirrors {
-        made.extend(layout.mirror(mirror, &terraform)?);
+        made.extend(copy_archives(&terraform, mirror)?);
     }
-    Ok(told(&opened, &made, &arguments))
+    Ok(report(&opened, &made, &arguments))
 }
 
 async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -> Result<Opened, BuildError> {
@@ -166,37 +171,39 @@ async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -
     }
     let wishes = Wishes { allow: arguments.allow.clone(), ..Wishes::default() };
     let mut opened = folder::open(call, &arguments.path, &wishes, &collector).await?;
-    for warning in typed::schema_warnings(&opened.package) {
+    for warning in schema_warnings(&opened.package) {
         eprintln!("warning: {warning}");
     }
     if let Some(version) = &arguments.version {
         let parsed = semver::Version::parse(version);
-        parsed.map_err(|error| wrong("version", version, format!("it is no version, such as 1.2.0: {error}")))?;
+        parsed.map_err(|error| {
+            wrong("version", version, format!("expected a semantic version such as 1.2.0 ({error})"))
+        })?;
         opened.package.version.clone_from(version);
     }
     Ok(opened)
 }
 
-/// What the provider is to Terraform, by which all of it is described.
+/// The Terraform schema, from which the documentation and the Pulumi package are generated.
 async fn schema(call: &Call, opened: &Opened) -> Result<Arc<ProviderSchema>, BuildError> {
     let options = ScriptedOptions { runtime: Runtime::default(), deno: None };
     let provider = typed::provider(&opened.package, options)?;
     schema_of(call, &*provider).await.map_err(BuildError::Schema)
 }
 
-fn told(opened: &Opened, made: &[PathBuf], arguments: &Arguments) -> String {
+fn report(opened: &Opened, made: &[PathBuf], arguments: &Arguments) -> String {
     let mut lines: Vec<String> = made.iter().map(|file| file.display().to_string()).collect();
     lines.push(arguments.out.join("docs").display().to_string());
     if let Some(permissions) = typed::told_permissions(&opened.package) {
         lines.push(permissions);
     }
     if arguments.sign.is_none() {
-        lines.push("not signed: Terraform's registry wants a signature of SHA256SUMS (--sign)".to_owned());
+        lines.push(UNSIGNED_NOTICE.to_owned());
     }
     lines.join("\n") + "\n"
 }
 
-/// Shows who is not part of the package, and why.
+/// Prints log messages, such as why a file was skipped, to stderr.
 struct Console;
 
 impl LogSink for Console {

@@ -1,4 +1,4 @@
-//! The files that scripts need: themselves, the modules on this machine that they load, and how Deno is configured for them.
+//! Finds the files to include in a release: scripts, their local imports and their Deno configuration.
 
 use std::collections::{BTreeSet, HashMap};
 use std::ffi::OsString;
@@ -7,42 +7,42 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use reqwest::Url;
-use serde::Deserialize;
-use thiserror::Error;
-
-use super::archive::{Content, Entry};
-use crate::typed::{Release, ScriptPackage};
 use denobridge_deno::command::{ConfigurationFile, Location, NO_CONFIG};
 use denobridge_deno::imports::Imports;
 use denobridge_deno::library;
 use denobridge_process::files::without_dots;
+use denobridge_release::{Content, Entry};
+use reqwest::Url;
+use serde::Deserialize;
+use thiserror::Error;
 
-/// Why the modules of scripts are not known.
+use crate::typed::{Release, ScriptPackage};
+
+/// An error while resolving the module graph.
 #[derive(Debug, Error)]
 pub(super) enum ModulesError {
-    /// Deno did not say.
-    #[error("`deno info`, which is asked what the scripts load, failed: {0}")]
+    /// `deno info` failed.
+    #[error("failed to resolve the scripts' imports with `deno info`: {0}")]
     Info(String),
     /// A module is missing.
-    #[error("{script} loads {module}, which cannot be loaded: {reason}")]
+    #[error("failed to load {module}, imported by {script}: {reason}")]
     Missing {
         /// The script.
         script: String,
         /// The module.
         module: String,
-        /// What Deno said.
+        /// Deno's error message.
         reason: String,
     },
-    /// There is nowhere to begin.
-    #[error("{} and other files of the package have no folder in common", path.display())]
+    /// The files share no root folder.
+    #[error("{} has no parent folder in common with the other files of the package", path.display())]
     Apart {
-        /// One of them.
+        /// A file outside the root.
         path: PathBuf,
     },
 }
 
-/// What `deno info --json` says, as far as it counts.
+/// The relevant fields of `deno info --json`.
 #[derive(Deserialize)]
 struct Info {
     #[serde(default)]
@@ -61,7 +61,7 @@ struct Module {
     dependencies: Vec<Dependency>,
 }
 
-/// What a module loads: code, or only types.
+/// A code or type-only import.
 #[derive(Deserialize)]
 struct Dependency {
     code: Option<Resolved>,
@@ -74,7 +74,7 @@ struct Resolved {
     specifier: String,
 }
 
-/// The files of a package, and the folder that all of them are in.
+/// The files of a package and their common root folder.
 pub(super) struct Files {
     root: PathBuf,
     files: BTreeSet<PathBuf>,
@@ -84,7 +84,7 @@ pub(super) struct Files {
 }
 
 impl Files {
-    /// Asks Deno what the scripts of a package load. `folder` is the package's.
+    /// Resolves the files of the package in `folder`.
     pub(super) async fn of(package: &ScriptPackage, folder: &Path, deno: &Path) -> Result<Self, ModulesError> {
         let folder = &without_dots(folder);
         let scripts: Vec<_> =
@@ -112,7 +112,7 @@ impl Files {
         Ok(Self { root, files, config_file, generated_config })
     }
 
-    /// The package as it is in a release: locations are relative to the release's folder.
+    /// The package with its locations relative to the release folder.
     pub(super) fn relative(&self, package: &ScriptPackage) -> ScriptPackage {
         let mut package = package.clone();
         package.config_file =
@@ -123,7 +123,7 @@ impl Files {
         package
     }
 
-    /// The files as they are in an archive.
+    /// The archive entries for the files.
     pub(super) fn entries(&self, package: &str) -> Vec<Entry> {
         let folder = Release::folder_name(package);
         let entry = |path: &PathBuf| Entry {
@@ -145,11 +145,11 @@ impl Files {
     }
 }
 
-/// The files that scripts load, themselves included. What comes from elsewhere is loaded from there by whoever runs them.
+/// The scripts and their local imports. Remote modules are fetched at run time instead.
 ///
-/// Deno is asked once, about a module that loads them all: a start of its own for each script would take longer than all it has
-/// to say, and it would look at what scripts share again and again. What names stand for is what the configuration of the
-/// package's folder says, which is the one that a release is run with.
+/// Runs `deno info` once, on a module that imports every script. One run per script would be dominated by startup time
+/// and would analyze shared modules repeatedly. Specifiers resolve with the package folder's configuration, which the
+/// release also uses.
 async fn modules(
     deno: &Path,
     flags: &[OsString],
@@ -161,7 +161,7 @@ async fn modules(
     all.write_all(loading(scripts).as_bytes()).map_err(|error| failed(&error))?;
     let mut command = tokio::process::Command::new(deno);
     command.args(["info", "--json", "--quiet"]).args(flags).arg(all.path()).stdin(Stdio::null()).kill_on_drop(true);
-    // Deno looks for its configuration from where it is started.
+    // Deno discovers its configuration from the working directory.
     command.current_dir(folder);
     let output = command.output().await.map_err(|error| failed(&error))?;
     if !output.status.success() {
@@ -181,11 +181,11 @@ async fn modules(
     Ok(files.filter(|file| !is_same(file, all.path()) && !is_library(file)).collect())
 }
 
-/// A module that loads scripts and nothing else.
+/// The source of a module that only imports `scripts`.
 fn loading(scripts: &[&Path]) -> String {
     let addresses = scripts.iter().filter_map(|script| Url::from_file_path(script).ok());
     addresses.fold(String::new(), |mut text, address| {
-        // Writing to a text never fails.
+        // Writing to a string cannot fail.
         let _ = writeln!(text, "import {:?};", address.as_str());
         text
     })
@@ -195,13 +195,13 @@ fn file(specifier: &str) -> Option<PathBuf> {
     Url::parse(specifier).ok().filter(|url| url.scheme() == "file").and_then(|url| url.to_file_path().ok())
 }
 
-/// Whether two paths lead to one file, which temporary folders on macOS and Windows make a question.
+/// Whether two paths refer to the same file. Temporary folders on macOS and Windows have several paths.
 fn is_same(one: &Path, other: &Path) -> bool {
     one == other || (one.file_name() == other.file_name() && one.canonicalize().ok() == other.canonicalize().ok())
 }
 
 impl Info {
-    /// Whether a script leads to a module.
+    /// Whether `script` imports `module`, directly or transitively.
     fn loads(&self, script: &Path, module: &str) -> bool {
         let modules: HashMap<&str, &Module> = self.modules.iter().map(|one| (one.specifier.as_str(), one)).collect();
         let Ok(script) = Url::from_file_path(script) else { return false };
@@ -278,6 +278,6 @@ mod tests {
         ]);
         let place = place.path().canonicalize().unwrap();
         let error = modules_of(&place, &deno, ["infra/good.ts", "infra/bad.ts"]).await.unwrap_err().to_string();
-        assert!(error.contains("bad.ts loads ") && error.contains("gone.ts, which cannot be loaded: "), "{error}");
+        assert!(error.contains("gone.ts, imported by ") && error.contains("bad.ts: "), "{error}");
     }
 }

@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Path, PathStep, Type, Value, ValueKind};
 use denobridge_core::planning::same_value;
-
-use crate::typed::equal_under;
+use denobridge_scripts::typed::equal_under;
 
 /// The `x-equality` values that compare whole values, most specific first.
 const EQUALITIES: [&str; 4] = ["empty-is-absent", "timestamp", "json", "case-insensitive"];

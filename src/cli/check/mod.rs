@@ -14,9 +14,8 @@ use std::io::IsTerminal;
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use denobridge_scripts::scripted::Runtime;
 use serde_json::json;
-
-pub(super) use arguments::Arguments;
 
 use super::local::findings::Findings;
 use super::local::interrupt::Interrupts;
@@ -25,9 +24,10 @@ use super::local::permissions::PermissionFlags;
 use super::local::printer::{Printer, Verbosity};
 use super::local::style::Style;
 use super::local::{self, Failure};
-use denobridge_scripts::scripted::Runtime;
 use lifecycle::Lifecycle;
 use subject::Subject;
+
+pub(super) use arguments::Arguments;
 
 const PERMISSION_HINT: PermissionHint = PermissionHint(|entry| {
     format!(
@@ -119,7 +119,7 @@ fn confirm() -> Result<(), String> {
     }
     eprint!("Create real objects? [y/N] ");
     let mut reply = String::new();
-    std::io::stdin().read_line(&mut reply).map_err(|error| format!("cannot read the confirmation: {error}"))?;
+    std::io::stdin().read_line(&mut reply).map_err(|error| format!("failed to read the confirmation: {error}"))?;
     match reply.trim().to_lowercase().as_str() {
         "y" | "yes" => Ok(()),
         _ => Err("cancelled; nothing was created".to_owned()),

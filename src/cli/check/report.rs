@@ -58,7 +58,7 @@ impl<'a, 'p> Reporter<'a, 'p> {
         if report.failed() {
             self.findings.printer.bad(&format!("{step} failed"));
         }
-        self.findings.heard(&self.subject.type_name, report)
+        self.findings.succeeded(&self.subject.type_name, report)
     }
 
     /// Identifies an object by type and id.

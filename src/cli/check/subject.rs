@@ -32,7 +32,7 @@ pub(super) async fn load(
 ) -> Result<(ScriptPackage, Vec<Subject>), String> {
     let (path, examples) = (&arguments.package, arguments.examples()?);
     let resolved =
-        path.canonicalize().map_err(|error| format!("cannot open the package {}: {error}", path.display()))?;
+        path.canonicalize().map_err(|error| format!("failed to open the package {}: {error}", path.display()))?;
     // A single script is checked as part of the package that contains it.
     let is_script = path.is_file() && !path.ends_with(MANIFEST);
     let root = is_script.then(|| package_root(path)).flatten().unwrap_or_else(|| path.clone());

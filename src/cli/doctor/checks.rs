@@ -1,33 +1,33 @@
-//! The checks, each about one thing.
+//! The individual checks.
 
 use std::path::{Path, PathBuf};
 
-use denobridge_registry::Platform;
-
-use super::probe::{Machine, ask, version};
-use super::{Finding, Verdict};
-use crate::cli::install::Tool;
-use crate::identity::VERSION;
 use denobridge_deno::install::InstallError;
 use denobridge_deno::version::version_of;
 use denobridge_deno::{Deno, FindError};
+use denobridge_registry::Platform;
 
-/// Everything, in the order in which things rely on each other.
+use super::probe::{Machine, output_of, version};
+use super::{Finding, Verdict};
+use crate::cli::install::Tool;
+use crate::identity::VERSION;
+
+/// Runs all checks in dependency order.
 pub(super) async fn all(machine: &Machine) -> Vec<Finding> {
     let found = Deno::from(machine.deno_search()).locate().await;
-    let mut findings = vec![ourselves(machine), deno(machine, &found).await, deno_cache(found.ok().as_deref())];
+    let mut findings = vec![denobridge(machine), deno(machine, &found).await, deno_cache(found.ok().as_deref())];
     findings.extend(terraform(machine, Tool::Terraform));
     findings.extend(terraform(machine, Tool::Opentofu));
     findings.extend(pulumi(machine));
     findings
 }
 
-fn ourselves(machine: &Machine) -> Finding {
-    let place = machine.program.as_deref().map_or_else(|| "an unknown place".into(), Path::to_string_lossy);
+fn denobridge(machine: &Machine) -> Finding {
+    let place = machine.program.as_deref().map_or_else(|| "unknown location".into(), Path::to_string_lossy);
     Finding::new(Verdict::Good, "denobridge", format!("{VERSION} for {}, {place}", Platform::current()))
 }
 
-/// The Deno that scripts run on, as a provider finds it.
+/// Checks the Deno executable that a provider would use.
 async fn deno(machine: &Machine, found: &Result<PathBuf, FindError>) -> Finding {
     let subject = "Deno";
     match found {
@@ -35,47 +35,51 @@ async fn deno(machine: &Machine, found: &Result<PathBuf, FindError>) -> Finding 
             Ok(version) => Finding::new(Verdict::Good, subject, format!("{version}, {}", program.display())),
             Err(error) => Finding::new(Verdict::Wrong, subject, error.to_string()).advise(error.advice()),
         },
-        // What is not there is downloaded, if there is a place for it.
+        // Deno is downloaded on demand if there is a cache folder.
         Err(FindError::NotAllowed { wish, found }) if machine.deno_search().cache.is_some() => {
-            let found = format!("none on this machine is {wish}{found}");
+            let found = format!("no installed version matches {wish}{found}");
             Finding::new(Verdict::Limited, subject, found).advise(
-                "It will be downloaded when the first script runs. To do without that, install Deno 2 \
+                "Deno will be downloaded when the first script runs. To avoid the download, install Deno 2 \
                  (https://docs.deno.com/runtime/getting_started/installation/).",
             )
         }
         Err(FindError::NotAllowed { wish, found }) => {
-            Finding::new(Verdict::Wrong, subject, format!("none on this machine is {wish}{found}")).advise(format!(
-                "It cannot be downloaded either: {}. Or install Deno 2 \
-                 (https://docs.deno.com/runtime/getting_started/installation/).",
-                InstallError::NoFolder
-            ))
+            Finding::new(Verdict::Wrong, subject, format!("no installed version matches {wish}{found}")).advise(
+                format!(
+                    "Install Deno 2 (https://docs.deno.com/runtime/getting_started/installation/). Automatic \
+                 download is unavailable: {}",
+                    InstallError::NoFolder
+                ),
+            )
         }
         Err(error) => Finding::new(Verdict::Wrong, subject, error.to_string()).advise(error.advice()),
     }
 }
 
-/// Deno keeps what scripts import there; a first run without it needs the network.
+/// Checks Deno's module cache. With an empty cache, the first run needs network access.
 fn deno_cache(deno: Option<&Path>) -> Finding {
-    let subject = "Deno's cache";
+    let subject = "Deno cache";
     let Some(deno) = deno else {
-        return Finding::new(Verdict::Absent, subject, "not looked for without Deno");
+        return Finding::new(Verdict::Absent, subject, "skipped because Deno was not found");
     };
-    let info =
-        ask(deno, &["info", "--json"]).ok().and_then(|text| serde_json::from_str::<serde_json::Value>(&text).ok());
+    let info = output_of(deno, &["info", "--json"])
+        .ok()
+        .and_then(|text| serde_json::from_str::<serde_json::Value>(&text).ok());
     let Some(folder) = info.as_ref().and_then(|info| info["denoDir"].as_str()).map(PathBuf::from) else {
-        return Finding::new(Verdict::Limited, subject, "Deno does not say where it is");
+        return Finding::new(Verdict::Limited, subject, "`deno info` did not report a cache folder");
     };
     let shown = folder.display();
     match writable(&folder) {
         Ok(true) => Finding::new(Verdict::Good, subject, shown.to_string()),
-        Ok(false) => Finding::new(Verdict::Good, subject, format!("{shown} (not there yet)")),
-        Err(error) => Finding::new(Verdict::Wrong, subject, format!("{shown} cannot be written: {error}")).advise(
-            "Scripts that import packages will not start. Correct its owner, or set DENO_DIR to another folder.",
+        Ok(false) => Finding::new(Verdict::Good, subject, format!("{shown} (not created yet)")),
+        Err(error) => Finding::new(Verdict::Wrong, subject, format!("{shown} is not writable: {error}")).advise(
+            "Scripts that import packages will fail to start. Fix the folder's ownership, or set DENO_DIR to \
+             another folder.",
         ),
     }
 }
 
-/// Whether a folder is there, and an error when nothing can be written into it.
+/// Returns whether the folder exists. Fails if it is not writable.
 fn writable(folder: &Path) -> std::io::Result<bool> {
     let existing = folder.ancestors().find(|folder| folder.is_dir());
     let Some(existing) = existing else { return Ok(false) };
@@ -87,25 +91,25 @@ fn writable(folder: &Path) -> std::io::Result<bool> {
 
 fn terraform(machine: &Machine, tool: Tool) -> Vec<Finding> {
     let (subject, plugin, command, newest) = match tool {
-        Tool::Opentofu => ("OpenTofu", "  its plugin", "tofu", [1, 11, 0]),
-        Tool::Terraform | Tool::Pulumi => ("Terraform", "  its plugin", "terraform", [1, 11, 0]),
+        Tool::Opentofu => ("OpenTofu", "  plugin", "tofu", [1, 11, 0]),
+        Tool::Terraform | Tool::Pulumi => ("Terraform", "  plugin", "terraform", [1, 11, 0]),
     };
     let Some(path) = machine.on_path(command) else {
         return vec![Finding::new(Verdict::Absent, subject, format!("`{command}` is not on PATH"))];
     };
     let shown = path.display();
-    let found = match ask(&path, &["version"]).map(|text| version(&text)) {
+    let found = match output_of(&path, &["version"]).map(|text| version(&text)) {
         Ok(Some(version)) => {
             let [major, minor, patch] = version;
             let text = format!("{major}.{minor}.{patch}, {shown}");
             if version < newest {
                 Finding::new(Verdict::Limited, subject, text)
-                    .advise(format!("Write-only props and ephemeral resources need {subject} 1.11."))
+                    .advise(format!("Write-only props and ephemeral resources require {subject} 1.11 or later."))
             } else {
                 Finding::new(Verdict::Good, subject, text)
             }
         }
-        Ok(None) => Finding::new(Verdict::Limited, subject, format!("{shown} does not say which version it is")),
+        Ok(None) => Finding::new(Verdict::Limited, subject, format!("failed to determine the version of {shown}")),
         Err(reason) => Finding::new(Verdict::Wrong, subject, format!("{shown}: {reason}")),
     };
     vec![found, terraform_plugin(machine, tool, plugin)]
@@ -116,13 +120,17 @@ fn terraform_plugin(machine: &Machine, tool: Tool, subject: &'static str) -> Fin
     if let Some(settings) = machine.variable("TF_CLI_CONFIG_FILE") {
         let text = std::fs::read_to_string(settings).unwrap_or_default();
         if text.contains("dev_overrides") && text.contains("denobridge") {
-            return Finding::new(Verdict::Good, subject, format!("an override in {}", Path::new(settings).display()));
+            return Finding::new(
+                Verdict::Good,
+                subject,
+                format!("dev_overrides entry in {}", Path::new(settings).display()),
+            );
         }
     }
     let Ok(folder) = tool.plugin_folder(&machine.homes) else {
-        return Finding::new(Verdict::Limited, subject, "there is no home folder to look in");
+        return Finding::new(Verdict::Limited, subject, "failed to determine the home folder");
     };
-    // Two levels up are the versions, whatever their platforms are.
+    // The layout is VERSION/PLATFORM/FILE.
     let file = folder.join(tool.file(VERSION));
     let Some(versions) = file.ancestors().nth(3) else {
         return Finding::new(Verdict::Absent, subject, "not installed");
@@ -134,7 +142,7 @@ fn terraform_plugin(machine: &Machine, tool: Tool, subject: &'static str) -> Fin
         .map(|version| folder.join(tool.file(&version.file_name().to_string_lossy())))
         .filter(|file| file.symlink_metadata().is_ok())
         .collect();
-    judge(machine, &placed, subject, command)
+    plugin_status(machine, &placed, subject, command)
 }
 
 fn pulumi(machine: &Machine) -> Vec<Finding> {
@@ -143,29 +151,30 @@ fn pulumi(machine: &Machine) -> Vec<Finding> {
         return vec![Finding::new(Verdict::Absent, subject, "`pulumi` is not on PATH")];
     };
     let shown = path.display();
-    let found = match ask(&path, &["version"]).map(|text| version(&text)) {
+    let found = match output_of(&path, &["version"]).map(|text| version(&text)) {
         Ok(Some([major, minor, patch])) => {
             let text = format!("{major}.{minor}.{patch}, {shown}");
             if [major, minor] < [3, 200] {
                 Finding::new(Verdict::Limited, subject, text)
-                    .advise("The bridge is tested with Pulumi 3.200 and newer.")
+                    .advise("denobridge is tested with Pulumi 3.200 and later.")
             } else {
                 Finding::new(Verdict::Good, subject, text)
             }
         }
-        Ok(None) => Finding::new(Verdict::Limited, subject, format!("{shown} does not say which version it is")),
+        Ok(None) => Finding::new(Verdict::Limited, subject, format!("failed to determine the version of {shown}")),
         Err(reason) => Finding::new(Verdict::Wrong, subject, format!("{shown}: {reason}")),
     };
     let placed = Tool::Pulumi.plugin_folder(&machine.homes).map(|folder| folder.join(Tool::Pulumi.file(VERSION)));
     let placed: Vec<PathBuf> = placed.into_iter().filter(|file| file.symlink_metadata().is_ok()).collect();
-    vec![found, judge(machine, &placed, "  its plugin", "pulumi")]
+    vec![found, plugin_status(machine, &placed, "  plugin", "pulumi")]
 }
 
-/// What is to be said of the places in which the plugin is installed.
-fn judge(machine: &Machine, placed: &[PathBuf], subject: &'static str, tool: &str) -> Finding {
-    let again = format!("Install it: denobridge install {tool}");
+/// Checks the installed copies of the plugin.
+fn plugin_status(machine: &Machine, placed: &[PathBuf], subject: &'static str, tool: &str) -> Finding {
+    let again = format!("Run `denobridge install {tool}`.");
     if let Some(dangling) = placed.iter().find(|file| !file.exists()) {
-        return Finding::new(Verdict::Wrong, subject, format!("{} leads nowhere", dangling.display())).advise(again);
+        return Finding::new(Verdict::Wrong, subject, format!("{} is a broken symbolic link", dangling.display()))
+            .advise(again);
     }
     let Some(file) = placed.first() else {
         return Finding::new(Verdict::Absent, subject, "not installed").advise(again);
@@ -174,7 +183,8 @@ fn judge(machine: &Machine, placed: &[PathBuf], subject: &'static str, tool: &st
     if ours.is_some() && placed.iter().any(|file| file.canonicalize().ok() == ours) {
         return Finding::new(Verdict::Good, subject, file.display().to_string());
     }
-    Finding::new(Verdict::Limited, subject, format!("{} is another build than this one", file.display())).advise(again)
+    Finding::new(Verdict::Limited, subject, format!("{} is a different build of denobridge", file.display()))
+        .advise(again)
 }
 
 #[cfg(test)]
@@ -256,7 +266,7 @@ mod tests {
         fake.program("deno", "echo deno 1.46.3");
         fake.program("node", "echo v22");
         let line = |report: String| report.lines().find(|line| line.contains(" Deno ")).unwrap_or_default().to_owned();
-        let none = "Deno               none on this machine is 2.0.0 or newer ([HOME]/bin/deno is 1.46.3)";
+        let none = "Deno               no installed version matches 2.0.0 or newer ([HOME]/bin/deno is 1.46.3)";
         assert_eq!(line(fake.report().await), format!("note  {none}"));
         let downloaded = fake.folder.path().join("downloads/deno/v2.4.0");
         std::fs::create_dir_all(&downloaded).unwrap();
@@ -264,8 +274,8 @@ mod tests {
         assert_eq!(line(fake.report().await), "ok    Deno               2.4.0, [HOME]/downloads/deno/v2.4.0/deno");
         let node = fake.folder.path().join("bin/node");
         fake.machine.variables.insert("DENOBRIDGE_DENO".to_owned(), node.into());
-        let named = "BAD   Deno               the environment variable DENOBRIDGE_DENO names \"[HOME]/bin/node\", which is no \
-                     Deno: `--version` said \"v22\"";
+        let named = "BAD   Deno               \"[HOME]/bin/node\" (from the environment variable DENOBRIDGE_DENO) is \
+                     not a Deno executable: `--version` printed \"v22\"";
         assert_eq!(line(fake.report().await), named);
         fake.machine.variables.retain(|name, _| name == "PATH");
         assert_eq!(line(fake.report().await), format!("BAD   {none}"), "nor could it be downloaded");

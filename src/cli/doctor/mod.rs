@@ -1,4 +1,4 @@
-//! `denobridge doctor`: looks at what the bridge needs and says what is wrong and what to do about it.
+//! `denobridge doctor`: checks the installed tools and plugins, and suggests fixes.
 
 mod checks;
 mod probe;
@@ -14,27 +14,27 @@ use probe::Machine;
 #[derive(Debug, Args)]
 pub struct Arguments {}
 
-/// How something is.
+/// The status of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Verdict {
-    /// As it should be.
+    /// The check passed.
     Good,
-    /// Not there, and not needed by everybody.
+    /// An optional component is not installed.
     Absent,
-    /// Works, but not all of it.
+    /// Some features may be unavailable.
     Limited,
-    /// Nothing works without it.
+    /// A required component is broken.
     Wrong,
 }
 
-/// What was found of one thing.
+/// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Finding {
     verdict: Verdict,
     subject: &'static str,
-    /// What is there.
+    /// The observed version, path or error.
     found: String,
-    /// What to do about it.
+    /// The suggested fix.
     advice: Option<String>,
 }
 
@@ -67,7 +67,7 @@ impl fmt::Display for Finding {
     }
 }
 
-/// Prints what it finds; 1 if something is wrong.
+/// Prints the results. Exits with 1 if a check fails.
 pub async fn run(_: &Arguments) -> ExitCode {
     let findings = checks::all(&Machine::this()).await;
     for finding in &findings {
@@ -75,9 +75,9 @@ pub async fn run(_: &Arguments) -> ExitCode {
     }
     let wrong = findings.iter().filter(|finding| finding.verdict == Verdict::Wrong).count();
     if wrong == 0 {
-        println!("\nNothing is wrong.");
+        println!("\nNo problems found.");
         return ExitCode::SUCCESS;
     }
-    println!("\n{wrong} {} wrong.", if wrong == 1 { "thing is" } else { "things are" });
+    println!("\nFound {wrong} {}.", if wrong == 1 { "problem" } else { "problems" });
     ExitCode::FAILURE
 }

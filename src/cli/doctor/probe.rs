@@ -1,4 +1,4 @@
-//! The machine as the checks see it; tests give one of their own.
+//! The checks' access to the system, which tests replace.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -7,36 +7,36 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
 
-use crate::cli::install::Homes;
 use denobridge_deno::install::cache_folder_of;
 use denobridge_deno::{DenoSource, Search, VersionWish};
 
-/// How long a program may take to say which version it is: a first start on a slow disk takes seconds.
-const PATIENCE: Duration = Duration::from_secs(20);
+use crate::cli::install::Homes;
 
-/// What the checks ask.
+/// The timeout for a version command. A first start on a slow disk takes seconds.
+const TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The environment that the checks inspect.
 pub(super) struct Machine {
-    /// The environment's variables.
+    /// Environment variables.
     pub variables: BTreeMap<String, OsString>,
-    /// Where the user's folders are.
     pub homes: Homes,
-    /// This program.
+    /// The denobridge executable.
     pub program: Option<PathBuf>,
 }
 
 impl Machine {
-    /// The one that we are on.
+    /// The environment of this process.
     pub fn this() -> Self {
         let variables = std::env::vars_os().map(|(name, value)| (name.to_string_lossy().into_owned(), value)).collect();
         Self { variables, homes: Homes::of_environment(), program: std::env::current_exe().ok() }
     }
 
-    /// A variable that is set to something.
+    /// The value of a variable, unless it is empty.
     pub fn variable(&self, name: &str) -> Option<&OsString> {
         self.variables.get(name).filter(|value| !value.is_empty())
     }
 
-    /// Where a provider looks for Deno when its configuration says nothing, except that nothing is downloaded here.
+    /// A provider's default search for Deno, with downloads disabled.
     pub fn deno_search(&self) -> Search {
         let source = DenoSource {
             configured: None,
@@ -44,41 +44,36 @@ impl Machine {
             search_path: self.variable("PATH").cloned(),
         };
         let cache = cache_folder_of(std::env::consts::OS, &|name| self.variable(name).cloned());
-        Search { source, version: VersionWish::Any, download: None, cache, download_limit: PATIENCE }
+        Search { source, version: VersionWish::Any, download: None, cache, download_limit: TIMEOUT }
     }
 
-    /// A program on PATH.
+    /// Finds an executable on `PATH`.
     pub fn on_path(&self, name: &str) -> Option<PathBuf> {
-        let search = DenoSource {
-            configured: Some(name.to_owned()),
-            search_path: self.variable("PATH").cloned(),
-            ..DenoSource::default()
-        };
-        search.find().ok()
+        which::which_in_global(name, self.variable("PATH")).ok()?.next()
     }
 }
 
-/// What a program prints when it is asked for something; why it cannot be asked otherwise.
-pub(super) fn ask(program: &Path, words: &[&str]) -> Result<String, String> {
+/// Runs a command and returns its stdout.
+pub(super) fn output_of(program: &Path, words: &[&str]) -> Result<String, String> {
     let mut command = Command::new(program);
     command.args(words).stdin(Stdio::null()).env("CHECKPOINT_DISABLE", "1").env("PULUMI_SKIP_UPDATE_CHECK", "1");
     command.env("DENO_NO_UPDATE_CHECK", "1").env("NO_COLOR", "1").stdout(Stdio::piped()).stderr(Stdio::piped());
-    let child = command.spawn().map_err(|error| format!("it does not start: {error}"))?;
-    let (told, answer) = mpsc::channel();
-    // A program that hangs is left to itself: we end soon, and it has nobody to talk to.
-    std::thread::spawn(move || told.send(child.wait_with_output()));
-    let output = match answer.recv_timeout(PATIENCE) {
+    let child = command.spawn().map_err(|error| format!("failed to start: {error}"))?;
+    let (sender, receiver) = mpsc::channel();
+    // A hung process is abandoned: denobridge exits soon, which closes the pipes.
+    std::thread::spawn(move || sender.send(child.wait_with_output()));
+    let output = match receiver.recv_timeout(TIMEOUT) {
         Ok(output) => output.map_err(|error| error.to_string())?,
-        Err(_) => return Err(format!("it says nothing within {} s", PATIENCE.as_secs())),
+        Err(_) => return Err(format!("timed out after {}s", TIMEOUT.as_secs())),
     };
     if output.status.success() {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
     }
-    let said = String::from_utf8_lossy(&output.stderr);
-    Err(format!("it ends with {}: {}", output.status, said.trim().lines().next_back().unwrap_or_default()))
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    Err(format!("failed with {}: {}", output.status, stderr.trim().lines().next_back().unwrap_or_default()))
 }
 
-/// The first version number in a text, as its parts.
+/// The first `MAJOR.MINOR.PATCH` version in `text`.
 pub(super) fn version(text: &str) -> Option<[u32; 3]> {
     text.split(|character: char| character.is_whitespace() || character == '"').find_map(|word| {
         let word = word.strip_prefix('v').unwrap_or(word);

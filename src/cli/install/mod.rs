@@ -1,80 +1,72 @@
-//! `denobridge install`: puts this program where a tool looks for its plugins.
-
-pub(super) mod place;
+//! `denobridge install`: installs denobridge in a tool's plugin folder.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
-use denobridge_registry::Platform;
+use denobridge_scripts::scripted::PROVIDER_NAME;
 use thiserror::Error;
 
-pub(super) use place::Placed;
-
+use super::placement::{OPENTOFU_REGISTRY, Placed, TERRAFORM_REGISTRY, place, provider_path};
 use super::tell;
 use crate::identity::VERSION;
-use denobridge_scripts::scripted::PROVIDER_NAME;
 
 /// Arguments of `denobridge install`.
 #[derive(Debug, Args)]
 pub struct Arguments {
-    /// Whose plugin it is to be.
+    /// The tool to install the plugin for.
     tool: Tool,
-    /// Copy the program instead of linking to it. Windows always copies.
+    /// Copy the executable instead of linking to it. Always enabled on Windows.
     #[arg(long)]
     copy: bool,
-    /// For Terraform and OpenTofu: the version to be found as, for configurations that ask for one of the Go provider's.
+    /// Install under this version, for configurations that pin a version of the Go provider. Terraform and OpenTofu
+    /// only.
     #[arg(long, value_name = "VERSION", default_value = VERSION)]
     as_version: String,
-    /// The tool's plugin folder, if it is not the usual one.
+    /// Override the tool's plugin folder.
     #[arg(long, value_name = "FOLDER")]
     dir: Option<PathBuf>,
 }
 
-/// A tool that has plugins.
+/// A tool that loads denobridge as a plugin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Tool {
-    /// Terraform's mirror of providers in the user's own folder.
+    /// Install in the user's local provider mirror for Terraform.
     Terraform,
-    /// The same of OpenTofu.
+    /// Install in the user's local provider mirror for OpenTofu.
     Opentofu,
-    /// Pulumi's plugins.
+    /// Install in Pulumi's plugin folder.
     Pulumi,
 }
 
-/// Why it was not installed.
+/// An error from `denobridge install`.
 #[derive(Debug, Error)]
 pub(super) enum InstallError {
-    /// Nothing says where the user's folders are.
-    #[error("the environment variable {0} is not set, so there is no usual folder for plugins: name one with --dir")]
+    #[error("failed to determine the plugin folder: {0} is not set\nhint: specify the folder with --dir")]
     NoHome(&'static str),
-    /// Not a version that tools understand.
-    #[error("\"{0}\" is no version: it must be three numbers, such as 0.4.1")]
+    #[error("invalid version \"{0}\": expected MAJOR.MINOR.PATCH, such as 0.4.1")]
     Version(String),
-    /// The disk refuses, or something else is there.
-    #[error("cannot place {}: {reason}", path.display())]
+    #[error("failed to install {}: {reason}", path.display())]
     Place { path: PathBuf, reason: std::io::Error },
-    /// The system does not say where we are.
-    #[error("cannot find this program's own file: {0}")]
-    Ourselves(std::io::Error),
+    #[error("failed to locate the denobridge executable: {0}")]
+    CurrentExe(std::io::Error),
 }
 
-/// Where the user's folders are; tests give their own.
+/// The user's base folders, which tests replace.
 #[derive(Clone, Debug)]
 pub(super) struct Homes {
     pub home: Option<PathBuf>,
-    /// Windows' folder for settings.
+    /// `APPDATA` on Windows.
     pub app_data: Option<PathBuf>,
     /// `PULUMI_HOME`.
     pub pulumi: Option<PathBuf>,
 }
 
 impl Homes {
-    /// Those of this process.
+    /// Reads the folders from the environment.
     pub fn of_environment() -> Self {
         let folder = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-        let home = folder(if cfg!(windows) { "USERPROFILE" } else { "HOME" });
-        Self { home, app_data: folder("APPDATA"), pulumi: folder("PULUMI_HOME") }
+        Self { home: std::env::home_dir(), app_data: folder("APPDATA"), pulumi: folder("PULUMI_HOME") }
     }
 
     fn home(&self) -> Result<&Path, InstallError> {
@@ -101,23 +93,21 @@ impl Tool {
         }
     }
 
-    /// Where below the plugin folder the program belongs.
+    /// The executable's path within the plugin folder.
     pub fn file(self, version: &str) -> PathBuf {
         let suffix = std::env::consts::EXE_SUFFIX;
         let registry = match self {
-            Self::Terraform => "registry.terraform.io",
-            Self::Opentofu => "registry.opentofu.org",
+            Self::Terraform => TERRAFORM_REGISTRY,
+            Self::Opentofu => OPENTOFU_REGISTRY,
             Self::Pulumi => {
                 let folder = PathBuf::from(format!("resource-{PROVIDER_NAME}-v{VERSION}"));
                 return folder.join(format!("pulumi-resource-{PROVIDER_NAME}{suffix}"));
             }
         };
-        let platform = Platform::current().to_string();
-        let folder: PathBuf = [registry, "brad-jones", PROVIDER_NAME, version, &platform].iter().collect();
-        folder.join(format!("terraform-provider-{PROVIDER_NAME}_v{version}{suffix}"))
+        provider_path(&PathBuf::from_iter([registry, "brad-jones", PROVIDER_NAME]), PROVIDER_NAME, version)
     }
 
-    /// The command that takes the program away again. Pulumi takes the plugin's folder alone for a plugin that is installed.
+    /// The uninstall command. Pulumi treats even an empty plugin folder as installed, so that is removed too.
     fn undo(self, folder: &Path, version: &str) -> String {
         let file = self.file(version);
         let (path, whole) = match (self, file.parent()) {
@@ -138,24 +128,26 @@ impl Tool {
             Self::Terraform | Self::Opentofu => {
                 let command = if self == Self::Terraform { "terraform" } else { "tofu" };
                 format!(
-                    "Next: `{command} init` in a folder whose configuration has\n\n  terraform {{\n    required_providers {{\n      \
-                     denobridge = {{\n        source  = \"brad-jones/denobridge\"\n        version = \"{version}\"\n      }}\n    }}\n  \
-                     }}\n\nWhere another build was used before, `{command} init -upgrade` records the new one.\n"
+                    "Add the provider to your configuration, then run `{command} init`:\n\n  terraform {{\n    \
+                     required_providers {{\n      denobridge = {{\n        source  \
+                     = \"brad-jones/denobridge\"\n        version = \"{version}\"\n      }}\n    }}\n  }}\n\nIf \
+                     the configuration used another build before, run `{command} init -upgrade` to update the \
+                     lock file.\n"
                 )
             }
             Self::Pulumi => {
-                "Next: in Pulumi YAML, a resource of the type `denobridge:Script`; in a project of another language, \
-                             `pulumi package add denobridge`.\n"
+                "In Pulumi YAML, declare a resource of type `denobridge:Script`. In other languages, run `pulumi \
+                 package add denobridge` first.\n"
                     .to_owned()
             }
         }
     }
 }
 
-/// Installs and says what it did; 1 if it cannot.
+/// Installs the plugin and prints the next steps. Exits with 1 on failure.
 pub fn run(arguments: &Arguments) -> ExitCode {
     let installed = std::env::current_exe()
-        .map_err(InstallError::Ourselves)
+        .map_err(InstallError::CurrentExe)
         .and_then(|program| install(arguments, &program, &Homes::of_environment()));
     tell(installed)
 }
@@ -169,15 +161,15 @@ fn install(arguments: &Arguments, program: &Path, homes: &Homes) -> Result<Strin
     let folder = dir.clone().map_or_else(|| tool.plugin_folder(homes), Ok)?;
     let file = folder.join(tool.file(version));
     let failed = |reason| InstallError::Place { path: file.clone(), reason };
-    let placed = place::place(program, &file, *copy).map_err(failed)?;
+    let placed = place(program, &file, *copy).map_err(failed)?;
     let (file, program) = (file.display(), program.display());
     let done = match placed {
         Placed::Linked => format!("linked {file}\n    to {program}\n"),
         Placed::Copied => format!("copied {program}\n    to {file}\n"),
-        Placed::AlreadyThere => format!("{file} is this program already\n"),
+        Placed::AlreadyThere => format!("{file} is already installed\n"),
     };
     let undo = tool.undo(&folder, version);
-    Ok(format!("{done}To undo it: {undo}\n\n{}", tool.next_step(version)))
+    Ok(format!("{done}To uninstall: {undo}\n\n{}", tool.next_step(version)))
 }
 
 #[cfg(test)]
@@ -205,7 +197,7 @@ mod tests {
         insta::assert_snapshot!("terraform", said(Tool::Terraform));
         insta::assert_snapshot!("pulumi", said(Tool::Pulumi));
         assert!(said(Tool::Opentofu).contains("/registry.opentofu.org/brad-jones/denobridge/"));
-        assert!(said(Tool::Pulumi).contains("is this program already"));
+        assert!(said(Tool::Pulumi).contains("is already installed"));
         let pulumi = Homes { pulumi: Some("/elsewhere".into()), ..homes(folder.path()) };
         assert_eq!(Tool::Pulumi.plugin_folder(&pulumi).unwrap(), Path::new("/elsewhere/plugins"));
     }
@@ -228,6 +220,6 @@ mod tests {
     fn what_cannot_be_is_said() {
         let nobody = Homes { home: None, app_data: None, pulumi: None };
         let error = install(&arguments(Tool::Pulumi), Path::new("program"), &nobody).unwrap_err();
-        assert!(error.to_string().contains("name one with --dir"), "{error}");
+        assert!(error.to_string().contains("specify the folder with --dir"), "{error}");
     }
 }

@@ -1,4 +1,4 @@
-//! What a plan changes, part by part.
+//! Lists the attributes that a plan changes.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,21 +8,21 @@ use denobridge_core::planning::same_value;
 
 use super::show;
 
-/// One part that changes.
+/// One changed attribute.
 #[derive(Debug, PartialEq)]
 pub struct Part {
     /// `+`, `-` or `~`.
     pub sign: char,
-    /// Where in the resource.
+    /// The attribute path.
     pub path: Path,
-    /// The value before; null where it comes.
+    /// The old value, or null if the attribute is added.
     pub before: String,
-    /// The value after; null where it goes.
+    /// The new value, or null if the attribute is removed.
     pub after: String,
 }
 
 impl Part {
-    /// The value that comes or goes, or `before -> after`.
+    /// The added or removed value, or `before -> after`.
     pub fn text(&self) -> String {
         match self.sign {
             '+' => self.after.clone(),
@@ -32,8 +32,8 @@ impl Part {
     }
 }
 
-/// The parts in which two values differ, in the order of their names. Null and absent are the same here, so a null before
-/// is a part that comes. Marked values are compared but never shown.
+/// The differences between two values, sorted by name. Null counts as absent. Sensitive values are compared but never
+/// shown.
 pub fn parts(before: &Value, after: &Value) -> Vec<Part> {
     let mut found = Vec::new();
     compare(before, after, &mut Path::root(), &mut found);
@@ -62,8 +62,8 @@ fn compare(before: &Value, after: &Value, path: &mut Path, found: &mut Vec<Part>
     found.push(Part { sign, path: path.clone(), before: show::value(before), after: show::value(after) });
 }
 
-/// The steps to the parts of two values, if they can be compared part by part. What comes or goes as a whole is taken
-/// apart as well, unless it is empty.
+/// The path steps to the children of two values, if they can be compared individually. An added or removed object is
+/// expanded too, unless it is empty.
 fn common_steps(before: &Value, after: &Value) -> Option<Vec<PathStep>> {
     match (steps(before), steps(after)) {
         (Some(Steps::Named(before)), Some(Steps::Named(after))) => {

@@ -1,14 +1,14 @@
-//! What a run comes to: the steps that went wrong, and how often something was warned of.
+//! Tracks the failures and warnings of a run.
 
 use denobridge_core::diagnostics::{Diagnostic, Severity};
 use denobridge_framework::host::{Report, Step};
 
 use super::printer::Printer;
 
-/// Collects what steps have to say, and shows it.
+/// Prints and counts the diagnostics of each step.
 pub struct Findings<'p> {
     pub printer: &'p Printer,
-    /// The steps that went wrong, in words.
+    /// The names of the failed steps.
     failures: Vec<String>,
     warnings: usize,
 }
@@ -22,20 +22,20 @@ impl<'p> Findings<'p> {
         !self.failures.is_empty()
     }
 
-    /// A step went wrong for a reason of its own.
+    /// Records a failure that has no diagnostic.
     pub fn fail(&mut self, step: &str, reason: &str) {
         self.printer.bad(reason);
         self.failures.push(step.to_owned());
     }
 
-    /// Something is not wrong, and not as it should be.
+    /// Prints and counts a warning.
     pub fn warn(&mut self, summary: &str, detail: &str) {
         self.printer.diagnostic(&Diagnostic::warning(summary, detail));
         self.warnings += 1;
     }
 
-    /// Shows what a step has to say; false if it failed.
-    pub fn heard(&mut self, step: &str, report: &Report) -> bool {
+    /// Prints the diagnostics of a step and returns whether it succeeded.
+    pub fn succeeded(&mut self, step: &str, report: &Report) -> bool {
         self.printer.diagnostics(&report.diagnostics);
         self.warnings += report.diagnostics.iter().filter(|message| message.severity == Severity::Warning).count();
         if report.failed() {
@@ -44,12 +44,12 @@ impl<'p> Findings<'p> {
         !report.failed()
     }
 
-    /// The value of a step, if it went well.
+    /// The value of a step, if it succeeded.
     pub fn value<T>(&mut self, step: &str, outcome: Step<T>) -> Option<T> {
-        self.heard(step, &outcome.report).then_some(outcome.value)
+        self.succeeded(step, &outcome.report).then_some(outcome.value)
     }
 
-    /// Shows what all came to; whether it was good.
+    /// Prints the summary and returns whether the run succeeded.
     pub fn verdict(mut self, good: &str) -> bool {
         self.failures.dedup();
         self.printer.blank();

@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 /// Parses JSON. `origin` names the flag or file in errors.
 pub fn json(origin: &str, text: &str) -> Result<Json, String> {
-    serde_json::from_str(text).map_err(|error| format!("{origin}: not JSON: {error}"))
+    serde_json::from_str(text).map_err(|error| format!("{origin}: invalid JSON: {error}"))
 }
 
 /// Parses a JSON object.
@@ -22,14 +22,13 @@ pub fn object(origin: &str, text: &str) -> Result<Json, String> {
 pub fn props(text: Option<&str>, file: Option<&Path>) -> Result<Option<Json>, String> {
     let Some(path) = file else { return text.map(|text| object("--props", text)).transpose() };
     let text = std::fs::read_to_string(path)
-        .map_err(|error| format!("cannot read --props-file {}: {error}", path.display()))?;
+        .map_err(|error| format!("failed to read --props-file {}: {error}", path.display()))?;
     object(&path.display().to_string(), text.trim_start_matches('\u{feff}')).map(Some)
 }
 
 /// Converts JSON to a value of its implied type. The host converts that to the schema's type.
 pub fn value(json: &Json) -> Result<Value, String> {
-    cty::json::from_json(json, &cty::json::implied_type(json))
-        .map_err(|error| format!("cannot use the arguments: {error}"))
+    cty::json::from_json(json, &cty::json::implied_type(json)).map_err(|error| format!("invalid arguments: {error}"))
 }
 
 /// The fields of an object. Other values have none.

@@ -26,7 +26,7 @@ impl Interrupts {
         let (Self { stop, abort }, printer) = (self.clone(), Arc::clone(printer));
         AbortOnDropHandle::new(tokio::spawn(async move {
             signal().await?;
-            printer.note("interrupted: waiting a little for the running call to end");
+            printer.note("interrupted: waiting for the current call to finish");
             stop.cancel();
             tokio::time::sleep(DEBOUNCE).await;
             signal().await?;

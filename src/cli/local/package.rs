@@ -4,16 +4,16 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use denobridge_core::Provider;
+use denobridge_deno::program::Search;
+use denobridge_deno::{DenoSource, ScriptError, ScriptErrorKind};
 use denobridge_framework::host::Host;
+use denobridge_scripts::scripted::{Owner, Runtime, ScriptedOptions};
 use serde_json::{Value as Json, json};
 
 use super::printer::Printer;
 use super::{Failure, input, names};
 use crate::typed::folder::{self, MANIFEST};
 use crate::typed::{self, Collector, CollectorOptions, ScriptPackage};
-use denobridge_deno::program::Search;
-use denobridge_deno::{DenoSource, ScriptError, ScriptErrorKind};
-use denobridge_scripts::scripted::{Owner, Runtime, ScriptedOptions};
 
 /// The nearest directory above `script` that has a manifest.
 pub fn package_root(script: &Path) -> Option<PathBuf> {

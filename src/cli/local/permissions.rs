@@ -28,8 +28,8 @@ const NAMES: [&str; 8] = ["read", "write", "net", "env", "run", "sys", "ffi", "i
 
 /// Reads the values of `--allow` or `--deny`, each a list such as `read,net=example.com,deno.land,env=HOME`.
 ///
-/// A comma separates permissions and also the values of one permission. A piece that is the name of a permission, by itself
-/// or before `=`, begins a new one; every other piece belongs to the one before.
+/// Commas separate both permissions and their values. An item that is a permission name, alone or before `=`, starts a
+/// new permission. Any other item is a value of the previous one.
 fn parse(option: &str, lists: &[String]) -> Result<Vec<String>, String> {
     let mut permissions: Vec<String> = Vec::new();
     for list in lists {
@@ -45,8 +45,8 @@ fn parse(option: &str, lists: &[String]) -> Result<Vec<String>, String> {
             } else {
                 let hint = if name == "all" && option == "--allow" { " (did you mean --allow-all?)" } else { "" };
                 return Err(format!(
-                    "{option} {list}: {piece:?} is not a Deno permission{hint}; the permissions are {}, each with \
-                     values after \"=\" if you like (net=example.com)",
+                    "{option} {list}: {piece:?} is not a Deno permission{hint}; expected one of: {}\n  \
+                     hint: to limit a permission, add values after \"=\", as in net=example.com",
                     NAMES.join(", ")
                 ));
             }
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn unknown_names_are_refused() {
-        assert!(parsed("wrte").unwrap_err().contains("\"wrte\" is not a Deno permission; the permissions are read"));
+        assert!(parsed("wrte").unwrap_err().contains("\"wrte\" is not a Deno permission; expected one of: read"));
         assert!(parsed("all").unwrap_err().contains("--allow-all"));
         assert!(parsed("read,/tmp").is_err(), "read has no values here");
     }

@@ -1,4 +1,4 @@
-//! What is shown while a script runs: the traffic with it, its own words, diagnostics, plans.
+//! Prints a script's requests, responses, logs, diagnostics and plans.
 
 use std::io::Write;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -8,13 +8,12 @@ use denobridge_core::cty::Value;
 use denobridge_core::diagnostics::{Diagnostic, Diagnostics, Severity};
 use denobridge_core::planning::Action;
 use denobridge_framework::host::{Exchange, Observer, Plan, ResourceHost};
-
+use denobridge_scripts::scripted::traffic;
 use serde_json::Value as Json;
 
 use super::redactor::Redactor;
 use super::style::Style;
 use super::{diff, show};
-use denobridge_scripts::scripted::traffic;
 
 /// How much a [`Printer`] shows. Each level includes the previous one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,13 +26,13 @@ pub enum Verbosity {
     Protocol,
 }
 
-/// Writes to standard output, or for tests to anything else. Everything goes to one place, so that it is in order.
+/// Writes all output to a single stream, which preserves its order.
 pub struct Printer {
     out: Mutex<Box<dyn Write + Send>>,
     style: Style,
     verbosity: Verbosity,
     redactor: Mutex<Redactor>,
-    /// Where the traffic goes beside that.
+    /// An additional destination for requests and responses.
     record: Option<Mutex<Box<dyn Write + Send>>>,
 }
 
@@ -56,7 +55,7 @@ impl Printer {
         show::cut(&self.redacted(&show::whole(value)))
     }
 
-    /// Writes the traffic to `record` too, in the form that Terraform's log has with `TF_LOG=JSON`.
+    /// Also writes requests and responses to `record`, in the format of `TF_LOG=JSON`.
     pub fn recording_to(self, record: Box<dyn Write + Send>) -> Self {
         Self { record: Some(Mutex::new(record)), ..self }
     }
@@ -66,25 +65,25 @@ impl Printer {
         let own = [("@module", traffic::MODULE), ("@message", message)];
         let line: serde_json::Map<String, Json> =
             own.iter().chain(fields).map(|(name, value)| ((*name).to_owned(), Json::from(*value))).collect();
-        // As with what is shown: no reason to leave a script's object half made.
+        // A write error must not abandon a partially created object.
         let _ = writeln!(record.lock().unwrap_or_else(PoisonError::into_inner), "{}", Json::Object(line));
     }
 
     fn line(&self, text: &str) {
         let mut out = self.out.lock().unwrap_or_else(PoisonError::into_inner);
-        // A closed pipe (`| head`) is no reason to leave a script's object half made.
+        // A closed pipe (`| head`) must not abandon a partially created object.
         let _ = writeln!(out, "{text}");
         let _ = out.flush();
     }
 
-    /// The first line of a text after `prefix`, the others below it.
+    /// Prints the first line after `prefix` and indents the rest.
     fn block(&self, prefix: &str, text: &str, paint: impl Fn(&str) -> String) {
         for (index, line) in text.lines().enumerate() {
             self.line(&paint(&format!("{}{line}", if index == 0 { prefix } else { "    " })));
         }
     }
 
-    /// Begins a step.
+    /// Prints the heading of a step.
     pub fn heading(&self, title: &str) {
         self.line("");
         self.line(&self.style.bold(&format!("── {title}")));
@@ -110,18 +109,18 @@ impl Printer {
         self.line("");
     }
 
-    /// What would be done, as one line that other programs may look for, and part by part.
+    /// Prints the planned action on one machine-readable line, then each change.
     pub fn plan(&self, resource: &ResourceHost<'_>, plan: &Plan) {
         self.line(&format!("plan: {}", plan.action));
         let null = Value::null(resource.schema().implied_type());
         let before = plan.before.as_ref().map_or(null, |before| resource.marked(&before.value));
         if plan.action == Action::Replace && plan.requires_replace.is_empty() {
-            self.note("the object was not created to the end, so it is replaced");
+            self.note("the object is tainted by a failed create and must be replaced");
         }
         self.changes(&before, &resource.marked(&plan.after), &plan.requires_replace);
     }
 
-    /// The parts in which two values with marks differ.
+    /// Prints the differences between two marked values.
     pub fn changes(&self, before: &Value, after: &Value, replacing: &[denobridge_core::cty::Path]) {
         for part in diff::parts(before, after) {
             let forces = replacing.iter().any(|path| part.path.steps().starts_with(path.steps()));
@@ -135,7 +134,7 @@ impl Printer {
         }
     }
 
-    /// What a plan left open and is known now.
+    /// Prints the values that were unknown in the plan.
     pub fn learned(&self, planned: &Value, actual: &Value) {
         for part in diff::parts(planned, actual).iter().filter(|part| part.sign != '-') {
             self.line(&format!("    {} = {}", part.path, part.after));
@@ -192,7 +191,7 @@ impl Printer {
                 });
             }
             traffic::Line::Absent { method } => {
-                self.line(&self.style.dim(&format!("  · the script has no {method}, which is optional")));
+                self.line(&self.style.dim(&format!("  · {method} is not implemented (optional)")));
             }
             traffic::Line::Failure { method, error, milliseconds } => {
                 let first = error.lines().next().unwrap_or_default();

@@ -1,21 +1,21 @@
-//! Values and JSON as text for people: compact, cut where they would flood the screen, and never a secret.
+//! Formats values and JSON for display, truncating long output and hiding sensitive values.
 
 use denobridge_core::cty::{Value, ValueKind};
 use serde_json::Value as Json;
 
-/// Longest text of one value, in characters.
+/// The maximum length of a value, in characters.
 const LONGEST_VALUE: usize = 160;
-/// A part of JSON that ends by this column stays on one line.
+/// JSON that fits within this width stays on one line.
 const ONE_LINE: usize = 100;
-/// JSON of more lines than this is cut.
+/// JSON is truncated after this many lines.
 const MOST_LINES: usize = 40;
 
-/// A value on one line.
+/// Formats a value on one line, truncated if necessary.
 pub fn value(value: &Value) -> String {
     cut(&whole(value))
 }
 
-/// A value on one line, however long.
+/// Formats a value on one line without truncation.
 pub fn whole(value: &Value) -> String {
     let mut text = String::new();
     write_value(value, &mut text);
@@ -24,7 +24,7 @@ pub fn whole(value: &Value) -> String {
 
 fn write_value(value: &Value, text: &mut String) {
     match value.kind() {
-        // That something is not known yet is no secret.
+        // An unknown value reveals nothing, even if it is sensitive.
         ValueKind::Unknown(..) => text.push_str("(known after apply)"),
         _ if !value.marks().is_empty() => text.push_str("(sensitive)"),
         ValueKind::Null(_) => text.push_str("null"),
@@ -67,7 +67,7 @@ pub fn cut(text: &str) -> String {
     }
 }
 
-/// JSON text, each part of it on one line if it fits, else spread; cut when there are too many lines.
+/// Pretty-prints JSON, keeping short values on one line. Truncates long output.
 pub fn json(text: &str) -> String {
     let Ok(parsed) = serde_json::from_str::<Json>(text) else { return cut(text) };
     let mut lines = Vec::new();

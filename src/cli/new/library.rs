@@ -3,17 +3,17 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use denobridge_deno::command::{ConfigurationFile, Location};
+use denobridge_deno::imports::{Imports, relative_url};
+use denobridge_deno::library::{self, CONFIG_MODULE, EXPORTS, FOLDER, NAME};
+use denobridge_process::files::{without_dots, write_if_changed};
+use denobridge_scripts::typed::config_type;
 use jsonc_parser::ParseOptions;
 use jsonc_parser::cst::{CstInputValue, CstRootNode};
 use reqwest::Url;
 
 use super::{NewError, shell_word, write_error};
-use crate::typed::config_type;
 use crate::typed::folder::Manifest;
-use denobridge_deno::command::{ConfigurationFile, Location};
-use denobridge_deno::imports::{Imports, relative_url};
-use denobridge_deno::library::{self, CONFIG_MODULE, EXPORTS, FOLDER, NAME};
-use denobridge_process::files::{without_dots, write_if_changed};
 
 /// `denobridge new sdk`: brings the copy in `folder` and the import map up to date. Returns the report.
 pub(super) fn update(folder: &Path) -> Result<String, NewError> {
@@ -58,11 +58,7 @@ fn write(folder: &Path, files: &[(PathBuf, Vec<u8>)]) -> Result<String, NewError
     for (path, source) in files {
         changed |= write_if_changed(path, source).map_err(write_error(path))?;
     }
-    Ok(if changed {
-        format!("wrote {}: the authoring library\n", folder.join(FOLDER).display())
-    } else {
-        String::new()
-    })
+    Ok(if changed { format!("wrote {} (the script library)\n", folder.join(FOLDER).display()) } else { String::new() })
 }
 
 /// Maps the library's name to the copy, in the import map that applies to `folder`. Returns the report.
@@ -75,8 +71,8 @@ pub(super) fn map_name(folder: &Path) -> Result<String, NewError> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => "{}\n".to_owned(),
         read => read.map_err(|error| invalid(error.to_string()))?,
     };
-    let copy =
-        relative_path(&path, &folder.join(FOLDER)).ok_or_else(|| invalid("it is on another drive".to_owned()))?;
+    let copy = relative_path(&path, &folder.join(FOLDER))
+        .ok_or_else(|| invalid("the file and the library are on different drives".to_owned()))?;
     let names = EXPORTS.iter().map(|export| (format!("{NAME}{}", export.subpath), export.file));
     let used = imports.library_imports().map(|(specifier, file)| (specifier.to_owned(), file));
     let entries = names.chain(used).map(|(specifier, file)| (specifier, format!("{copy}/{file}")));

@@ -12,12 +12,12 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use denobridge_deno::library::FOLDER as LIBRARY_FOLDER;
 use thiserror::Error;
 
 use super::tell;
 use crate::typed::TypedError;
 use crate::typed::folder::FolderError;
-pub(crate) use denobridge_deno::library::FOLDER as LIBRARY_FOLDER;
 
 /// Arguments of `denobridge new`.
 #[derive(Debug, Args)]
@@ -55,7 +55,7 @@ enum Kind {
 
 #[derive(Debug, Args)]
 struct Script {
-    /// Names the files NAME.ts and NAME_test.ts.
+    /// The script name. Creates NAME.ts and NAME_test.ts.
     name: String,
 }
 
@@ -70,9 +70,9 @@ enum NewError {
     ReservedName(String),
     #[error("{} already exists\nhint: choose another name, or another folder with --dir", .0.display())]
     Exists(PathBuf),
-    #[error("cannot write {}: {reason}", path.display())]
+    #[error("failed to write {}: {reason}", path.display())]
     Write { path: PathBuf, reason: io::Error },
-    #[error("cannot add the library to {}: {reason}\nhint: correct the file, then run `denobridge new sdk`", path.display())]
+    #[error("failed to add the library to {}: {reason}\nhint: correct the file, then run `denobridge new sdk`", path.display())]
     ImportMap { path: PathBuf, reason: String },
     #[error(transparent)]
     Manifest(#[from] FolderError),
@@ -119,6 +119,5 @@ fn write_error(path: &Path) -> impl FnOnce(io::Error) -> NewError {
 /// A path as an argument in a printed command.
 fn shell_word(path: &Path) -> String {
     let path = path.display().to_string();
-    let is_plain = path.chars().all(|c| c.is_alphanumeric() || std::path::is_separator(c) || "._-:".contains(c));
-    if is_plain { path } else { format!("'{}'", path.replace('\'', r"'\''")) }
+    shlex::try_quote(&path).map_or_else(|_| path.clone(), String::from)
 }

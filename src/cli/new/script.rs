@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
-use super::{NewError, check_absent, library, shell_word, write};
 use denobridge_deno::library::{EXPORTS, FOLDER, NAME};
+
+use super::{NewError, check_absent, library, shell_word, write};
 
 /// Templates, in which NAME stands for the script's name, SCRIPT for its path and LIBRARY for the library's folder.
 pub(super) struct Starter {

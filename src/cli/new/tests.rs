@@ -1,10 +1,10 @@
 use std::process::Command;
 
 use clap::Parser;
+use denobridge_test_support::deno;
 use serde_json::json;
 
 use super::*;
-use denobridge_test_support::deno;
 
 fn new(folder: &Path, words: &[&str]) -> Result<String, NewError> {
     #[derive(Parser)]

@@ -11,27 +11,27 @@ use crate::cli::local::package::Settings;
 use crate::cli::local::permissions::PermissionFlags;
 use crate::cli::local::printer::Verbosity;
 
-/// What a script is tried as.
+/// The kind of component to run the script as.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Kind {
-    /// Something with a life: create, read, update, delete
+    /// A managed resource: create, read, update, delete
     Resource,
-    /// Something that is looked up: read
+    /// A data source: read
     Datasource,
-    /// Something that is lent: open, renew, close
+    /// An ephemeral resource: open, renew, close
     Ephemeral,
-    /// Something that is done: invoke
+    /// An action: invoke
     Action,
-    /// Something that is computed: call
+    /// A provider function: call
     Function,
-    /// Something that is found: list
+    /// A list resource: list
     List,
 }
 
-/// What else can be done with a script than to try it.
+/// An alternative to running the script's lifecycle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Only {
-    /// Show what it says of itself, as typed packages are made of it
+    /// Print the schema that the script declares for typed packages
     Schema,
 }
 
@@ -42,9 +42,9 @@ pub(super) enum Only {
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("step").args(["plan", "refresh", "destroy", "import"]))]
 pub(crate) struct Arguments {
-    /// The script: a path, or anything that Deno resolves (https:, jsr:, npm:)
+    /// The script's path or Deno specifier (https:, jsr:, npm:)
     pub(super) script: String,
-    /// Only do this
+    /// Inspect the script instead of running its lifecycle
     #[arg(value_enum, value_name = "schema")]
     pub(super) only: Option<Only>,
     /// The script's kind [default: the kind that its schema declares, or resource]
@@ -56,61 +56,61 @@ pub(crate) struct Arguments {
     /// The props, as a JSON object
     #[arg(long, value_name = "JSON", conflicts_with = "props_file")]
     props: Option<String>,
-    /// A file with the props as a JSON object
+    /// Read --props from a file
     #[arg(long, value_name = "FILE")]
     props_file: Option<PathBuf>,
-    /// Props to change to after the creation; may be given several times
+    /// Props to update to after creation; repeatable
     #[arg(long, value_name = "JSON", conflicts_with_all = ["state", "step"])]
     then: Vec<String>,
-    /// Props that are given to the script and never stored, as a JSON object
+    /// Props that are passed to the script but never stored, as a JSON object
     #[arg(long, value_name = "JSON")]
     write_only_props: Option<String>,
     /// The function to call
     #[arg(long, value_name = "NAME", default_value = "")]
     pub(super) function: String,
-    /// A function argument, as JSON; may be given several times
+    /// A function argument, as JSON; repeatable
     #[arg(long, value_name = "JSON", requires = "function")]
     argument: Vec<String>,
-    /// What the provider's configuration tells scripts, as JSON
+    /// The provider settings to pass to the script, as JSON
     #[arg(long, value_name = "JSON")]
     config: Option<String>,
-    /// The secret part of that
+    /// More provider settings, which are redacted from the output
     #[arg(long, value_name = "JSON")]
     sensitive_config: Option<String>,
-    /// Keep the state in this file between runs, and do one step at a time
+    /// Store the state in this file and run one operation per invocation
     #[arg(long, value_name = "FILE")]
     pub(super) state: Option<PathBuf>,
-    /// Only say what would be done
+    /// Show the plan without applying it
     #[arg(long)]
     pub(super) plan: bool,
-    /// Only look whether what is in the state is still so
+    /// Refresh the state without changing the object
     #[arg(long, requires = "state")]
     pub(super) refresh: bool,
-    /// Delete what is in the state
+    /// Destroy the object in the state file
     #[arg(long, requires = "state")]
     pub(super) destroy: bool,
-    /// Take over an existing object by the script's own id for it
+    /// Import an existing object by the ID that the script uses
     #[arg(long, value_name = "ID")]
     pub(super) import: Option<String>,
-    /// Deno permissions to give the script, such as read,write,net=example.com; may be given several times
+    /// Grant Deno permissions, such as read,write,net=example.com; repeatable
     #[arg(long, value_name = "LIST")]
     allow: Vec<String>,
-    /// Deno permissions to take away
+    /// Deny these Deno permissions; repeatable
     #[arg(long, value_name = "LIST")]
     deny: Vec<String>,
-    /// Give the script all Deno permissions
+    /// Grant all Deno permissions
     #[arg(long)]
     allow_all: bool,
-    /// The Deno configuration to run the script with; /dev/null for none
+    /// The Deno configuration file, or /dev/null to use none
     #[arg(long, value_name = "FILE")]
     pub(super) config_file: Option<String>,
-    /// The Deno executable, if not the `deno` on PATH
+    /// The Deno executable [default: `deno` on PATH]
     #[arg(long, value_name = "PATH")]
     pub(super) deno: Option<String>,
-    /// Write what goes to the script and comes back to this file too, a JSON object on each line
+    /// Also write script requests and responses to this file, as JSON Lines
     #[arg(long, value_name = "FILE")]
     pub(super) record: Option<PathBuf>,
-    /// Show the requests of Terraform's protocol too
+    /// Also print Terraform protocol requests
     #[arg(long, short)]
     pub(super) verbose: bool,
 }
@@ -160,11 +160,11 @@ impl Arguments {
             ("--import", self.import.is_some()),
         ];
         if let Some((option, _)) = given.into_iter().find(|(_, given)| *given && !resource) {
-            return Err(format!("{option} is for resources only"));
+            return Err(format!("{option} only applies to resources"));
         }
         match (kind == Kind::Function, self.function.is_empty()) {
-            (true, true) => Err("--kind function needs --function NAME".to_owned()),
-            (false, false) => Err("--function is for --kind function only".to_owned()),
+            (true, true) => Err("--kind function requires --function NAME".to_owned()),
+            (false, false) => Err("--function requires --kind function".to_owned()),
             _ => Ok(()),
         }
     }

@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 use denobridge_core::call::Call;
 use denobridge_core::url::redact_urls;
+use denobridge_deno::command::{Location, NO_CONFIG};
 use tokio_util::sync::CancellationToken;
 
 use crate::cli::local::package::Settings;
 use crate::typed::Outcome;
-use denobridge_deno::command::{Location, NO_CONFIG};
 
 /// A script and the result of requesting its schema.
 pub(super) struct Described {
@@ -55,9 +55,10 @@ pub(super) fn render(script: &str, outcome: Outcome) -> Result<String, String> {
             serde_json::to_string_pretty(&description).map_err(|error| error.to_string())
         }
         Outcome::Undescribed => Err(format!(
-            "{script} does not say what it is: it has no method `schema`. With the authoring library, give its provider schemas"
+            "{script} does not declare a schema\n  \
+             hint: pass a schema to the script library's provider class, or implement the `schema` method"
         )),
-        Outcome::NotAScript => Err(format!("{script} is no script: it serves nothing")),
+        Outcome::NotAScript => Err(format!("{script} is not a provider script: it does not serve any requests")),
         Outcome::Failed(reason) => Err(format!("{script}: {}", redact_urls(&reason))),
     }
 }

@@ -1,11 +1,11 @@
 //! Runs a script through the generic provider, as `denobridge_resource` and its siblings do.
 
+use denobridge_scripts::scripted::{self, ScriptedOptions};
 use serde_json::{Value as Json, json};
 
 use super::arguments::Kind;
 use super::{Run, Target};
 use crate::cli::local::{self, Failure, input};
-use denobridge_scripts::scripted::{self, ScriptedOptions};
 
 pub(super) async fn target(run: &Run<'_>, kind: Kind) -> Result<Target, Failure> {
     let Run { arguments, inputs, .. } = run;

@@ -1,4 +1,4 @@
-//! The kinds of scripts that are no resources: each is asked for what it is for, once.
+//! Runs the script kinds that have no state.
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::diagnostics::Diagnostic;
@@ -9,14 +9,14 @@ use super::arguments::Kind;
 use crate::cli::local::findings::Findings;
 use crate::cli::local::show;
 
-/// How many objects a list is asked for, as Terraform asks by itself.
+/// Terraform's default limit for list results.
 const LIST_LIMIT: i64 = 100;
 
 /// Runs a script of a kind that has no state. `name` is what messages call the instance. `cleanup` is the host to use
 /// after an interruption.
 ///
 /// # Errors
-/// The arguments do not fit the kind.
+/// Fails if the arguments are invalid for the kind.
 pub(super) async fn run(
     target: &Target,
     cleanup: &Host,
@@ -31,19 +31,19 @@ pub(super) async fn run(
         Kind::Action => action(target, findings, name, written).await,
         Kind::List => list(target, findings, name, written).await,
         Kind::Function => function(target, findings).await,
-        // Driven through its life instead.
+        // Resources run through their lifecycle instead.
         Kind::Resource => Ok(()),
     }
 }
 
-/// The configuration that the user wrote, in the form of a kind's schema.
+/// Converts the user's configuration to the component's schema, or reports the errors and returns.
 macro_rules! configured {
     ($component:ident, $findings:ident, $written:ident) => {
         match $component.config($written) {
             Ok(config) => config,
             Err(diagnostics) => {
                 $findings.printer.diagnostics(&diagnostics);
-                $findings.fail("configuration", "the configuration does not fit");
+                $findings.fail("configuration", "the configuration does not match the schema");
                 return Ok(());
             }
         }
@@ -80,9 +80,9 @@ async fn ephemeral(
     findings.printer.good("opened");
     findings.printer.learned(&resource.marked(&config), &resource.marked(&open.value));
     if open.renew_at.is_some() {
-        findings.printer.heading("renew, without waiting for the time that it asked for");
+        findings.printer.heading("renew (without waiting for the renewal time)");
         let step = resource.renew(open).await;
-        if findings.heard("renew", &step.report) {
+        if findings.succeeded("renew", &step.report) {
             findings.printer.good("renewed");
         }
         open = step.value;
@@ -121,7 +121,7 @@ async fn list(target: &Target, findings: &mut Findings<'_>, name: &str, written:
             findings.printer.note(&format!("  props = {}, state = {}", state("props"), state("state")));
         }
     }
-    if findings.heard("list", &step.report) {
+    if findings.succeeded("list", &step.report) {
         findings.printer.good(&format!("found {}", step.value.len()));
     }
     Ok(())

@@ -5,7 +5,7 @@ mod arguments;
 mod describe;
 mod generic;
 mod kinds;
-mod life;
+mod lifecycle;
 mod session;
 mod state_file;
 #[cfg(test)]
@@ -20,8 +20,7 @@ use std::sync::Arc;
 use denobridge_core::cty::Value;
 use denobridge_core::url::redact_urls;
 use denobridge_framework::host::Host;
-
-pub(super) use arguments::Arguments;
+use denobridge_scripts::scripted::{self, Runtime};
 
 use super::local::findings::Findings;
 use super::local::interrupt::Interrupts;
@@ -29,9 +28,10 @@ use super::local::printer::Printer;
 use super::local::style::Style;
 use super::local::{self, Failure};
 use arguments::{Inputs, Kind, Only};
-use denobridge_scripts::scripted::{self, Runtime};
 use session::Session;
 use state_file::StateFile;
+
+pub(super) use arguments::Arguments;
 
 /// One invocation of the command.
 struct Run<'r> {
@@ -55,7 +55,7 @@ struct Target {
     is_typed: bool,
 }
 
-/// Runs the command; 1 if anything went wrong.
+/// Runs the command. Exits with 1 on failure.
 pub(super) async fn run(arguments: &Arguments) -> ExitCode {
     let style = Style::of_standard_output();
     let mut printer = Printer::new(Box::new(std::io::stdout()), style, arguments.verbosity());
@@ -63,7 +63,7 @@ pub(super) async fn run(arguments: &Arguments) -> ExitCode {
         match File::create(path) {
             Ok(file) => printer = printer.recording_to(Box::new(file)),
             Err(error) => {
-                printer.bad(&format!("cannot write --record {}: {error}", path.display()));
+                printer.bad(&format!("failed to write --record {}: {error}", path.display()));
                 return ExitCode::FAILURE;
             }
         }
@@ -122,12 +122,12 @@ async fn drive(run: &Run<'_>, target: &Target) -> Result<bool, Failure> {
     if target.kind != Kind::Resource {
         let mut findings = Findings::new(printer);
         kinds::run(target, &cleanup, &mut findings, &name).await?;
-        return Ok(findings.verdict("the script did what was asked of it, by Terraform's rules"));
+        return Ok(findings.verdict("all steps passed"));
     }
     let mut session = Session::new(target.host.resource(&target.type_name, &name)?, printer, target.is_typed);
     if let Some(path) = &arguments.state {
         let file = StateFile::new(path.clone()).with_launch(target.is_typed.then(|| run.inputs.launch.clone()));
-        life::step(&mut session, printer, arguments, target, &file).await?;
+        lifecycle::step(&mut session, printer, arguments, target, &file).await?;
         return Ok(session.verdict("done"));
     }
     if let Some(id) = &target.import {
@@ -142,16 +142,16 @@ async fn drive(run: &Run<'_>, target: &Target) -> Result<bool, Failure> {
         }
         return Ok(session.verdict("planned; nothing was changed"));
     }
-    let state = life::whole(&mut session, printer, target).await;
+    let state = lifecycle::whole(&mut session, printer, target).await;
     if let Some(state) = state {
-        // Also after an interruption: then with calls that are not cancelled.
-        session.go_on_with(cleanup.resource(&target.type_name, &name)?);
-        life::clean_up(&mut session, printer, &state).await;
+        // Cleanup uses a host that the first interrupt does not cancel.
+        session.switch_to(cleanup.resource(&target.type_name, &name)?);
+        lifecycle::clean_up(&mut session, printer, &state).await;
     }
-    Ok(session.verdict("the script did all that was asked of it, by Terraform's rules"))
+    Ok(session.verdict("all lifecycle steps passed"))
 }
 
-/// What the instance is called in messages: the script's file name without its extension, as an identifier.
+/// The instance name for messages: the script's file stem, converted to an identifier.
 fn instance_name(script: &str) -> String {
     let stem = Path::new(script).file_stem().map(|stem| stem.to_string_lossy().into_owned()).unwrap_or_default();
     let name: String = stem.chars().map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '_' }).collect();

@@ -1,4 +1,4 @@
-//! The steps that a run is made of. Each shows what it does and remembers what went wrong.
+//! The lifecycle steps of a resource. Each step prints its result and records failures.
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
@@ -8,7 +8,7 @@ use crate::cli::local::findings::Findings;
 use crate::cli::local::printer::Printer;
 use crate::cli::local::show;
 
-/// One resource being driven.
+/// The run of one resource.
 pub(super) struct Session<'s> {
     resource: ResourceHost<'s>,
     printer: &'s Printer,
@@ -25,8 +25,8 @@ impl<'s> Session<'s> {
         &self.resource
     }
 
-    /// From here on, requests go through another host.
-    pub(super) fn go_on_with(&mut self, resource: ResourceHost<'s>) {
+    /// Sends subsequent requests through another host.
+    pub(super) fn switch_to(&mut self, resource: ResourceHost<'s>) {
         self.resource = resource;
     }
 
@@ -34,22 +34,22 @@ impl<'s> Session<'s> {
         self.findings.failed()
     }
 
-    /// A step went wrong for a reason of its own.
+    /// Records a failure that has no diagnostic.
     pub(super) fn fail(&mut self, step: &str, reason: &str) {
         self.findings.fail(step, reason);
     }
 
-    /// Shows what a step has to say; false if it failed.
-    pub(super) fn heard(&mut self, step: &str, report: &Report) -> bool {
-        self.findings.heard(step, report)
+    /// Prints the diagnostics of a step and returns whether it succeeded.
+    pub(super) fn succeeded(&mut self, step: &str, report: &Report) -> bool {
+        self.findings.succeeded(step, report)
     }
 
-    /// The configuration that the user wrote, if it fits the schema.
+    /// The user's configuration, if it matches the schema.
     pub(super) fn config(&mut self, written: &Value) -> Option<Value> {
         match self.resource.config(written) {
             Ok(config) => Some(config),
             Err(diagnostics) => {
-                self.heard("configuration", &Report { diagnostics, ..Report::default() });
+                self.succeeded("configuration", &Report { diagnostics, ..Report::default() });
                 None
             }
         }
@@ -57,7 +57,7 @@ impl<'s> Session<'s> {
 
     pub(super) async fn plan(&mut self, config: &Value, prior: Option<&ResourceState>) -> Option<Plan> {
         let step = self.resource.plan(config, prior).await;
-        if !self.heard("plan", &step.report) {
+        if !self.succeeded("plan", &step.report) {
             return None;
         }
         if let Some(plan) = &step.value {
@@ -66,16 +66,16 @@ impl<'s> Session<'s> {
         step.value
     }
 
-    /// Plans when nothing may change any more, as Terraform would in the next run.
-    pub(super) async fn plan_nothing(&mut self, config: &Value, state: &ResourceState) {
-        self.printer.heading("plan again: nothing may change");
+    /// Plans again, as Terraform's next run would, and expects no changes.
+    pub(super) async fn expect_empty_plan(&mut self, config: &Value, state: &ResourceState) {
+        self.printer.heading("plan again (expecting no changes)");
         if let Some(plan) = self.plan(config, Some(state)).await
             && plan.action != Action::NoOp
         {
             self.fail(
                 "plan again",
-                "the next run would change something although nothing has changed: what `read` answers differs from \
-                 the props given, or `modifyPlan` asks for a change every time",
+                "the plan is not empty after apply: either `read` returns props that differ from the \
+                 configuration, or `modifyPlan` always requests a change",
             );
             if self.is_typed {
                 self.printer.note("hint: `denobridge check` names the schema keyword that fixes each difference");
@@ -83,11 +83,11 @@ impl<'s> Session<'s> {
         }
     }
 
-    /// Carries out a plan; the value is what exists afterwards.
+    /// Applies a plan and returns the new state.
     pub(super) async fn apply(&mut self, plan: &Plan, config: &Value) -> Option<ResourceState> {
         let step = self.resource.apply(plan, config).await;
         let name = plan.action.to_string();
-        if self.heard(&name, &step.report) {
+        if self.succeeded(&name, &step.report) {
             self.printer.good(match plan.action {
                 Action::NoOp => "nothing to do",
                 Action::Create => "created",
@@ -95,7 +95,7 @@ impl<'s> Session<'s> {
                 Action::Replace => "replaced",
                 Action::Delete => "deleted",
             });
-            // The plan has said everything that was known; this is the rest.
+            // The plan already showed the known values.
             if let Some(state) = &step.value {
                 let planned = self.resource.marked(&plan.after);
                 self.printer.learned(&planned, &self.resource.marked(&state.value));
@@ -103,21 +103,21 @@ impl<'s> Session<'s> {
         }
         if let Some(state) = step.value.as_ref().filter(|state| state.tainted) {
             let id = state.value.attribute("id").map(show::value).unwrap_or_default();
-            self.printer.note(&format!("the object {id} was not created to the end; the next apply replaces it"));
+            self.printer.note(&format!("the object {id} was only partially created; the next apply will replace it"));
         }
         step.value
     }
 
-    /// Looks at what is there; shows how it differs from what was known.
+    /// Refreshes the state and prints any drift.
     pub(super) async fn refresh(&mut self, state: &ResourceState) -> Option<ResourceState> {
         let step = self.resource.refresh(state).await;
-        if !self.heard("read", &step.report) {
+        if !self.succeeded("read", &step.report) {
             return step.value;
         }
         match &step.value {
-            None => self.printer.note("the object is gone"),
+            None => self.printer.note("the object no longer exists"),
             Some(found) if denobridge_core::planning::same_value(&found.value, &state.value) => {
-                self.printer.good("read: as it was");
+                self.printer.good("read: no changes");
             }
             Some(found) => {
                 self.printer.note("the object has changed:");
@@ -131,14 +131,14 @@ impl<'s> Session<'s> {
         step.value
     }
 
-    /// A state that `read` leaves out is recorded as absent, and whoever uses it finds nothing from then on.
+    /// Warns if `read` omits a state field, because references to it become null.
     fn warn_of_lost_states(&mut self, before: &Value, after: &Value) {
         let has = |object: &Value, name: &str| object.attribute(name).is_some_and(|value| !value.is_null());
         for (name, member) in [("state", "state"), ("sensitive_state", "sensitiveState")] {
             if has(before, name) && !has(after, name) {
-                let summary = format!("`read` leaves out `{member}`");
-                let detail = "It is recorded as absent, so that what uses it finds nothing after the next refresh. Let \
-                              `read` answer all of it, as `create` and `update` do.";
+                let summary = format!("`read` did not return `{member}`");
+                let detail = "The field is stored as null, so references to it will be empty after the next refresh.\n\
+                 hint: return the complete state from `read`, as `create` and `update` do";
                 self.findings.warn(&summary, detail);
             }
         }
@@ -146,7 +146,7 @@ impl<'s> Session<'s> {
 
     pub(super) async fn import(&mut self, id: &str) -> Option<ResourceState> {
         let step = self.resource.import(id).await;
-        if self.heard("import", &step.report)
+        if self.succeeded("import", &step.report)
             && let Some(state) = &step.value
         {
             self.printer.good("imported");
@@ -158,13 +158,13 @@ impl<'s> Session<'s> {
 
     pub(super) async fn destroy(&mut self, state: &ResourceState) -> Option<ResourceState> {
         let step = self.resource.destroy(state).await;
-        if self.heard("delete", &step.report) {
+        if self.succeeded("delete", &step.report) {
             self.printer.good("deleted");
         }
         step.value
     }
 
-    /// Shows what all came to; whether it was good.
+    /// Prints the summary and returns whether the run succeeded.
     pub(super) fn verdict(self, good: &str) -> bool {
         self.findings.verdict(good)
     }

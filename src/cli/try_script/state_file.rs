@@ -1,4 +1,4 @@
-//! The state between two runs.
+//! The state file of `denobridge try --state`.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -49,7 +49,7 @@ impl StateFile {
         Self { launch, ..self }
     }
 
-    /// The state; none if there is no file.
+    /// Reads the state. Returns `None` if the file does not exist.
     pub(super) fn read(&self) -> Result<Option<StoredState>, String> {
         Ok(self.read_with_launch()?.map(|(state, _)| state))
     }
@@ -58,31 +58,31 @@ impl StateFile {
         let text = match fs::read(&self.path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(format!("cannot read the state file {}: {error}", self.shown())),
+            Err(error) => return Err(format!("failed to read the state file {}: {error}", self.shown())),
         };
         let stored = parse(&text)
             .map_err(|error| format!("{} is not a state file of `denobridge try`: {error}", self.shown()))?;
         Ok(Some(stored))
     }
 
-    /// Finds out whether the file can be written, so that nothing is made that nobody would remember.
+    /// Checks that the file is writable, so that no object is created without being tracked.
     pub(super) fn check_writable(&self) -> Result<(), String> {
-        let aside = self.aside();
-        write_private(&aside, b"")
-            .and_then(|()| fs::remove_file(&aside))
-            .map_err(|error| format!("cannot write the state file {}: {error}. Nothing was done", self.shown()))
+        let temporary = self.temporary();
+        write_private(&temporary, b"")
+            .and_then(|()| fs::remove_file(&temporary))
+            .map_err(|error| format!("failed to write the state file {}: {error}; no changes were made", self.shown()))
     }
 
-    /// Where the new file is written before it takes the old one's place.
-    fn aside(&self) -> PathBuf {
-        let mut aside = self.path.clone().into_os_string();
-        aside.push(format!(".{}.new", std::process::id()));
-        PathBuf::from(aside)
+    /// The temporary file for an atomic write.
+    fn temporary(&self) -> PathBuf {
+        let mut temporary = self.path.clone().into_os_string();
+        temporary.push(format!(".{}.new", std::process::id()));
+        PathBuf::from(temporary)
     }
 
-    /// Puts a state in place of the old one, or nothing in place of it. The old file stays whole until the new one is.
+    /// Replaces the file atomically, or removes it if there is no state.
     pub(super) fn write(&self, state: Option<&StoredState>) -> Result<(), String> {
-        let failed = |error: io::Error| format!("cannot write the state file {}: {error}", self.shown());
+        let failed = |error: io::Error| format!("failed to write the state file {}: {error}", self.shown());
         let Some(state) = state else {
             return match fs::remove_file(&self.path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => Err(failed(error)),
@@ -95,10 +95,10 @@ impl StateFile {
         }
         let mut text = serde_json::to_vec_pretty(&json).map_err(|error| failed(error.into()))?;
         text.push(b'\n');
-        let aside = self.aside();
-        let written = write_private(&aside, &text).and_then(|()| fs::rename(&aside, &self.path));
+        let temporary = self.temporary();
+        let written = write_private(&temporary, &text).and_then(|()| fs::rename(&temporary, &self.path));
         if written.is_err() {
-            let _ = fs::remove_file(&aside);
+            let _ = fs::remove_file(&temporary);
         }
         written.map_err(failed)
     }
@@ -117,7 +117,7 @@ fn parse(text: &[u8]) -> serde_json::Result<(StoredState, Option<Launch>)> {
     }
 }
 
-/// Writes a file that only its owner can read: the sensitive state of a script is in it.
+/// Writes a file that only its owner can read, because state can contain secrets.
 fn write_private(path: &Path, text: &[u8]) -> io::Result<()> {
     let mut options = OpenOptions::new();
     options.write(true).create(true).truncate(true);
@@ -171,7 +171,7 @@ mod tests {
     fn a_file_that_cannot_be_written_is_known_before() {
         let folder = tempfile::tempdir().unwrap();
         let error = StateFile::new(folder.path().join("absent/state.json")).check_writable().unwrap_err();
-        assert!(error.ends_with("Nothing was done") && error.contains("absent/state.json"), "{error}");
+        assert!(error.ends_with("no changes were made") && error.contains("absent/state.json"), "{error}");
         StateFile::new(folder.path().join("state.json")).check_writable().unwrap();
         assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0, "the check leaves nothing");
     }

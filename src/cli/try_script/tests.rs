@@ -1,17 +1,17 @@
-//! The command with a real script in a real Deno. What it shows is kept in snapshots, with the folder and times taken out.
+//! Runs `denobridge try` with a real script and Deno. Snapshots omit the folder and durations.
 
 use std::io::{self, Write};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use clap::Parser;
+use denobridge_process::children::{Watcher, WatcherProgram};
+use denobridge_scripts::scripted::Runtime;
+use denobridge_test_support::deno;
 use serde_json::{Value as Json, json};
 use tokio_util::sync::CancellationToken;
 
 use super::{Arguments, Interrupts, Printer, Style, run_with};
-use denobridge_process::children::{Watcher, WatcherProgram};
-use denobridge_scripts::scripted::Runtime;
-use denobridge_test_support::deno;
 
 #[derive(Parser)]
 struct CommandLine {
@@ -165,7 +165,7 @@ async fn a_state_file_step_by_step() {
     assert!(good && plan_of(&shown) == "replace" && !Path::new(&file).exists(), "{shown}");
     std::fs::remove_file(desk.path("b")).unwrap();
     let (good, shown) = desk.step(&desk.props("b", "two"), &[]).await;
-    assert!(good && shown.contains("the object is gone") && plan_of(&shown) == "create", "{shown}");
+    assert!(good && shown.contains("the object no longer exists") && plan_of(&shown) == "create", "{shown}");
     let (good, shown) = desk.step(&two, &["--destroy"]).await;
     assert!(good && !Path::new(&desk.path("b")).exists(), "{shown}");
     assert!(!Path::new(&desk.path("state.json")).exists());
@@ -184,7 +184,7 @@ async fn an_import_is_followed_by_no_change() {
     let (good, shown) = desk.step(&props, &["--plan"]).await;
     assert!(good && plan_of(&shown) == "no change", "{shown}");
     let (good, shown) = desk.step(&props, &["--import", &file]).await;
-    assert!(!good && shown.contains("already holds an object"), "{shown}");
+    assert!(!good && shown.contains("already contains an object"), "{shown}");
 }
 
 #[tokio::test]
@@ -195,7 +195,7 @@ async fn an_object_that_failed_halfway_stays_in_the_state_and_is_replaced() {
     let (good, shown) = desk.step(&props, &[]).await;
     assert!(!good && Path::new(&desk.path("state.json")).exists(), "{shown}");
     let (good, shown) = desk.step(&desk.props("a", "one"), &["--plan"]).await;
-    assert!(good && plan_of(&shown) == "replace" && shown.contains("not created to the end"), "{shown}");
+    assert!(good && plan_of(&shown) == "replace" && shown.contains("tainted by a failed create"), "{shown}");
 }
 
 #[tokio::test]
@@ -236,9 +236,9 @@ async fn secrets_are_never_shown() {
 async fn wrong_arguments_are_told_before_anything_is_run() {
     let desk = Desk::new();
     let cases: [(&[&str], &str); 4] = [
-        (&["--props", "{"], "--props: not JSON"),
+        (&["--props", "{"], "--props: invalid JSON"),
         (&["--props", "[1]"], "--props: a JSON object is required"),
-        (&["--props-file", "nowhere.json"], "cannot read --props-file nowhere.json"),
+        (&["--props-file", "nowhere.json"], "failed to read --props-file nowhere.json"),
         (&["--allow", "wrte"], "\"wrte\" is not a Deno permission"),
     ];
     for (arguments, expected) in cases {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Diagnostic, Provider};
+use denobridge_deno::command::Location;
 use denobridge_framework::host::Host;
 use serde_json::{Value as Json, json};
 
@@ -15,7 +16,6 @@ use crate::cli::local::package::{PermissionHint, Settings, package_root};
 use crate::cli::local::{self, Failure, input, names};
 use crate::typed::folder::Manifest;
 use crate::typed::{self, Description, Outcome, PackageScript, ScriptPackage};
-use denobridge_deno::command::Location;
 
 /// The package name when no manifest declares one.
 const DEFAULT_NAME: &str = "script";

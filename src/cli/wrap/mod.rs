@@ -1,4 +1,4 @@
-//! `denobridge wrap`: puts this program where Terraform finds a provider, so that integrations are asked about it.
+//! `denobridge wrap`: installs denobridge as a proxy for a Terraform provider, so that integrations apply to it.
 
 mod place;
 
@@ -11,64 +11,60 @@ use denobridge_registry::{
 };
 use thiserror::Error;
 
+use super::placement::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
 use super::tell;
 use crate::sidecar::SidecarError;
 use crate::wrapped::Wrapped;
 
-/// Where wrapped providers are put, from the working directory.
+/// The default mirror, relative to the working directory.
 const FOLDER: &str = ".denobridge/providers";
 
-/// The version of a provider that is given by its file, if nothing else is said.
+/// The default version of a local provider.
 const NO_VERSION: &str = "0.0.0";
 
 /// Arguments of `denobridge wrap`.
 #[derive(Debug, Args)]
 pub struct Arguments {
-    /// The provider: its address, such as hashicorp/random, or the path of its executable.
+    /// The provider's address, such as hashicorp/random, or the path to its executable.
     provider: String,
-    /// The versions that will do, as in Terraform; the newest of them is taken. Of a path: its version.
+    /// A Terraform version constraint; the newest match is used. For a local executable, its exact version.
     #[arg(long, value_name = "VERSION", default_value = "")]
     version: String,
-    /// The address of a provider that is given by its path.
+    /// The source address of a local executable.
     #[arg(long = "as", value_name = "ADDRESS")]
     address: Option<String>,
-    /// The folder to put it into, laid out as a mirror of providers.
+    /// The filesystem mirror to install the wrapper into.
     #[arg(long, value_name = "FOLDER", default_value = FOLDER)]
     dir: PathBuf,
-    /// Copy the program instead of linking to it. Windows always copies.
+    /// Copy the executable instead of linking to it. Always enabled on Windows.
     #[arg(long)]
     copy: bool,
-    /// Wrap it for OpenTofu: an address without a host is in its registry then, and not in Terraform's.
+    /// Resolve addresses without a hostname in the OpenTofu registry instead of the Terraform Registry.
     #[arg(long)]
     tofu: bool,
-    /// Print the configuration for a provider in development, which needs no `terraform init`.
+    /// Print a dev_overrides configuration, which does not require `terraform init`.
     #[arg(long)]
     dev: bool,
 }
 
-/// Why a provider was not wrapped.
+/// An error from `denobridge wrap`.
 #[derive(Debug, Error)]
 enum WrapError {
-    /// It is not to be had.
     #[error("{}", .0.report())]
     Provider(Box<InstallError>),
-    /// What is found stands before a provider already, and does not say which.
+    /// The executable is already a wrapper, and its sidecar file is invalid.
     #[error(transparent)]
     Sidecar(#[from] SidecarError),
-    /// A path does not say whose provider it is.
     #[error(
-        "{0} does not tell the address of the provider: name it with --as, such as --as hashicorp/random, and its version \
-         with --version"
+        "the local provider {0} requires a source address\n\
+         hint: pass --as and --version, such as `--as hashicorp/random --version 3.6.3`"
     )]
     NoAddress(String),
-    /// An address does not need another.
-    #[error("{0:?} is an address already; --as is for paths")]
+    #[error("--as only applies to local executables, but {0:?} is a provider address")]
     TwoAddresses(String),
-    /// Not a version.
-    #[error("\"{0}\" is no version: it must be three numbers, such as 3.6.3")]
+    #[error("invalid version \"{0}\": expected MAJOR.MINOR.PATCH, such as 3.6.3")]
     Version(String),
-    /// The disk refuses, or something else is there.
-    #[error("cannot place {}: {reason}", path.display())]
+    #[error("failed to install {}: {reason}", path.display())]
     Place { path: PathBuf, reason: std::io::Error },
 }
 
@@ -78,7 +74,7 @@ impl From<InstallError> for WrapError {
     }
 }
 
-/// Wraps the provider and says what to do next; 1 if it cannot.
+/// Wraps the provider and prints the next steps. Exits with 1 on failure.
 pub async fn run(arguments: &Arguments) -> ExitCode {
     tell(wrap(arguments, &Environment::of_process()).await)
 }
@@ -92,10 +88,10 @@ async fn wrap(arguments: &Arguments, environment: &Environment) -> Result<String
     let wrapped = behind(found)?;
     let placed = place::place(arguments, &wrapped)?;
     let warnings: String = warnings.iter().map(|warning| format!("warning: {warning}\n")).collect();
-    Ok(warnings + &place::told(arguments, &wrapped, &placed))
+    Ok(warnings + &place::report(arguments, &wrapped, &placed))
 }
 
-/// A provider that is given by its path.
+/// Resolves a provider by path.
 fn local(arguments: &Arguments, environment: &Environment) -> Result<Wrapped, WrapError> {
     let found = LocalProvider::find(&arguments.provider, environment)?;
     let Some(address) = &arguments.address else { return Err(WrapError::NoAddress(found.given)) };
@@ -108,7 +104,7 @@ fn local(arguments: &Arguments, environment: &Environment) -> Result<Wrapped, Wr
     Ok(Wrapped { address: address.to_string(), version: version.to_owned(), program: found.executable })
 }
 
-/// A provider by its address: from where this machine's user has providers, or from its registry.
+/// Resolves a provider by address, from a local installation or its registry.
 async fn installed(arguments: &Arguments, environment: &Environment) -> Result<(Wrapped, Vec<String>), WrapError> {
     if arguments.address.is_some() {
         return Err(WrapError::TwoAddresses(arguments.provider.clone()));
@@ -119,9 +115,9 @@ async fn installed(arguments: &Arguments, environment: &Environment) -> Result<(
     Ok((Wrapped { address, version, program: installed.path }, installed.warnings))
 }
 
-/// The address as the tool that will look for it means it.
+/// Qualifies the address with the tool's default host and namespace.
 fn with_host(arguments: &Arguments, address: &str) -> String {
-    let host = if arguments.tofu { "registry.opentofu.org" } else { "registry.terraform.io" };
+    let host = if arguments.tofu { OPENTOFU_REGISTRY } else { TERRAFORM_REGISTRY };
     match address.split('/').count() {
         1 => format!("{host}/hashicorp/{address}"),
         2 => format!("{host}/{address}"),
@@ -129,13 +125,13 @@ fn with_host(arguments: &Arguments, address: &str) -> String {
     }
 }
 
-/// The provider itself: what is found may be this program, which was put before it earlier.
+/// Resolves an existing wrapper to the provider that it wraps.
 fn behind(found: Wrapped) -> Result<Wrapped, WrapError> {
     let program = match Wrapped::behind(&found.program)? {
         Some(inner) => inner.program,
         None => found.program,
     };
-    // Where the program is must not depend on where Terraform is called.
+    // The path must not depend on Terraform's working directory.
     let absolute = std::path::absolute(&program).map_err(|reason| WrapError::Place { path: program, reason })?;
     Ok(Wrapped { program: absolute, ..found })
 }
@@ -186,7 +182,7 @@ mod tests {
         let inner = Wrapped::behind(&program).unwrap().unwrap();
         assert_eq!(inner.program, folder.path().join("terraform-provider-time"));
 
-        // What is wrapped once more is the provider, not what stands before it.
+        // Wrapping a wrapper resolves to the original provider.
         let again = Arguments { provider: program.display().to_string(), dev: true, ..arguments };
         insta::assert_snapshot!("for_development", wrapped(&again, folder.path()).await.unwrap());
         assert_eq!(Wrapped::behind(&program).unwrap().unwrap(), inner);
@@ -200,7 +196,9 @@ mod tests {
         let nameless = Arguments { address: None, ..arguments(folder.path()) };
         let twice = Arguments { provider: "hashicorp/time".to_owned(), ..arguments(folder.path()) };
         let latest = Arguments { version: "latest".to_owned(), ..all };
-        for (arguments, expected) in [(nameless, "--as"), (twice, "--as is for paths"), (latest, "three numbers")] {
+        for (arguments, expected) in
+            [(nameless, "--as"), (twice, "--as only applies to local executables"), (latest, "MAJOR.MINOR.PATCH")]
+        {
             let error = wrapped(&arguments, folder.path()).await.unwrap_err();
             assert!(error.contains(expected), "{error}");
         }

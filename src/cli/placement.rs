@@ -1,27 +1,39 @@
-//! Putting a program somewhere, as a link or a copy, so that nobody ever finds half of it.
+//! Installs an executable atomically, as a link or a copy. Shared by `install`, `wrap` and `dev`.
 
 use std::fs;
 use std::io::{self, Error, ErrorKind};
 use std::path::{Path, PathBuf};
 
-/// What was done.
+use denobridge_process::files::copy_atomically;
+use denobridge_registry::Platform;
+
+pub const TERRAFORM_REGISTRY: &str = "registry.terraform.io";
+pub const OPENTOFU_REGISTRY: &str = "registry.opentofu.org";
+
+/// The executable for this platform in an unpacked filesystem mirror. `folder` ends in the provider's address.
+pub fn provider_path(folder: &Path, name: &str, version: &str) -> PathBuf {
+    let file = format!("terraform-provider-{name}_v{version}{}", std::env::consts::EXE_SUFFIX);
+    folder.join(version).join(Platform::current().to_string()).join(file)
+}
+
+/// How the executable was installed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Placed {
-    /// There is a symbolic link now.
+    /// A symbolic link was created.
     Linked,
-    /// There is a copy now.
+    /// The file was copied.
     Copied,
-    /// The link was there.
+    /// The destination already resolves to the executable.
     AlreadyThere,
 }
 
-/// Makes `file` be `program`. What was placed there before is replaced; a folder is not.
+/// Installs `program` at `file`. Replaces an existing file or link, but not a folder.
 ///
 /// # Errors
-/// Those of the file system.
+/// Returns file system errors.
 pub fn place(program: &Path, file: &Path, copy: bool) -> io::Result<Placed> {
     let there = match fs::symlink_metadata(file) {
-        Ok(there) if there.is_dir() => return Err(Error::new(ErrorKind::AlreadyExists, "a folder is there")),
+        Ok(there) if there.is_dir() => return Err(Error::new(ErrorKind::AlreadyExists, "the destination is a folder")),
         Ok(_) => true,
         Err(error) if error.kind() == ErrorKind::NotFound => false,
         Err(error) => return Err(error),
@@ -31,30 +43,16 @@ pub fn place(program: &Path, file: &Path, copy: bool) -> io::Result<Placed> {
     }
     let folder = file.parent().unwrap_or(Path::new("."));
     fs::create_dir_all(folder)?;
-    let aside = aside(file);
-    let placed = if copy || cfg!(windows) {
-        fs::copy(program, &aside)?;
-        Placed::Copied
-    } else {
-        link(program, &aside)?;
-        Placed::Linked
-    };
-    fs::rename(&aside, file).inspect_err(|_| {
-        // The reason is what counts; what is left aside has a name that says so.
-        let _ = fs::remove_file(&aside);
-    })?;
-    Ok(placed)
+    if copy || cfg!(windows) {
+        return copy_atomically(program, file).map(|()| Placed::Copied);
+    }
+    tempfile::Builder::new().make_in(folder, |temporary| link(program, temporary))?.persist(file)?;
+    Ok(Placed::Linked)
 }
 
 /// Whether the file is the program itself, or a link to it.
 fn same(program: &Path, file: &Path) -> bool {
     matches!((fs::canonicalize(program), fs::canonicalize(file)), (Ok(program), Ok(file)) if program == file)
-}
-
-fn aside(file: &Path) -> PathBuf {
-    let mut name = file.file_name().unwrap_or_default().to_owned();
-    name.push(format!(".{}.new", std::process::id()));
-    file.with_file_name(name)
 }
 
 #[cfg(unix)]
@@ -100,6 +98,6 @@ mod tests {
         assert_eq!(place(&program, &file, false).unwrap(), Placed::Linked);
         fs::remove_file(&file).unwrap();
         fs::create_dir(&file).unwrap();
-        assert_eq!(place(&program, &file, false).unwrap_err().to_string(), "a folder is there");
+        assert_eq!(place(&program, &file, false).unwrap_err().to_string(), "the destination is a folder");
     }
 }

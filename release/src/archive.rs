@@ -1,4 +1,4 @@
-//! Archives that come out the same, byte by byte, for the same files.
+//! Reproducible archives: the same entries always produce the same bytes.
 
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Write as _};
@@ -7,34 +7,34 @@ use std::path::{Path, PathBuf};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-/// A file of an archive.
+/// A file in an archive.
 #[derive(Clone, Debug)]
-pub(super) struct Entry {
-    /// Its path in the archive, with `/`.
+pub struct Entry {
+    /// The path in the archive, with `/` separators.
     pub name: String,
-    /// What is in it.
+    /// The file content.
     pub content: Content,
-    /// Whether it is a program.
+    /// Whether the file is executable.
     pub is_program: bool,
 }
 
-/// What is in a file of an archive.
+/// The source of an entry's content.
 #[derive(Clone, Debug)]
-pub(super) enum Content {
-    /// The same as in that file.
+pub enum Content {
+    /// A file on disk.
     File(PathBuf),
-    /// This.
+    /// Bytes in memory.
     Bytes(Vec<u8>),
 }
 
 impl Entry {
-    /// How large it is, and what is in it.
+    /// Returns the size and a reader.
     fn open(&self) -> io::Result<(u64, Box<dyn Read + '_>)> {
         match &self.content {
             Content::Bytes(bytes) => Ok((bytes.len() as u64, Box::new(bytes.as_slice()))),
             Content::File(path) => {
                 let failed = |error: io::Error| {
-                    io::Error::new(error.kind(), format!("{} cannot be read: {error}", path.display()))
+                    io::Error::new(error.kind(), format!("failed to read {}: {error}", path.display()))
                 };
                 let file = File::open(path).map_err(failed)?;
                 Ok((file.metadata().map_err(failed)?.len(), Box::new(BufReader::new(file))))
@@ -51,7 +51,7 @@ impl Entry {
 pub(super) fn zip(archive: &Path, entries: &[Entry]) -> io::Result<()> {
     let mut zip = zip::ZipWriter::new(create(archive)?);
     for entry in entries {
-        // Without a time of its own, an entry has the first that zip knows.
+        // A fixed timestamp, the earliest that zip supports, keeps the archive reproducible.
         let options = zip::write::SimpleFileOptions::default()
             .compression_method(zip::CompressionMethod::Deflated)
             .last_modified_time(zip::DateTime::default())
@@ -106,6 +106,6 @@ mod tests {
         }
         let missing = Entry { content: Content::File(path("none")), ..entries[0].clone() };
         let error = zip(&path("fails"), &[missing]).unwrap_err().to_string();
-        assert!(error.contains("none cannot be read"), "{error}");
+        assert!(error.contains(&format!("failed to read {}", path("none").display())), "{error}");
     }
 }

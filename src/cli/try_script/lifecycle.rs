@@ -1,4 +1,4 @@
-//! The two ways to run a script: its whole life at once, or a step at a time with a state file.
+//! Runs a resource through its whole lifecycle, or one operation at a time with a state file.
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
@@ -11,8 +11,8 @@ use super::state_file::StateFile;
 use crate::cli::local::printer::Printer;
 use crate::cli::local::show;
 
-/// Runs the whole life: create, then every further version of the props, then delete. Whatever was created is deleted in
-/// the end, also when something went wrong: by [`clean_up`], which gets what this returns.
+/// Creates the object and applies each update. Returns the state, even after a failure, so that [`clean_up`] can delete
+/// the object.
 pub(super) async fn whole(session: &mut Session<'_>, printer: &Printer, target: &Target) -> Option<ResourceState> {
     let mut state = None;
     for (index, written) in target.configurations.iter().enumerate() {
@@ -25,10 +25,10 @@ pub(super) async fn whole(session: &mut Session<'_>, printer: &Printer, target: 
         printer.heading("read");
         state = session.refresh(present).await;
         if state.is_none() && !session.failed() {
-            session.fail("read", "the object is gone right after it was made: `read` answers that it does not exist");
+            session.fail("read", "`read` reports that the object does not exist immediately after apply");
         }
         let Some(present) = state.as_ref().filter(|_| !session.failed()) else { break };
-        session.plan_nothing(&config, present).await;
+        session.expect_empty_plan(&config, present).await;
         if session.failed() {
             break;
         }
@@ -36,16 +36,16 @@ pub(super) async fn whole(session: &mut Session<'_>, printer: &Printer, target: 
     state
 }
 
-/// Deletes what a run has made.
+/// Deletes the object that the run created.
 pub(super) async fn clean_up(session: &mut Session<'_>, printer: &Printer, state: &ResourceState) {
     printer.heading("delete");
     if let Some(left) = session.destroy(state).await {
         let id = left.value.attribute("id").map(show::value).unwrap_or_default();
-        printer.note(&format!("the object {id} may still exist; nothing remembers it but you"));
+        printer.note(&format!("the object {id} may still exist and is not tracked in any state; delete it manually"));
     }
 }
 
-/// One step with a state file, as one `terraform` command.
+/// Runs one operation against a state file, like one `terraform` command.
 pub(super) async fn step(
     session: &mut Session<'_>,
     printer: &Printer,
@@ -59,7 +59,7 @@ pub(super) async fn step(
     let mut state = match file.read()? {
         Some(stored) => {
             let step = session.resource().load(&stored).await;
-            if !session.heard("state", &step.report) {
+            if !session.succeeded("state", &step.report) {
                 return Ok(());
             }
             step.value
@@ -68,10 +68,7 @@ pub(super) async fn step(
     };
     if let Some(id) = &target.import {
         if state.is_some() {
-            return Err(format!(
-                "{} already holds an object; import into a state file that does not exist",
-                file.shown()
-            ));
+            return Err(format!("{} already contains an object\n  hint: import into a new state file", file.shown()));
         }
         printer.heading("import");
         let imported = session.import(id).await;
@@ -124,7 +121,7 @@ async fn apply_to(
     save(session, file, state.as_ref())
 }
 
-/// What exists is written down whatever else went wrong.
+/// Saves the state, even if the operation failed.
 fn save(session: &Session<'_>, file: &StateFile, state: Option<&ResourceState>) -> Result<(), String> {
     let stored = state.map(|state| session.resource().store(state)).transpose().map_err(|error| error.to_string())?;
     file.write(stored.as_ref())

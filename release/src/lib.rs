@@ -1,0 +1,144 @@
+//! Writes the archives, manifest and checksums that the Terraform registries and Pulumi expect.
+//!
+//! Both `denobridge build` and `cargo xtask dist` use [`Packager`]. This crate depends on no other workspace crate, so
+//! that xtask builds without the product.
+
+mod archive;
+mod target;
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{fs, io};
+
+use sha2::{Digest as _, Sha256};
+
+pub use archive::{Content, Entry};
+pub use target::Target;
+
+/// The notice to print after packaging without a signing command.
+pub const UNSIGNED_NOTICE: &str =
+    "not signed: the Terraform Registry requires a signature of SHA256SUMS; pass --sign to create one";
+
+/// The plugin protocol version declared in the registry manifest.
+const TERRAFORM_PROTOCOL: &str = "6.0";
+
+/// An error while writing a release.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// The output folder already contains files.
+    #[error("the output folder {} is not empty\nhint: remove it, or choose another folder with --out", .0.display())]
+    NotEmpty(PathBuf),
+    /// A file could not be written.
+    #[error("failed to write {path}: {1}", path = .0.display())]
+    Write(PathBuf, io::Error),
+    /// The signing command failed or wrote no signature.
+    #[error("failed to sign the checksums with `{0}`: {1}")]
+    Sign(String, String),
+}
+
+/// Fails if the output folder contains anything.
+pub fn require_empty(folder: &Path) -> Result<(), Error> {
+    let has_entries = fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some());
+    if has_entries { Err(Error::NotEmpty(folder.to_owned())) } else { Ok(()) }
+}
+
+/// The contents of a release. Methods that write files return their paths in order.
+pub struct Packager<'a> {
+    /// The provider name, such as `infra`.
+    pub name: &'a str,
+    /// The version, without a `v` prefix.
+    pub version: &'a str,
+    /// The executable for each platform.
+    pub targets: &'a [Target],
+    /// Files to add to every archive, after the executable.
+    pub files: &'a [Entry],
+}
+
+impl Packager<'_> {
+    /// Writes a zip for each platform, the registry manifest and their checksums.
+    ///
+    /// The `sign` command receives the checksum file as its last argument and must write `FILE.sig`.
+    pub fn terraform(&self, folder: &Path, sign: Option<&str>) -> Result<Vec<PathBuf>, Error> {
+        let Self { name, version, .. } = self;
+        let named = |suffix: &str| folder.join(format!("terraform-provider-{name}_{version}_{suffix}"));
+        let mut files = Vec::new();
+        for target in self.targets {
+            let file = named(&format!("{}_{}.zip", target.system, target.architecture));
+            let entries = self.entries(target, &format!("terraform-provider-{name}_v{version}"));
+            archive::zip(&file, &entries).map_err(writing(&file))?;
+            files.push(file);
+        }
+        let manifest = serde_json::json!({ "version": 1, "metadata": { "protocol_versions": [TERRAFORM_PROTOCOL] } });
+        files.push(write(named("manifest.json"), &format!("{manifest:#}\n"))?);
+        let checksums = checksums(named("SHA256SUMS"), &files)?;
+        let signature = sign.map(|command| signature(command, &checksums)).transpose()?;
+        Ok(files.into_iter().chain([checksums]).chain(signature).collect())
+    }
+
+    /// Writes a plugin tarball for each platform, the package schema if given, and their checksums.
+    pub fn pulumi(&self, folder: &Path, schema: Option<&serde_json::Value>) -> Result<Vec<PathBuf>, Error> {
+        let mut files = self.tarballs(folder, &format!("pulumi-resource-{}", self.name))?;
+        if let Some(schema) = schema {
+            files.push(write(folder.join("schema.json"), &format!("{schema:#}\n"))?);
+        }
+        files.push(checksums(folder.join("SHA256SUMS"), &files)?);
+        Ok(files)
+    }
+
+    /// Writes a tarball for each platform with the executable under its plain name, and their checksums.
+    pub fn cli(&self, folder: &Path) -> Result<Vec<PathBuf>, Error> {
+        let mut files = self.tarballs(folder, self.name)?;
+        files.push(checksums(folder.join("SHA256SUMS"), &files)?);
+        Ok(files)
+    }
+
+    fn tarballs(&self, folder: &Path, program: &str) -> Result<Vec<PathBuf>, Error> {
+        let tarball = |target @ Target { system, architecture, .. }: &Target| {
+            let file = folder.join(format!("{program}-v{}-{system}-{architecture}.tar.gz", self.version));
+            archive::tar_gz(&file, &self.entries(target, program)).map_err(writing(&file))?;
+            Ok(file)
+        };
+        self.targets.iter().map(tarball).collect()
+    }
+
+    fn entries(&self, target: &Target, program: &str) -> Vec<Entry> {
+        let name = if target.system == "windows" { format!("{program}.exe") } else { program.to_owned() };
+        [&[Entry { name, content: Content::File(target.program.clone()), is_program: true }], self.files].concat()
+    }
+}
+
+/// Converts an I/O error to [`Error::Write`] for `path`.
+pub fn writing(path: &Path) -> impl FnOnce(io::Error) -> Error {
+    move |error| Error::Write(path.to_owned(), error)
+}
+
+fn write(file: PathBuf, text: &str) -> Result<PathBuf, Error> {
+    fs::write(&file, text).map_err(writing(&file))?;
+    Ok(file)
+}
+
+/// Writes the checksums of `files` in the format of `sha256sum`.
+fn checksums(output: PathBuf, files: &[PathBuf]) -> Result<PathBuf, Error> {
+    let mut text = String::new();
+    for file in files {
+        let digest = Sha256::digest(fs::read(file).map_err(writing(file))?);
+        text += &format!("{}  {}\n", hex::encode(digest), file.file_name().unwrap_or_default().display());
+    }
+    write(output, &text)
+}
+
+fn signature(command: &str, checksums: &Path) -> Result<PathBuf, Error> {
+    let failed = |reason: String| Error::Sign(command.to_owned(), reason);
+    let mut words = command.split_whitespace();
+    let program = words.next().ok_or_else(|| failed("the command is empty".to_owned()))?;
+    let status = Command::new(program).args(words).arg(checksums).status();
+    let status = status.map_err(|error| failed(error.to_string()))?;
+    if !status.success() {
+        return Err(failed(status.to_string()));
+    }
+    let signature = PathBuf::from(format!("{}.sig", checksums.display()));
+    if !signature.is_file() {
+        return Err(failed(format!("the command did not create {}", signature.display())));
+    }
+    Ok(signature)
+}

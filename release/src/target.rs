@@ -1,0 +1,44 @@
+//! The value of `--binary`.
+
+use std::path::PathBuf;
+use std::str::FromStr;
+
+/// An executable for one platform.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Target {
+    /// Go's name for the operating system, such as `darwin`.
+    pub system: String,
+    /// Go's name for the architecture, such as `amd64`.
+    pub architecture: String,
+    /// The path of the executable.
+    pub program: PathBuf,
+}
+
+impl FromStr for Target {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (platform, path) = text.split_once('=').unwrap_or_default();
+        let (system, architecture) = platform.split_once('_').unwrap_or_default();
+        let is_name = |name: &str| !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric());
+        if !is_name(system) || !is_name(architecture) || path.is_empty() {
+            return Err("expected OS_ARCH=PATH, such as linux_arm64=./denobridge".to_owned());
+        }
+        Ok(Self { system: system.to_owned(), architecture: architecture.to_owned(), program: path.into() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn platforms_are_told_from_paths() {
+        let target: Target = "darwin_arm64=a=b".parse().unwrap();
+        assert_eq!([target.system, target.architecture], ["darwin", "arm64"]);
+        assert_eq!(target.program, PathBuf::from("a=b"));
+        for wrong in ["linux=path", "path", "_amd64=path", "linux_amd64=", "linux_../x=path"] {
+            assert!(wrong.parse::<Target>().is_err(), "{wrong}");
+        }
+    }
+}

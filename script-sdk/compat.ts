@@ -1,8 +1,7 @@
 /**
- * The library for scripts that were written for
- * `@brad-jones/terraform-provider-denobridge`: the same names. Such scripts
- * expect a process to themselves during a call, so they get one call at a time
- * unless they say `{ concurrent: true }`.
+ * A drop-in replacement for `@brad-jones/terraform-provider-denobridge`.
+ * Scripts for that library expect exclusive use of their process, so they
+ * receive one call at a time unless they set `{ concurrent: true }`.
  *
  * Map the old name to this module in the script's `deno.json`:
  *

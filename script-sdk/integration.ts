@@ -1,6 +1,6 @@
 /**
- * Integrations: scripts that see, warn about and deny what providers are about
- * to do under Terraform and Pulumi.
+ * Write integrations: policy hooks that observe, warn about or deny provider
+ * operations in Terraform and Pulumi.
  *
  * ```ts
  * import { fail, integration } from "@denobridge/script-sdk/integration";
@@ -11,14 +11,14 @@
  *   hooks: {
  *     prePlan({ proposed_state }) {
  *       if (proposed_state?.acl === "public-read") {
- *         return fail("buckets are not public here");
+ *         return fail("public buckets are not allowed");
  *       }
  *     },
  *   },
  * });
  * ```
  *
- * The configuration file names the script and its permissions:
+ * Declare the script and its permissions in the integrations file:
  *
  * ```toml
  * [[integration]]
@@ -30,7 +30,7 @@
  * @module
  */
 
-// First, so that what is imported after it cannot print on standard output.
+// Imported first, so that later imports cannot write to stdout.
 import "./src/console.ts";
 
 export type { Hook, HookEvents } from "./src/integration/hooks.ts";

@@ -1,6 +1,6 @@
 /**
- * JSON-RPC in both directions over any pair of streams, for scripts that speak
- * a protocol of their own with what they start. Providers do not need it.
+ * Bidirectional JSON-RPC over a pair of streams, for scripts that communicate
+ * with their own subprocesses. Providers do not need this module.
  *
  * @module
  */
@@ -9,23 +9,23 @@ import { Connection, RpcError } from "./src/json_rpc.ts";
 
 /** A stream that can be read and closed, such as `Deno.stdin`. */
 export interface CloseableReadable {
-  /** What comes from the other side. */
+  /** The bytes received from the peer. */
   readable: ReadableStream<Uint8Array<ArrayBuffer>>;
-  /** Ends the reading. */
+  /** Closes the stream. */
   close(): void;
 }
 
 /** A stream that can be written, such as `Deno.stdout`. */
 export interface Writeable {
-  /** What goes to the other side. */
+  /** The bytes sent to the peer. */
   writable: WritableStream<Uint8Array<ArrayBufferLike>>;
 }
 
-/** How a socket waits, and what it tells. */
+/** Logging and timeout options for a socket. */
 export interface JSocketOptions {
   /** Writes the method and id of each message to standard error. */
   debugLogging: boolean;
-  /** How long to wait for an answer; 30 by default. */
+  /** The response timeout in seconds. Defaults to 30. */
   responseTimeoutSec?: number;
 }
 
@@ -42,27 +42,27 @@ type Returned<T> = T extends AnyFunction ? Awaited<ReturnType<T>> : never;
 export interface BatchCall<Methods> {
   /** The method to call. */
   method: keyof Methods & string;
-  /** What it gets. */
+  /** The method's parameters. */
   params?: unknown;
-  /** Whether an answer is wanted; it is unless this is `true`. */
+  /** Whether to send a notification, which has no response. */
   notification?: boolean;
 }
 
-/** What came of one call of a batch. */
+/** The result of one call in a batch. */
 export type BatchResult =
   | { status: "fulfilled"; value: unknown }
   | { status: "rejected"; reason: unknown };
 
-/** Calls the other side. */
+/** Sends requests to the peer. */
 export class SocketClient<Methods> {
   readonly #connection: Connection;
 
-  /** A client that sends over a connection. */
+  /** Creates a client for a connection. */
   constructor(connection: Connection) {
     this.#connection = connection;
   }
 
-  /** Calls a method and waits for its answer. */
+  /** Calls a method and waits for the response. */
   async request<Name extends keyof Methods & string>(
     method: Name,
     params?: Parameter<Methods[Name]>,
@@ -71,7 +71,7 @@ export class SocketClient<Methods> {
     return answer as Returned<Methods[Name]>;
   }
 
-  /** Tells the other side something that it does not answer. */
+  /** Sends a notification, which has no response. */
   async notify<Name extends keyof Methods & string>(
     method: Name,
     params?: Parameter<Methods[Name]>,
@@ -79,7 +79,7 @@ export class SocketClient<Methods> {
     await this.#connection.notify(method, params);
   }
 
-  /** Makes several calls at once. Results are in order of the calls that have some. */
+  /** Sends calls concurrently. Returns one result per request, in order. */
   async batch(...calls: BatchCall<Methods>[]): Promise<BatchResult[]> {
     const results: Promise<unknown>[] = [];
     for (const { method, params, notification } of calls) {
@@ -90,16 +90,16 @@ export class SocketClient<Methods> {
   }
 }
 
-/** Answers the other side's calls. */
+/** Handles requests from the peer. */
 export class SocketServer<Methods> {
   readonly #methods: Record<string, AnyFunction>;
 
-  /** A server of methods. */
+  /** Creates a server with the given methods. */
   constructor(methods: Methods) {
     this.#methods = methods as Record<string, AnyFunction>;
   }
 
-  /** Calls a method as the other side does. */
+  /** Dispatches a request to its method. */
   async call(method: string, params: unknown): Promise<unknown> {
     if (!Object.hasOwn(this.#methods, method)) {
       throw RpcError.methodNotFound(method);
@@ -113,11 +113,11 @@ export class SocketServer<Methods> {
   }
 }
 
-/** Takes a line; may be asynchronous. */
+/** A callback that receives each line. It may be asynchronous. */
 export type LineListener = (line: string) => Promise<void> | void;
 
 /**
- * A socket whose own methods are known by what is given.
+ * Creates a socket and infers the types of its server methods.
  *
  * ```ts
  * import { createJSocket } from "./jsocket.ts";
@@ -140,13 +140,13 @@ export function createJSocket<ClientMethods>(
   return (serverMethods) => new JSocket(reader, writer, serverMethods, options);
 }
 
-/** Both ends of a conversation over a pair of streams. */
+/** A JSON-RPC client and server that share a pair of streams. */
 export class JSocket<ClientMethods, ServerMethods> implements AsyncDisposable {
-  /** Calls the other side. */
+  /** Sends requests to the peer. */
   readonly client: SocketClient<ClientMethods>;
-  /** Answers the other side. */
+  /** Handles requests from the peer. */
   readonly server: SocketServer<ServerMethods>;
-  /** As given. */
+  /** The options passed to the constructor. */
   readonly options: JSocketOptions | undefined;
 
   readonly #connection: Connection;
@@ -154,7 +154,7 @@ export class JSocket<ClientMethods, ServerMethods> implements AsyncDisposable {
   readonly #listeners = new Set<LineListener>();
   readonly #ended: Promise<void>;
 
-  /** Begins to read at once. */
+  /** Creates a socket and starts reading immediately. */
   constructor(
     reader: CloseableReadable,
     writer: Writeable,
@@ -177,11 +177,11 @@ export class JSocket<ClientMethods, ServerMethods> implements AsyncDisposable {
     this.client = new SocketClient(this.#connection);
     this.server = new SocketServer(serverMethods(this.client));
     this.#ended = this.#connection.run(reader.readable);
-    // Closing the stream while it is read is how a socket is meant to end.
+    // Closing the stream during a read is the normal way to stop.
     this.#ended.catch(() => {});
   }
 
-  /** Hands every line that comes to a listener, until it is cancelled. */
+  /** Adds a listener for incoming lines. Returns a function that removes it. */
   Rx(listener: LineListener, signal?: AbortSignal): () => void {
     this.#listeners.add(listener);
     const cancel = () => void this.#listeners.delete(listener);
@@ -189,7 +189,7 @@ export class JSocket<ClientMethods, ServerMethods> implements AsyncDisposable {
     return cancel;
   }
 
-  /** Writes a line as it is. */
+  /** Writes a raw line. */
   async Tx(line: string): Promise<void> {
     await this.#connection.sendLine(line);
   }

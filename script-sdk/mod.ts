@@ -1,6 +1,6 @@
 /**
- * Writing infrastructure as Deno scripts: each script is one provider, which
- * Terraform and Pulumi use through denobridge.
+ * Write Terraform and Pulumi providers as Deno scripts. Each script defines one
+ * provider, which denobridge runs.
  *
  * ```ts
  * import { DatasourceProvider } from "@denobridge/script-sdk";
@@ -14,14 +14,13 @@
  * });
  * ```
  *
- * Use `console.log` and its like freely: they write to standard error, since
- * standard output belongs to the protocol. Tests call providers by means of
- * `@denobridge/script-sdk/testing`.
+ * `console` methods are safe to use. They write to stderr, because stdout
+ * carries the protocol. Use `@denobridge/script-sdk/testing` for unit tests.
  *
  * @module
  */
 
-// First, so that what is imported after it cannot print on standard output.
+// Imported first, so that later imports cannot write to stdout.
 import "./src/console.ts";
 
 export * from "./src/action.ts";

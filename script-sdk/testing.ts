@@ -1,6 +1,6 @@
 /**
- * Tests of a script's provider without any host: the calls go the way that the
- * host's go, JSON included, and what the host would refuse fails the test.
+ * Unit test a provider without Terraform or Pulumi. Calls pass through JSON as
+ * they do in production, and responses that a host would reject fail the test.
  *
  * ```ts
  * import { assertEquals } from "jsr:@std/assert";
@@ -14,8 +14,8 @@
  * });
  * ```
  *
- * Import this module, before or after the script: it keeps the script's
- * provider from reading the standard input of the test.
+ * Importing this module, before or after the script, stops the provider from
+ * reading the test's stdin.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Actions: something that is done and leaves no object to keep.
+ * Actions: operations that store no state.
  *
  * @module
  */
@@ -11,9 +11,9 @@ import type { DescribingSchema } from "./json_schema.ts";
 import { Provider } from "./provider.ts";
 import { type Awaitable, doneMembers, joinProps } from "./wire.ts";
 
-/** What an action does. */
+/** The methods that implement an action. */
 export interface ActionProviderMethods<TProps> {
-  /** Does it. `progress` tells whoever watches how far it is. */
+  /** Runs the action. Call `progress` to show a status message to the user. */
   invoke(
     props: TProps,
     progress: (message: string) => Promise<void>,
@@ -21,21 +21,20 @@ export interface ActionProviderMethods<TProps> {
   ): Awaitable<Diagnostics | void>;
 }
 
-/** How an action is served, and what it says of itself. */
+/** Options for an {@linkcode ActionProvider}. */
 export interface ActionOptions extends DescriptionOptions {
   /**
-   * What it takes: JSON Schemas, or schemas of a library that can
-   * write them. A script that has them can be part of a typed package. They
-   * describe values; nothing is checked by them here.
+   * The input schema, required in a typed package. Use JSON Schema or a library
+   * that exports it. This class does not validate values against it.
    */
   schema?: {
-    /** The props. */
+    /** The schema of the props. */
     props?: DescribingSchema;
   };
 }
 
 /**
- * Serves an action.
+ * Defines an action.
  *
  * ```ts
  * import { ActionProvider } from "@denobridge/script-sdk";
@@ -43,17 +42,17 @@ export interface ActionOptions extends DescriptionOptions {
  * export default new ActionProvider<{ url: string }>({
  *   async invoke({ url }, progress, { signal }) {
  *     await progress(`calling ${url}`);
- *     const answer = await fetch(url, { method: "POST", signal });
- *     if (!answer.ok) throw new Error(`${url} answered ${answer.status}`);
+ *     const response = await fetch(url, { method: "POST", signal });
+ *     if (!response.ok) throw new Error(`${url} returned ${response.status}`);
  *   },
  * });
  * ```
  */
 export class ActionProvider<TProps> extends Provider {
-  /** Never there: it tells tests of a provider which types it has. */
+  /** Type information for the testing helpers. Not set at run time. */
   declare readonly "~types"?: { props: TProps };
 
-  /** Begins to serve as soon as the script's modules have been evaluated. */
+  /** Starts handling requests once the script has finished loading. */
   constructor(
     methods: ActionProviderMethods<TProps>,
     options?: ActionOptions,

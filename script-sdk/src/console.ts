@@ -1,13 +1,12 @@
 /**
- * Standard output belongs to the protocol, so whatever a script prints goes to
- * standard error, from where the host takes it into its log. The library
- * imports this module first: modules are evaluated in the order of their
- * imports, and what is imported after it can no longer print in between.
+ * Redirects console output to stderr, which the host logs, because stdout
+ * carries the protocol. Modules are evaluated in import order, so the library
+ * imports this one before any other can print.
  *
  * @module
  */
 
-/** Priorities as systemd's daemons write them in front of a line. */
+/** Log level prefixes, as used by systemd. */
 const priority = { error: 3, warning: 4, info: 6, debug: 7 } as const;
 
 const print = console.error;
@@ -15,7 +14,7 @@ const counts = new Map<string, number>();
 const timers = new Map<string, number>();
 let marked = false;
 
-/** Lets every message say its level, for a host that asks for it. */
+/** Enables log level prefixes, for hosts that request them. */
 export function markLevels(): void {
   marked = true;
 }
@@ -25,7 +24,7 @@ function printer(level: keyof typeof priority) {
     if (!marked) return print(...data);
     const mark = `<${priority[level]}>`;
     const [first, ...rest] = data;
-    // A text that comes first may have places for what follows it.
+    // A leading string may contain format specifiers.
     if (typeof first === "string") print(mark + first, ...rest);
     else print(mark, ...data);
   };

@@ -1,5 +1,5 @@
 /**
- * What comes with a call beside its arguments.
+ * The context objects that provider methods receive.
  *
  * @module
  */
@@ -11,20 +11,20 @@ import { type ObjectId, storedId } from "./object_id.ts";
 /** The last argument of every method of a script. */
 export interface CallContext {
   /**
-   * Aborted when the user interrupts the run or a time limit passes. Hand it
-   * to `fetch` and to whatever else takes one.
+   * Aborted when the user interrupts the run or a timeout expires. Pass it to
+   * `fetch` and other cancellable APIs.
    */
   readonly signal: AbortSignal;
-  /** Write-only props; the same as `props.writeOnly` where props are an object. */
+  /** The write-only props. Also in `props.writeOnly` if props are an object. */
   readonly writeOnly?: unknown;
   /**
-   * The provider's `config`, with its secrets under `sensitive`; `null` when
-   * the user has set none.
+   * The provider's `config`, with secrets under `sensitive`. It is `null` if
+   * the user has not set any.
    */
   readonly config: ProviderConfig;
-  /** Tells whoever watches how far the call is. */
+  /** Shows a progress message to the user. */
   progress(message: string): Promise<void>;
-  /** Shows a warning with the answer, whatever the method returns or throws. */
+  /** Reports a warning, even if the method later throws. */
   warn(summary: string, detail?: string, propPath?: (string | number)[]): void;
 }
 
@@ -38,18 +38,18 @@ export interface CreateContext extends CallContext {
   reportId(id: ObjectId): Promise<void>;
 }
 
-/** What `read` of a resource is told beside its arguments. */
+/** The last argument of a resource's `read`. */
 export interface ReadContext<TState> extends CallContext {
-  /** The state as last known; `null` after an import. */
+  /** The stored state, or `null` after an import. */
   readonly state: TState | null;
 }
 
-/** What `modifyPlan` is told beside its arguments. */
+/** The last argument of a resource's `modifyPlan`. */
 export interface PlanContext extends CallContext {
   /**
-   * What in `nextProps` is not known yet and therefore `null`: each path has
-   * the names and positions that lead to it from `nextProps`. An empty path
-   * means all of the props.
+   * The paths of values that are unknown until apply, and therefore `null` in
+   * `nextProps`. Each path lists field names and indexes relative to
+   * `nextProps`. An empty path means that all props are unknown.
    */
   readonly unknownPaths: readonly (readonly (string | number)[])[];
 }
@@ -61,7 +61,7 @@ export interface Caller {
   reportId?(id: string): void | Promise<void>;
 }
 
-/** A context, and the warnings that the method has given through it. */
+/** Creates a context and the array that collects its warnings. */
 export function createContext(
   caller: Caller,
   more: { config: unknown; writeOnly: unknown },

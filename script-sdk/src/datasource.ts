@@ -1,5 +1,5 @@
 /**
- * Data sources: looking something up.
+ * Data sources: read-only queries.
  *
  * @module
  */
@@ -17,32 +17,32 @@ import {
   withDiagnostics,
 } from "./wire.ts";
 
-/** What a data source does. */
+/** The methods that implement a data source. */
 export interface DatasourceProviderMethods<TProps, TResult> {
   /**
-   * Looks it up. The secret part of the result is its member `sensitive`.
-   * Diagnostics may be returned instead of a result, or beside its members.
+   * Reads the data. Put secrets in the result's `sensitive` field. Return
+   * `diagnostics` instead of the result, or alongside its fields.
    */
   read(props: TProps, context: CallContext): Awaitable<Diagnostics | TResult>;
 }
 
-/** How a data source is served, and what it says of itself. */
+/** Options for a {@linkcode DatasourceProvider}. */
 export interface DatasourceOptions extends DescriptionOptions {
   /**
-   * What it takes and returns: JSON Schemas, or schemas of a library that can
-   * write them. A script that has them can be part of a typed package. They
-   * describe values; nothing is checked by them here.
+   * The input and output schemas, required in a typed package. Use JSON Schema
+   * or a library that exports it. This class does not validate values against
+   * them.
    */
   schema?: {
-    /** The props. */
+    /** The schema of the props. */
     props?: DescribingSchema;
-    /** The result, with its secrets under `sensitive`. */
+    /** The schema of the result, with secrets under `sensitive`. */
     result?: DescribingSchema;
   };
 }
 
 /**
- * Serves a data source.
+ * Defines a data source.
  *
  * ```ts
  * import { DatasourceProvider } from "@denobridge/script-sdk";
@@ -55,10 +55,10 @@ export interface DatasourceOptions extends DescriptionOptions {
  * ```
  */
 export class DatasourceProvider<TProps, TResult> extends Provider {
-  /** Never there: it tells tests of a provider which types it has. */
+  /** Type information for the testing helpers. Not set at run time. */
   declare readonly "~types"?: { props: TProps; result: TResult };
 
-  /** Begins to serve as soon as the script's modules have been evaluated. */
+  /** Starts handling requests once the script has finished loading. */
   constructor(
     methods: DatasourceProviderMethods<TProps, TResult>,
     options?: DatasourceOptions,

@@ -1,6 +1,5 @@
 /**
- * What a provider says of itself: the answer to `schema`, of which typed
- * packages are made.
+ * Implements the `schema` method, from which typed packages are generated.
  *
  * @module
  */
@@ -17,26 +16,23 @@ import type { Members, Methods, ProviderOptions } from "./provider.ts";
 import { type FunctionCall, SchemaFunctions } from "./schema_functions.ts";
 import { defined } from "./wire.ts";
 
-/** What a component is called, and what there is to say about it. */
+/** The name and documentation of a component. */
 export interface DescriptionOptions extends ProviderOptions {
   /**
-   * What the component is called in a typed package, in PascalCase. Without it
-   * the name of the file: `storage_bucket.ts` is `StorageBucket`.
+   * The component's name in a typed package, in PascalCase. Defaults to the
+   * file name: `storage_bucket.ts` becomes `StorageBucket`.
    */
   name?: string;
-  /**
-   * What it is for, in Markdown. Without it what the schema of the props says
-   * about itself.
-   */
+  /** A description in Markdown. Defaults to that of the props schema. */
   description?: string;
-  /** That it should not be used any more, or what to use instead. */
+  /** Set to `true` or to a message to mark this as deprecated. */
   deprecated?: boolean | string;
 }
 
 /** The kinds of components. */
 export type Kind = "resource" | "datasource" | "ephemeral" | "action";
 
-/** The schemas of a component, as its options have them. */
+/** The schemas from a component's options. */
 export interface ComponentSchemas {
   props?: DescribingSchema;
   /** The state or the result. */
@@ -85,35 +81,35 @@ export function describing(
   };
 }
 
-/** What a function takes in one place. */
+/** The declaration of a function parameter. */
 export interface ParameterDescription {
-  /** Its name. */
+  /** The parameter's name. */
   name: string;
-  /** What it is for, in Markdown. */
+  /** A description in Markdown. */
   description?: string;
-  /** Which values it takes. */
+  /** The schema of the argument. */
   schema: DescribingSchema;
 }
 
-/** What a function is for, takes and returns. */
+/** The signature and documentation of a function. */
 export interface FunctionDescription<
   // deno-lint-ignore no-explicit-any
   TArguments extends any[] = any[],
 > {
-  /** What it is for, in Markdown. */
+  /** A description in Markdown. */
   description?: string;
-  /** That it should not be used any more, or what to use instead. */
+  /** Set to `true` or to a message to mark this as deprecated. */
   deprecated?: boolean | string;
-  /** What it takes, in order, without what `variadic` takes. */
+  /** The positional parameters, excluding `variadic`. */
   parameters: number extends TArguments["length"] ? ParameterDescription[]
     : { [Index in keyof Required<TArguments>]: ParameterDescription };
-  /** What takes all further arguments. */
+  /** The parameter that receives any remaining arguments. */
   variadic?: ParameterDescription;
-  /** What it returns. */
+  /** The schema of the return value. */
   returns: DescribingSchema;
 }
 
-/** The method `schema` of a script of functions. */
+/** The `schema` method of a function provider. */
 export function describingFunctions(
   functions: Readonly<Record<string, FunctionDescription>> | undefined,
   options: DescriptionOptions = {},
@@ -155,7 +151,7 @@ function parameter(given: ParameterDescription): Members {
 
 function answering(describe: () => Members): Methods {
   return {
-    // What is thrown is the answer to the call.
+    // A thrown error must become a rejected promise.
     // deno-lint-ignore require-await
     async schema() {
       return defined(describe());
@@ -174,7 +170,7 @@ function written(
   const { code, message } = RpcError.methodNotFound("schema");
   throw new RpcError(
     code,
-    `${message}: the schemas' library does not write JSON Schema (Standard JSON Schema, as Zod since 4.2 and ArkType since 2.1.28)`,
+    `${message}: the schema library cannot export JSON Schema\nhint: use a library that supports Standard JSON Schema, such as Zod 4.2+ or ArkType 2.1.28+`,
   );
 }
 

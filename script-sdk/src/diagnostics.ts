@@ -1,5 +1,5 @@
 /**
- * What a script has to say to the person who runs it.
+ * Errors and warnings that a script reports to the user.
  *
  * @module
  */
@@ -8,26 +8,25 @@
 export interface Diagnostic {
   /** An error makes the operation fail; warnings do not. */
   severity: "error" | "warning";
-  /** One line. */
+  /** A one-line summary. */
   summary: string;
-  /** What is wrong and what to do about it. */
+  /** An explanation of the problem and how to fix it. */
   detail: string;
   /**
-   * Where: first `props`, `state` or another attribute, then names of members
-   * and positions in lists. Left out when it is about the whole.
+   * The path of the affected value: an attribute such as `props` or `state`,
+   * then field names and indexes. Omit it to refer to the whole object.
    */
   propPath?: (string | number)[];
 }
 
-/** An answer that consists of diagnostics, or has some beside its members. */
+/** A response with diagnostics, alone or alongside other fields. */
 export interface Diagnostics {
-  /** In the order in which they are to be shown. */
+  /** The diagnostics, in display order. */
   diagnostics: Diagnostic[];
 }
 
 /**
- * Makes an operation fail with diagnostics from any depth of the script: what
- * is thrown becomes the answer.
+ * Throw this error anywhere in a method to fail the operation with diagnostics.
  *
  * ```ts
  * import { DiagnosticsError } from "./diagnostics.ts";
@@ -40,10 +39,10 @@ export interface Diagnostics {
  * ```
  */
 export class DiagnosticsError extends Error {
-  /** Always has at least one error. */
+  /** The diagnostics to report, including at least one error. */
   readonly diagnostics: Diagnostic[];
 
-  /** Without an error among them the first diagnostic counts as one. */
+  /** If all diagnostics are warnings, the first becomes an error. */
   constructor(diagnostics: Diagnostic[]) {
     super(diagnostics.map(({ summary }) => summary).join("; "));
     this.name = "DiagnosticsError";
@@ -54,7 +53,7 @@ export class DiagnosticsError extends Error {
       );
   }
 
-  /** A single error about one place. */
+  /** Creates an error for one attribute path. */
   static at(
     propPath: (string | number)[],
     summary: string,
@@ -66,14 +65,14 @@ export class DiagnosticsError extends Error {
   }
 }
 
-/** Whether one of them makes the operation fail. */
+/** Whether any diagnostic is an error. */
 export function hasError(diagnostics: readonly Diagnostic[]): boolean {
   return diagnostics.some(({ severity }) => severity === "error");
 }
 
 /**
- * Whether a script's answer has diagnostics. A member of this name that is
- * something else (an object of the script's own, a list of texts) is data.
+ * Whether a response has diagnostics. A `diagnostics` field of another shape,
+ * such as an array of strings, is treated as data.
  */
 export function isDiagnostics(answer: unknown): answer is Diagnostics {
   if (!isRecord(answer) || !Array.isArray(answer.diagnostics)) return false;
@@ -83,7 +82,7 @@ export function isDiagnostics(answer: unknown): answer is Diagnostics {
   );
 }
 
-/** Whether a value is an object with named members. */
+/** Whether a value is an object other than an array. */
 export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -20,21 +20,21 @@ import {
   withDiagnostics,
 } from "./wire.ts";
 
-/** When and how to renew what has been opened. */
+/** The renewal settings of an open ephemeral resource. */
 export interface Lease<TPrivateData> {
-  /** When `renew` is to be called: a date, or seconds since 1970. */
+  /** When to call `renew`: a date, or a Unix timestamp in seconds. */
   renewAt?: number | Date;
-  /** What `renew` and `close` get. Nobody else sees it. */
+  /** Private data that is only passed to `renew` and `close`. */
   privateData?: TPrivateData;
 }
 
-/** What an ephemeral resource does. */
+/** The methods that implement an ephemeral resource. */
 export interface EphemeralResourceProviderMethods<
   TProps,
   TResult,
   TPrivateData = never,
 > {
-  /** Opens it. The secret part of the result is its member `sensitive`. */
+  /** Opens the resource. Put secrets in the result's `sensitive` field. */
   open(
     props: TProps,
     context: CallContext,
@@ -42,35 +42,35 @@ export interface EphemeralResourceProviderMethods<
     | Diagnostics
     | ({ result: TResult } & Lease<TPrivateData> & Partial<Diagnostics>)
   >;
-  /** Keeps it open for longer. */
+  /** Extends the lease. Called at `renewAt` if the resource is still in use. */
   renew?(
     privateData: TPrivateData,
     context: CallContext,
   ): Awaitable<Diagnostics | (Lease<TPrivateData> & Partial<Diagnostics>)>;
-  /** Called when nobody needs it any more. */
+  /** Releases the resource when the run no longer needs it. */
   close?(
     privateData: TPrivateData,
     context: CallContext,
   ): Awaitable<Diagnostics | void>;
 }
 
-/** How an ephemeral resource is served, and what it says of itself. */
+/** Options for an {@linkcode EphemeralResourceProvider}. */
 export interface EphemeralResourceOptions extends DescriptionOptions {
   /**
-   * What it takes and returns: JSON Schemas, or schemas of a library that can
-   * write them. A script that has them can be part of a typed package. They
-   * describe values; nothing is checked by them here.
+   * The input and output schemas, required in a typed package. Use JSON Schema
+   * or a library that exports it. This class does not validate values against
+   * them.
    */
   schema?: {
-    /** The props. */
+    /** The schema of the props. */
     props?: DescribingSchema;
-    /** The result, with its secrets under `sensitive`. */
+    /** The schema of the result, with secrets under `sensitive`. */
     result?: DescribingSchema;
   };
 }
 
 /**
- * Serves an ephemeral resource.
+ * Defines an ephemeral resource.
  *
  * ```ts
  * import { EphemeralResourceProvider } from "@denobridge/script-sdk";
@@ -84,10 +84,10 @@ export interface EphemeralResourceOptions extends DescriptionOptions {
  */
 export class EphemeralResourceProvider<TProps, TResult, TPrivateData = never>
   extends Provider {
-  /** Never there: it tells tests of a provider which types it has. */
+  /** Type information for the testing helpers. Not set at run time. */
   declare readonly "~types"?: { props: TProps; result: TResult };
 
-  /** Begins to serve as soon as the script's modules have been evaluated. */
+  /** Starts handling requests once the script has finished loading. */
   constructor(
     methods: EphemeralResourceProviderMethods<TProps, TResult, TPrivateData>,
     options?: EphemeralResourceOptions,

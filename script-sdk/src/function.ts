@@ -1,5 +1,5 @@
 /**
- * Functions: results that follow from their arguments alone.
+ * Provider-defined functions, whose results depend only on their arguments.
  *
  * @module
  */
@@ -14,19 +14,18 @@ import { Provider } from "./provider.ts";
 import { takeDiagnostics, withDiagnostics } from "./wire.ts";
 
 /**
- * The functions that a script has, by name. A function that is given something
- * it cannot work with throws; {@linkcode DiagnosticsError.at} with the path
- * `["arguments", 0]` says which argument it is.
+ * A script's functions, by name. To reject an argument, throw
+ * `DiagnosticsError.at` with a path such as `["arguments", 0]`.
  */
 // deno-lint-ignore no-explicit-any
 export type Functions = Record<string, (...args: any[]) => unknown>;
 
-/** How functions are served, and what they say of themselves. */
+/** Options for a {@linkcode FunctionProvider}. */
 export interface FunctionOptions<TFunctions extends Functions>
   extends DescriptionOptions {
   /**
-   * What each function takes and returns. A script that has it can be part of
-   * a typed package. It describes values; nothing is checked by it here.
+   * The signature of each function, required in a typed package. This class
+   * does not validate values against it.
    */
   schema?: {
     [Name in keyof TFunctions]: FunctionDescription<
@@ -36,7 +35,7 @@ export interface FunctionOptions<TFunctions extends Functions>
 }
 
 /**
- * Serves functions. They run without permissions and before the provider is
+ * Defines functions. They run without permissions and before the provider is
  * configured.
  *
  * ```ts
@@ -48,10 +47,10 @@ export interface FunctionOptions<TFunctions extends Functions>
  * ```
  */
 export class FunctionProvider<TFunctions extends Functions> extends Provider {
-  /** Never there: it tells tests of a provider which functions it has. */
+  /** Type information for the testing helpers. Not set at run time. */
   declare readonly "~types"?: { functions: TFunctions };
 
-  /** Begins to serve as soon as the script's modules have been evaluated. */
+  /** Starts handling requests once the script has finished loading. */
   constructor(
     functions: TFunctions,
     options?: FunctionOptions<NoInfer<TFunctions>>,
@@ -66,7 +65,7 @@ export class FunctionProvider<TFunctions extends Functions> extends Provider {
         if (!known.includes(String(name))) {
           throw new RpcError(
             -32602,
-            `There is no function ${name}. There are: ${known.join(", ")}`,
+            `Unknown function "${name}"; expected one of: ${known.join(", ")}`,
           );
         }
         const args = Array.isArray(given) ? given : [];

@@ -1,15 +1,15 @@
 /**
- * JSON-RPC 2.0 in both directions over a pair of streams, one message a line.
+ * Bidirectional, newline-delimited JSON-RPC 2.0 over a pair of streams.
  *
  * @module
  */
 
 import { lines } from "./lines.ts";
 
-/** The id of a request: the other side's choice. */
+/** A request ID, chosen by the sender. */
 export type RequestId = string | number;
 
-/** Codes of JSON-RPC, and of the Language Server Protocol for `cancelled`. */
+/** JSON-RPC error codes. `cancelled` is from the Language Server Protocol. */
 export const code = {
   parseError: -32700,
   invalidRequest: -32600,
@@ -18,14 +18,14 @@ export const code = {
   cancelled: -32800,
 } as const;
 
-/** An error object of JSON-RPC; what throws one is answered with it. */
+/** A JSON-RPC error. Throw it from a method to send it as the response. */
 export class RpcError extends Error {
-  /** JSON-RPC's code, or one of the script's own. */
+  /** A standard or custom JSON-RPC error code. */
   readonly code: number;
-  /** Anything more; shown to the user. */
+  /** Additional data to show to the user. */
   readonly data: unknown;
 
-  /** An error with a code, a message for people, and data of any shape. */
+  /** Creates an error with a code, a message and optional data. */
   constructor(code: number, message: string, data?: unknown) {
     super(message);
     this.name = "RpcError";
@@ -33,42 +33,42 @@ export class RpcError extends Error {
     this.data = data;
   }
 
-  /** The answer to a method that is not there. */
+  /** Creates the error for a method that is not implemented. */
   static methodNotFound(method: string): RpcError {
     return new RpcError(code.methodNotFound, `Method not found: ${method}`);
   }
 }
 
-/** What comes with a call beside its parameters. */
+/** The metadata of an incoming request. */
 export interface Incoming {
   /** Absent for a notification. */
   readonly id: RequestId | undefined;
-  /** Aborted when the caller no longer wants the answer. */
+  /** Aborted when the caller cancels the request. */
   readonly signal: AbortSignal;
 }
 
-/** Does what a method asks for; what it returns or throws is the answer. */
+/** Handles a request. The return value or thrown error is the response. */
 export type Handler = (
   method: string,
   params: unknown,
   incoming: Incoming,
 ) => unknown;
 
-/** How a connection reads and what it tells about itself. */
+/** Parsing, timeout and logging options for a connection. */
 export interface ConnectionOptions {
   /** Integers that a `number` cannot hold are read as `bigint`. */
   exactIntegers?: boolean;
-  /** How long to wait for answers to requests of our own; 30 by default. */
+  /** The timeout for outgoing requests in seconds. Defaults to 30. */
   responseTimeoutSec?: number;
-  /** Told of each message without what is in it, since that may be secret. */
+  /** Logs each message without its payload, which may contain secrets. */
   log?: (line: string) => void;
-  /** Sees every line before it is understood. */
+  /** Receives each line before it is parsed. */
   onLine?: (line: string) => Promise<void>;
-  /** The notification that gives a request up; {@linkcode CANCEL} by default. */
+  /** The cancellation method. Defaults to {@linkcode CANCEL}. */
   cancelMethod?: string;
 }
 
-/** The notification that gives up the request whose `id` it names. */
+/** The notification that cancels a request by its `id`. */
 export const CANCEL = "$/cancelRequest";
 
 interface Waiting {
@@ -77,7 +77,7 @@ interface Waiting {
   timer: ReturnType<typeof setTimeout>;
 }
 
-/** Both ends of the conversation: answers the other side's calls, and calls it. */
+/** A connection that both handles and sends requests. */
 export class Connection {
   readonly #writer: WritableStreamDefaultWriter<Uint8Array>;
   readonly #handler: Handler;
@@ -98,7 +98,7 @@ export class Connection {
     this.#options = options;
   }
 
-  /** Serves until the stream ends and all its calls are answered. */
+  /** Handles requests until the stream ends and all responses are sent. */
   async run(readable: ReadableStream<Uint8Array>): Promise<void> {
     for await (const line of lines(readable)) {
       const job = this.receive(line);
@@ -108,12 +108,12 @@ export class Connection {
     await this.settled();
   }
 
-  /** Waits for the answers to the calls that have come so far. */
+  /** Waits for the requests received so far to complete. */
   async settled(): Promise<void> {
     await Promise.allSettled([...this.#jobs]);
   }
 
-  /** Takes one line; done when what it asks for has been answered. */
+  /** Processes one line, and resolves once any response is sent. */
   async receive(line: string): Promise<void> {
     await this.#options.onLine?.(line);
     if (line.trim() === "") return;
@@ -132,14 +132,14 @@ export class Connection {
     }
   }
 
-  /** Calls a method of the other side and waits for what it answers. */
+  /** Calls a method on the peer and waits for the response. */
   async request(method: string, params?: unknown): Promise<unknown> {
     const id = ++this.#lastId;
     const seconds = this.#options.responseTimeoutSec ?? 30;
     const answer = new Promise<unknown>((resolve, reject) => {
       const timer = setTimeout(() => {
         this.#waiting.delete(id);
-        reject(new Error(`"${method}" was not answered within ${seconds} s`));
+        reject(new Error(`"${method}" timed out after ${seconds}s`));
       }, seconds * 1000);
       this.#waiting.set(id, { resolve, reject, timer });
     });
@@ -147,18 +147,18 @@ export class Connection {
     return await answer;
   }
 
-  /** Tells the other side something that it does not answer. */
+  /** Sends a notification, which has no response. */
   async notify(method: string, params?: unknown): Promise<void> {
     await this.send({ jsonrpc: "2.0", method, params });
   }
 
-  /** Writes a message. Messages go out whole and in order. */
+  /** Writes a message. Messages are never interleaved or reordered. */
   async send(message: Record<string, unknown>): Promise<void> {
     await this.sendLine(JSON.stringify(message, jsonValue));
     this.#log("sent", message);
   }
 
-  /** Writes a line of text as it is. */
+  /** Writes a raw line. */
   async sendLine(line: string): Promise<void> {
     await this.#writer.write(new TextEncoder().encode(line + "\n"));
   }
@@ -214,7 +214,7 @@ export class Connection {
     if (id !== undefined) {
       await this.#fail(id, number, message, data);
     } else if (number !== code.methodNotFound) {
-      // Nobody gets an answer to a notification, so it would be lost.
+      // Notifications have no response, so log the error instead.
       console.error(`"${method}" failed:`, error);
     }
   }
@@ -247,7 +247,7 @@ export class Connection {
 
   #log(what: string, { method, id }: Record<string, unknown>): void {
     this.#options.log?.(
-      `${what} ${method ?? "answer"}${id === undefined ? "" : ` #${id}`}`,
+      `${what} ${method ?? "response"}${id === undefined ? "" : ` #${id}`}`,
     );
   }
 }
@@ -257,13 +257,13 @@ function errorObject(
   error: unknown,
   aborted: boolean,
 ): { code: number; message: string; data?: unknown } {
-  // What an aborted `fetch` throws has a code too, but an old one of the DOM's.
+  // An aborted `fetch` throws a DOMException, whose legacy code is unrelated.
   if (isErrorObject(error) && !(error instanceof DOMException)) return error;
   if (aborted) return { code: code.cancelled, message: "Cancelled" };
   if (!(error instanceof Error)) {
     return { code: code.internalError, message: String(error) };
   }
-  // The host shows the message; where it was thrown is for its log.
+  // The host shows the message. The stack trace goes to its log.
   console.error(error);
   const causes: string[] = [];
   let cause: unknown = error.cause;
@@ -277,7 +277,7 @@ function errorObject(
   return { code: code.internalError, message, data };
 }
 
-/** What has a numeric code and a message says itself how it is to be answered. */
+/** Any error with a numeric code and a message is sent unchanged. */
 function isErrorObject(
   error: unknown,
 ): error is { code: number; message: string; data?: unknown } {

@@ -1,6 +1,6 @@
 /**
- * JSON Schema: as authors write it, and as schemas of libraries are turned
- * into it by what the libraries bring along for that.
+ * JSON Schema types, and conversion from schema libraries through their own
+ * exporters.
  *
  * @module
  */
@@ -20,7 +20,7 @@ export type JsonType =
   | "object"
   | "string";
 
-/** JSON Schema, draft 2020-12: its keywords, and what denobridge adds. */
+/** JSON Schema, draft 2020-12, with denobridge's extension keywords. */
 export type JsonSchema = boolean | JsonSchemaKeywords;
 
 /** A rule under which two different values count as equal. */
@@ -89,9 +89,9 @@ export interface JsonSchemaKeywords {
   exclusiveMinimum?: number;
   exclusiveMaximum?: number;
   multipleOf?: number;
-  /** It is secret. */
+  /** Marks the value as sensitive. */
   "x-sensitive"?: boolean;
-  /** A change of it replaces the object. */
+  /** Changing the value replaces the object. */
   "x-replaces"?: boolean;
   /** The server chooses a value if the configuration omits the prop. */
   "x-computed"?: boolean;
@@ -99,27 +99,27 @@ export interface JsonSchemaKeywords {
   "x-stable"?: boolean;
   /** Differences that are neither drift nor a change. */
   "x-equality"?: Equality | readonly Equality[];
-  /** Under Pulumi a name is made of the resource's when none is given. */
+  /** In Pulumi, an omitted value is auto-generated from the resource name. */
   "x-autonamed"?: boolean;
-  /** What to use instead. */
+  /** A deprecation message that explains what to use instead. */
   "x-deprecated"?: string;
-  /** Whatever else there is to say. */
+  /** Other extension keywords. */
   [extension: `x-${string}`]: unknown;
 }
 
-/** A JSON Schema, or a schema of a library that can be turned into one. */
+/** A JSON Schema, or a library schema that can be converted to one. */
 export type DescribingSchema = JsonSchema | Schema;
 
-/** What a schema is asked about: what it takes, or what it makes of that. */
+/** Whether to describe a schema's input or its parsed output. */
 export type Direction = "input" | "output";
 
-/** A JSON Schema that is no boolean. */
+/** A JSON Schema in object form. */
 export type JsonObject = Record<string, unknown>;
 
 const TARGET = "draft-2020-12";
 
-// What a library cannot write becomes `{}`, which is anything: the options of
-// Zod, ArkType and Valibot for that. Libraries pass over those of others.
+// Options that make Zod, ArkType and Valibot export unrepresentable types as
+// `{}`, which allows any value. Each library ignores the others' options.
 const LENIENT = {
   unrepresentable: "any",
   fallback: { default: () => ({}) },
@@ -127,9 +127,9 @@ const LENIENT = {
 };
 
 /**
- * The JSON Schema of a schema; `undefined` if its library knows of none.
+ * Exports JSON Schema, or returns `undefined` if the library cannot.
  *
- * Libraries bring {@link https://standardschema.dev/json-schema} along.
+ * Uses {@link https://standardschema.dev/json-schema}.
  */
 export function jsonSchema(
   schema: DescribingSchema,
@@ -180,20 +180,17 @@ function converter(
 
 type Convert = (options: Record<string, unknown>) => unknown;
 
-/** What the first of them returns that does not throw. */
+/** Returns the result of the first attempt that does not throw. */
 function tryEach(...attempts: (() => unknown)[]): unknown {
   for (const attempt of attempts) {
     try {
       return attempt();
-    } catch { /* the library cannot write it, or not in this way */ }
+    } catch { /* unsupported schema or options */ }
   }
   return undefined;
 }
 
-/**
- * Takes a property out of the schema of an object: what is left of it, and the
- * property's own schema as that of an object.
- */
+/** Splits an object schema into the schema of one property and the rest. */
 export function takeProperty(
   schema: JsonObject,
   name: string,
@@ -223,7 +220,7 @@ function split(
       rest.required = names.filter((other) => other !== name);
     }
     const part = withoutNull(followed(isRecord(own) ? own : {}, defs), defs);
-    // What need not be there as a whole need not be in any of its parts.
+    // The fields of an optional object are optional too.
     if (!names.includes(name)) delete part.required;
     return [rest, part];
   }
@@ -241,7 +238,7 @@ function split(
 
 const DEFINITION = "#/$defs/";
 
-/** The schema that a schema refers to, with what stands beside the reference. */
+/** Resolves `$ref`, keeping its sibling keywords. */
 function followed(given: JsonObject, defs: JsonObject): JsonObject {
   let schema = given;
   const seen = new Set<string>();
@@ -259,7 +256,7 @@ function followed(given: JsonObject, defs: JsonObject): JsonObject {
   return schema;
 }
 
-/** The same without that it may be `null`. */
+/** Removes `null` from the values that a schema allows. */
 function withoutNull(schema: JsonObject, defs: JsonObject): JsonObject {
   const { anyOf, ...beside } = schema;
   if (Array.isArray(anyOf)) {

@@ -4,13 +4,12 @@
  * @module
  */
 
-/** The lines of a stream, each as soon as it is complete, without its end. */
+/** Yields each line as soon as it is complete, without its line ending. */
 export async function* lines(
   readable: ReadableStream<Uint8Array>,
 ): AsyncGenerator<string> {
   const decoder = new TextDecoder();
-  // A message may be large and come in many pieces: they are put together
-  // once, when its end has come.
+  // Join the chunks only once, because a large message may have many.
   let begun: string[] = [];
   for await (const chunk of readable) {
     const [rest, ...further] = decoder.decode(chunk, { stream: true }).split(

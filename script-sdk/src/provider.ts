@@ -1,6 +1,6 @@
 /**
- * What all kinds of providers share: a table of methods, and the process's
- * standard streams to serve them over.
+ * The base class of all providers, which dispatches requests from stdin to a
+ * table of methods.
  *
  * @module
  */
@@ -18,59 +18,58 @@ import { RpcError } from "./json_rpc.ts";
 import { serveSoon } from "./server.ts";
 import { type Awaitable, joinSensitive } from "./wire.ts";
 
-/** How a provider is served. */
+/** Options common to all providers. */
 export interface ProviderOptions {
   /**
-   * Whether several calls may be in one process at a time. They may unless
-   * this is `false`, as far as a script keeps what belongs to a call out of
-   * its globals.
+   * Whether one process may handle concurrent calls. Defaults to `true`. Set it
+   * to `false` if the script keeps per-call data in global variables.
    */
   concurrent?: boolean;
   /**
-   * Integers that a `number` cannot hold (above 2^53) arrive as `bigint`. A
-   * `bigint` in an answer is always written as a number.
+   * Whether integers above 2^53 arrive as `bigint`. A `bigint` in a response is
+   * always serialized as a JSON number.
    */
   exactIntegers?: boolean;
   /**
-   * Called once in each process, before any other method, with the provider's
-   * `config` as in {@linkcode CallContext.config}. What it throws is what the
-   * user is told about all calls.
+   * Called once per process, before any other method, with the value of
+   * {@linkcode CallContext.config}. If it throws, all calls fail with that
+   * error.
    */
   configure?: (config: ProviderConfig) => Awaitable<void>;
 }
 
-/** Members of a request or an answer of the contract. */
+/** The fields of a protocol request or response. */
 export type Members = Record<string, unknown>;
 
-/** A method of the contract, in the contract's own terms. */
+/** A protocol method that takes and returns raw fields. */
 export type Method = (
   params: Members,
   context: CreateContext,
 ) => Promise<Members>;
 
-/** The methods that a provider serves, by their names in the contract. */
+/** A provider's methods, by protocol name. */
 export type Methods = Record<string, Method>;
 
-/** Calls a method as the host does. Not for scripts: tests use it. */
+/** The key of the internal dispatch method, for the testing helpers. */
 export const dispatch: unique symbol = Symbol("dispatch");
 
 /**
- * Serves methods of the contract. A script makes one of the classes that are
- * derived from this; that is all it has to do.
+ * The base class of all providers. A script only needs to construct one of its
+ * subclasses.
  */
 export abstract class Provider {
   readonly #methods: Methods;
   readonly #configure: ProviderOptions["configure"];
   #config: unknown = null;
 
-  /** Begins to serve as soon as the script's modules have been evaluated. */
+  /** Starts handling requests once the script has finished loading. */
   constructor(methods: Methods, options: ProviderOptions = {}) {
     this.#methods = methods;
     this.#configure = options.configure;
     serveSoon(this, options);
   }
 
-  /** Calls a method as the host does. */
+  /** Dispatches a protocol request. */
   async [dispatch](
     method: string,
     params: unknown,
@@ -100,7 +99,7 @@ export abstract class Provider {
       if (error instanceof DiagnosticsError) {
         return withWarnings({ diagnostics: error.diagnostics }, warnings);
       }
-      // An error object has no place for diagnostics.
+      // A JSON-RPC error cannot carry diagnostics.
       for (const { summary, detail } of warnings) {
         console.error(`warning: ${summary}: ${detail}`);
       }

@@ -1,5 +1,5 @@
 /**
- * Resources: objects with a life of their own.
+ * Managed resources: objects that a script creates, reads, updates and deletes.
  *
  * @module
  */
@@ -28,16 +28,16 @@ import {
   withDiagnostics,
 } from "./wire.ts";
 
-/** What is to be done with an object. */
+/** The operation that is planned for an object. */
 export type PlanType = "create" | "update" | "delete";
 
-/** A member `state`, where a resource has one. */
+/** Adds a `state` field if the resource has state. */
 export type WithState<TState> = [TState] extends [void] ? unknown
   : { state: TState };
 
-/** What `modifyPlan` may answer. */
+/** The return value of `modifyPlan`. */
 export interface PlanChanges<TProps, TState> extends Partial<Diagnostics> {
-  /** Delete the object and create another. */
+  /** Whether the change requires replacing the object. */
   requiresReplacement?: boolean;
   /**
    * Defaults for props that the configuration omits, or the current props to
@@ -55,41 +55,41 @@ export interface PlanChanges<TProps, TState> extends Partial<Diagnostics> {
 export type Subset<T> = T extends object ? { [Key in keyof T]?: Subset<T[Key]> }
   : T;
 
-/** What `list` is asked for. */
+/** The options of a `list` request. */
 export interface ListQuery {
-  /** Whether whoever asks wants props and state too, not only ids. */
+  /** Whether to include each object's props and state. */
   includeObject: boolean;
-  /** How many objects are wanted at most; `null` for all of them. */
+  /** The maximum number of objects to return, or `null` for no limit. */
   limit: number | null;
-  /** Where to go on: what the page before answered; `null` for the first. */
+  /** The cursor from the previous page, or `null` for the first page. */
   cursor: unknown;
 }
 
-/** An object that `list` has found. */
+/** An object returned by `list`. */
 export type ListedObject<TProps, TState, TID> =
   & {
     id: TID | number | bigint;
-    /** What people call it; its id unless it is given. */
+    /** A human-readable name. Defaults to the ID. */
     displayName?: string;
     props?: TProps;
     state?: TState;
   }
   & Partial<Diagnostics>;
 
-/** Some of the objects, and where the others begin. */
+/** One page of `list` results. */
 export interface ListPage<TProps, TState, TID> extends Partial<Diagnostics> {
   objects: ListedObject<TProps, TState, TID>[];
-  /** Handed to `list` for the next page. Left out when there is none. */
+  /** The cursor for the next page. Omit it on the last page. */
   cursor?: unknown;
 }
 
 /**
- * What a resource does. Every method may return diagnostics instead of, or
- * beside, what it is asked for. The secret part of a state is its member
- * `sensitive`; write-only props are the member `writeOnly` of the props.
+ * The methods that implement a resource. A method may return `diagnostics`
+ * instead of or alongside its result. Put secrets in `state.sensitive`.
+ * Write-only props are in `props.writeOnly`.
  */
 export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
-  /** Makes the object. Its id is how it is found from then on. */
+  /** Creates the object and returns the ID that later calls receive. */
   create(
     props: TProps,
     context: CreateContext,
@@ -98,8 +98,8 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
     | ({ id: TID | number | bigint } & WithState<TState> & Partial<Diagnostics>)
   >;
   /**
-   * Looks at the object as it really is. `props` are as last known, and `null`
-   * after an import that gives none.
+   * Refreshes the object, or returns `{ exists: false }` if it was deleted.
+   * `props` are the stored props, or `null` after an import without props.
    */
   read(
     id: TID,
@@ -110,7 +110,7 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
     | ({ props: TProps } & WithState<TState> & Partial<Diagnostics>)
     | { exists: false }
   >;
-  /** Changes the object and returns its new state. */
+  /** Updates the object in place and returns its new state. */
   update(
     id: TID,
     nextProps: TProps,
@@ -118,7 +118,7 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
     currentState: TState,
     context: CallContext,
   ): Awaitable<Diagnostics | TState>;
-  /** Removes the object. */
+  /** Deletes the object. */
   delete(
     id: TID,
     props: TProps,
@@ -126,8 +126,8 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
     context: CallContext,
   ): Awaitable<Diagnostics | void>;
   /**
-   * Looks at a change before it is made. Changes nothing. `id`, `currentProps`
-   * and `currentState` are `null` for a create, `nextProps` for a delete.
+   * Reviews a planned change, without side effects. For a create, `id`,
+   * `currentProps` and `currentState` are `null`. For a delete, `nextProps` is.
    */
   modifyPlan?(
     id: TID | null,
@@ -153,8 +153,8 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
     context: CallContext,
   ): Awaitable<Record<string, unknown>>;
   /**
-   * Finds objects that exist. `props` say which, in a form of the script's
-   * own. Returns all of them, or a page.
+   * Lists existing objects. `props` holds search criteria in a format that the
+   * script defines. Returns all matches, or one page.
    */
   list?(
     // deno-lint-ignore no-explicit-any
@@ -168,30 +168,30 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
   >;
 }
 
-/** How a resource is served, and what it says of itself. */
+/** Options for a {@linkcode ResourceProvider}. */
 export interface ResourceOptions extends DescriptionOptions {
   /** The version of the stored props and state; see `migrateState`. */
   stateVersion?: number;
   /**
-   * What the resource takes and returns: JSON Schemas, or schemas of a library
-   * that can write them. A script that has them can be part of a typed
-   * package. They describe values; nothing is checked by them here.
+   * The input and output schemas, required in a typed package. Use JSON Schema
+   * or a library that exports it. This class does not validate values against
+   * them.
    */
   schema?: ResourceSchemas;
 }
 
-/** What a resource takes and returns. */
+/** The schemas of a resource's inputs and outputs. */
 export interface ResourceSchemas {
   /** The props, with the write-only ones under `writeOnly`. */
   props?: DescribingSchema;
   /** The state, with its secrets under `sensitive`. */
   state?: DescribingSchema;
-  /** What `list` takes. */
+  /** The search criteria of `list`. */
   list?: DescribingSchema;
 }
 
 /**
- * Serves a resource.
+ * Defines a managed resource.
  *
  * ```ts
  * import { ResourceProvider } from "@denobridge/script-sdk";
@@ -223,10 +223,10 @@ export interface ResourceSchemas {
  */
 export class ResourceProvider<TProps, TState = void, TID = string>
   extends Provider {
-  /** Never there: it tells tests of a provider which types it has. */
+  /** Type information for the testing helpers. Not set at run time. */
   declare readonly "~types"?: { props: TProps; state: TState; id: TID };
 
-  /** Begins to serve as soon as the script's modules have been evaluated. */
+  /** Starts handling requests once the script has finished loading. */
   constructor(
     methods: ResourceProviderMethods<TProps, TState, TID>,
     options?: ResourceOptions,
@@ -236,7 +236,7 @@ export class ResourceProvider<TProps, TState = void, TID = string>
       list: methods.list && (options.schema.list ?? { type: "object" }),
     };
     super({
-      // The contract's values are checked by nobody else but schemas, if any.
+      // Only schemas, if there are any, check these types at run time.
       ...resourceMethods(methods as AnyResource),
       ...describing("resource", schemas, options),
     }, options);
@@ -336,7 +336,7 @@ function planned(returned: unknown): Members {
   if (returned === undefined || returned === null) return { noChanges: true };
   const { rest, diagnostics } = takeDiagnostics(returned);
   const { plannedState, ...members } = isRecord(rest) ? rest : {};
-  // Secrets cannot be planned: what depends on them waits for the change.
+  // Secrets cannot be planned, so they stay unknown until apply.
   const [state] = splitSensitive(plannedState);
   if (hasError(diagnostics)) return { diagnostics };
   return withDiagnostics(

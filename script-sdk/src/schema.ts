@@ -1,19 +1,19 @@
 /**
- * Schemas of Zod, and of any library that follows Standard Schema, known by
- * their shape only: the library brings none along.
+ * Validates values with Zod or any Standard Schema library. The types are
+ * structural, so this library depends on none of them.
  *
  * @module
  */
 
 import { type Diagnostic, DiagnosticsError, isRecord } from "./diagnostics.ts";
 
-/** What a schema has against a value. */
+/** A validation error reported by a schema. */
 export interface Issue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
 }
 
-/** A schema that parses as Zod's do. */
+/** A schema with a Zod-style `safeParse` method. */
 export interface SafeParseSchema<Output = unknown> {
   safeParse(value: unknown):
     | { success: true; data: Output }
@@ -30,7 +30,7 @@ export interface StandardSchema<Output = unknown> {
   };
 }
 
-/** What a Standard Schema makes of a value. */
+/** The result of validating a value with a Standard Schema. */
 export type StandardResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly Issue[] };
@@ -38,7 +38,7 @@ export type StandardResult<Output> =
 /** A schema that values can be checked against. */
 export type Schema = SafeParseSchema | StandardSchema;
 
-/** The type of the values that a schema gives. */
+/** The output type of a schema. */
 export type Infer<TSchema> = TSchema extends
   { readonly "~standard": { readonly types?: infer Types } }
   ? NonNullable<Types> extends { readonly output: infer Output } ? Output
@@ -50,15 +50,15 @@ export type Infer<TSchema> = TSchema extends
 /** A step of the path to an unknown value. */
 export type Step = string | number;
 
-/** A value to check, and what it is called in diagnostics. */
+/** A value to validate, and its path in diagnostics. */
 export interface Check {
   schema: Schema;
   value: unknown;
-  /** The first step of the paths; without it they are left out. */
+  /** The first path segment. If omitted, diagnostics have no path. */
   root?: "props" | "state" | "result";
-  /** A member that is the contract's and that the schema may leave out. */
+  /** A protocol field that the schema need not declare. */
   reserved?: "sensitive" | "writeOnly";
-  /** What is not known yet; issues about it say nothing. */
+  /** The paths of unknown values, whose issues are ignored. */
   unknown?: readonly (readonly Step[])[];
 }
 
@@ -67,13 +67,13 @@ export function propsCheck(schema: Schema, value: unknown): Check {
   return { schema, value, root: "props", reserved: "writeOnly" };
 }
 
-/** The issues' title; the host knows it, and takes some away while planning. */
+/** denobridge matches this summary to drop issues about unknown values. */
 const SUMMARY = "Zod Validation Issue";
 
 /**
  * Parses values.
  *
- * @throws {DiagnosticsError} with what is wrong with all of them.
+ * @throws {DiagnosticsError} with the issues of all invalid values.
  */
 export async function parseAll(checks: readonly Check[]): Promise<unknown[]> {
   const parsed = await Promise.all(checks.map(parse));
@@ -103,7 +103,7 @@ export async function parse(check: Check): Promise<Parsed> {
 
 type Result = { value: unknown } | { issues: readonly Issue[] };
 
-/** What the contract adds to a value passes by a schema that does not name it. */
+/** Preserves a protocol field that the schema does not declare. */
 async function withReserved(
   schema: Schema,
   value: Record<string, unknown>,
@@ -112,7 +112,7 @@ async function withReserved(
 ): Promise<Result> {
   const { [name]: kept, ...others } = value;
   if ("issues" in result) {
-    // The schema does name it if it finds fault with what is in it.
+    // An issue inside the field shows that the schema declares it.
     if (result.issues.some((issue) => steps(issue)[0] === name)) return result;
     result = await run(schema, others);
     if ("issues" in result) return result;
@@ -144,7 +144,7 @@ function steps(issue: Issue): Step[] {
   });
 }
 
-/** Whether an issue is at, under or around something that is not known yet. */
+/** Whether an issue concerns an unknown value, its children or its parents. */
 function isAbout(
   unknown: readonly (readonly Step[])[],
   issue: Issue,

@@ -9,24 +9,24 @@ import type { Caller } from "./context.ts";
 import { Connection, type Incoming, RpcError } from "./json_rpc.ts";
 import { dispatch, type Provider, type ProviderOptions } from "./provider.ts";
 
-/** Present when tests call the providers, so that nothing is to be served. */
+/** Set by the testing helpers to disable the stdio server. */
 const TESTING = Symbol.for("denobridge.testing");
 
 /**
- * Present when whoever runs the script only wants to know what it is: a
- * function that takes the provider's calls, and nothing is to be served.
+ * Set during schema collection to a callback that receives the provider's
+ * dispatch function. It disables the stdio server.
  */
 const COLLECTING = Symbol.for("denobridge.collecting");
 
 let concurrentByDefault = true;
 let isServing = false;
 
-/** Keeps providers from reading standard input: they are called by tests. */
+/** Stops providers from reading stdin, because tests call them directly. */
 export function keepFromServing(): void {
   (globalThis as Record<symbol, unknown>)[TESTING] = true;
 }
 
-/** Providers that do not say otherwise get one call at a time. */
+/** Makes providers non-concurrent by default. */
 export function oneCallAtATime(): void {
   concurrentByDefault = false;
 }
@@ -35,7 +35,7 @@ export function oneCallAtATime(): void {
 export function serveSoon(provider: Provider, options: ProviderOptions): void {
   const collect = (globalThis as Record<symbol, unknown>)[COLLECTING];
   if (typeof collect === "function") {
-    // At once: the one who asks looks at the stack for which module it is of.
+    // Call synchronously: the collector identifies the module from the stack.
     collect((method: string, params: unknown) =>
       provider[dispatch](method, params, nobody())
     );
@@ -44,16 +44,13 @@ export function serveSoon(provider: Provider, options: ProviderOptions): void {
   onceLoaded(() => serve(provider, options));
 }
 
-/**
- * Begins to serve when the script's modules have all been evaluated, unless it
- * is tests that have imported them.
- */
+/** Calls `serve` once the script has finished loading, except in tests. */
 export function onceLoaded(serve: () => Promise<void>): void {
   setTimeout(() => {
     if (Object.hasOwn(globalThis, TESTING)) return;
     if (isServing) {
       throw new Error(
-        "A script is one provider or one integration: its standard input cannot be read twice. Put the other one into a script of its own.",
+        "A script can define only one provider or integration, because each reads stdin.\nhint: move the others to separate files",
       );
     }
     isServing = true;
@@ -67,7 +64,7 @@ async function serve(
 ): Promise<void> {
   if (Deno.stdin.isTerminal()) {
     console.error(
-      "This is a script for denobridge, which talks to it over standard input. Run it with: denobridge try SCRIPT",
+      "This is a denobridge script that expects JSON-RPC requests on stdin.\nhint: run it with `denobridge try SCRIPT`",
     );
   }
   const handler = async (
@@ -104,16 +101,15 @@ async function serve(
   await connection.run(Deno.stdin.readable);
 }
 
-/** Ends the process when the calls that are still running have been answered. */
+/** Exits after responding to all pending requests. */
 export async function shutDown(connection: Connection): Promise<void> {
-  // The answer to `shutdown` itself is one of them, and it is on its way by
-  // the time that a timer fires.
+  // Yield so that the response to `shutdown` itself is queued first.
   await new Promise((resolve) => setTimeout(resolve));
   await connection.settled();
   Deno.exit(0);
 }
 
-/** Nobody who could be told anything. */
+/** A caller that discards progress and never cancels. */
 function nobody(): Caller {
   const progress = () => Promise.resolve();
   return { signal: new AbortController().signal, progress };
@@ -126,7 +122,7 @@ function caller(connection: Connection, incoming: Incoming): Caller {
       connection.notify("reportId", { id, requestId: incoming.id }),
     progress: (message) => {
       if (typeof message !== "string") {
-        throw new RpcError(-32602, "A progress message must be text");
+        throw new RpcError(-32602, "A progress message must be a string");
       }
       return connection.notify("invokeProgress", {
         message,

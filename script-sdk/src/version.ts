@@ -1,5 +1,5 @@
 /**
- * Which library this is.
+ * The library version.
  *
  * @module
  */

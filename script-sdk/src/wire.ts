@@ -1,6 +1,6 @@
 /**
- * How the parts of an answer that a script sees as one travel apart: secrets
- * of states and results, and write-only props.
+ * Splits and joins the values that scripts see as one object but the protocol
+ * sends separately: sensitive outputs and write-only props.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import {
 } from "./diagnostics.ts";
 import type { Members } from "./provider.ts";
 
-/** What a method may do: answer at once or later. */
+/** A value or a promise of a value. */
 export type Awaitable<T> = T | Promise<T>;
 
 /** Props with the write-only ones under `writeOnly`, where there are any. */
@@ -26,8 +26,7 @@ export function joinSensitive(open: unknown, sensitive: unknown): unknown {
   return join(open, "sensitive", sensitive);
 }
 
-// Neither member is there when it has nothing to hold: schemas that allow no
-// further members, or not `null`, would refuse it.
+// Omits an empty field, which strict or non-nullable schemas would reject.
 function join(value: unknown, name: string, part: unknown): unknown {
   if (part === null || part === undefined) return value ?? null;
   if (value === null || value === undefined) return { [name]: part };
@@ -43,26 +42,26 @@ export function splitSensitive(value: unknown): [unknown, unknown] {
   return [open, sensitive];
 }
 
-/** The two members of an answer for a state. */
+/** The `state` and `sensitiveState` fields of a response. */
 export function stateMembers(state: unknown): Members {
   const [open, sensitive] = splitSensitive(state);
   return defined({ state: open, sensitiveState: sensitive });
 }
 
-/** The two members of an answer for a result. */
+/** The `result` and `sensitiveResult` fields of a response. */
 export function resultMembers(result: unknown): Members {
   const [open, sensitive] = splitSensitive(result);
   return defined({ result: open, sensitiveResult: sensitive });
 }
 
-/** Without the members that are `undefined`. */
+/** Removes `undefined` fields. */
 export function defined(members: Members): Members {
   return Object.fromEntries(
     Object.entries(members).filter(([, value]) => value !== undefined),
   );
 }
 
-/** Takes the diagnostics out of what a method returned. */
+/** Separates the diagnostics from a method's return value. */
 export function takeDiagnostics(
   returned: unknown,
 ): { rest: unknown; diagnostics: Diagnostic[] } {
@@ -75,8 +74,8 @@ export function takeDiagnostics(
 }
 
 /**
- * A value that a method returns as it is, or beside diagnostics: then as a
- * member `name`, or as all the members that are no diagnostics.
+ * Extracts a returned value. Alongside diagnostics, the value is either the
+ * field `name` or all the remaining fields.
  */
 export function takeValue(
   returned: unknown,
@@ -88,7 +87,7 @@ export function takeValue(
   return { value: named ? rest[name] : rest, diagnostics };
 }
 
-/** An answer with diagnostics, where there are any. */
+/** Adds diagnostics to a response, if there are any. */
 export function withDiagnostics(
   members: Members,
   diagnostics: Diagnostic[],
@@ -96,7 +95,7 @@ export function withDiagnostics(
   return diagnostics.length > 0 ? { ...members, diagnostics } : members;
 }
 
-/** The answer of a method that has nothing to say but whether it is done. */
+/** The response of a method that only reports completion. */
 export function doneMembers(returned: unknown): Members {
   const { diagnostics } = takeDiagnostics(returned);
   const done = hasError(diagnostics) ? {} : { done: true };

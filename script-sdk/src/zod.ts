@@ -1,6 +1,6 @@
 /**
- * Providers whose values are checked by schemas on their way in and out. The
- * methods get what the schemas make of the values, defaults and all.
+ * Providers that validate their inputs and outputs with schemas. Methods
+ * receive parsed values, including defaults.
  *
  * @module
  */
@@ -37,9 +37,9 @@ import {
 } from "./schema.ts";
 import { takeDiagnostics, takeValue } from "./wire.ts";
 
-/** How a resource with schemas is served, and what else it says of itself. */
+/** Options for a {@linkcode ZodResourceProvider}. */
 export interface ZodResourceOptions extends Omit<ResourceOptions, "schema"> {
-  /** What `list` takes; the rest is known. */
+  /** The schema for `list`. The others are constructor arguments. */
   schema?: Pick<ResourceSchemas, "list">;
 }
 
@@ -53,13 +53,13 @@ export class ZodResourceProvider<
   TState extends Schema ? Infer<TState> : TState,
   TID
 > {
-  /** A resource without a state. */
+  /** Defines a resource without state. */
   constructor(
     propsSchema: TProps,
     methods: ResourceProviderMethods<Infer<TProps>, void, TID>,
     options?: ZodResourceOptions,
   );
-  /** A resource with a state. */
+  /** Defines a resource with state. */
   constructor(
     propsSchema: TProps,
     stateSchema: TState,
@@ -85,7 +85,7 @@ export class ZodDatasourceProvider<
   TProps extends Schema,
   TResult extends Schema,
 > extends DatasourceProvider<Infer<TProps>, Infer<TResult>> {
-  /** Begins to serve as soon as the script's modules have been evaluated. */
+  /** Starts handling requests once the script has finished loading. */
   constructor(
     propsSchema: TProps,
     resultSchema: TResult,
@@ -112,7 +112,7 @@ export class ZodEphemeralResourceProvider<
   Infer<TResult>,
   Infer<TPrivateData>
 > {
-  /** Begins to serve as soon as the script's modules have been evaluated. */
+  /** Starts handling requests once the script has finished loading. */
   constructor(
     propsSchema: TProps,
     resultSchema: TResult,
@@ -139,7 +139,7 @@ export class ZodEphemeralResourceProvider<
 /** An action with a schema for its props. */
 export class ZodActionProvider<TProps extends Schema>
   extends ActionProvider<Infer<TProps>> {
-  /** Begins to serve as soon as the script's modules have been evaluated. */
+  /** Starts handling requests once the script has finished loading. */
   constructor(
     propsSchema: TProps,
     methods: ActionProviderMethods<Infer<TProps>>,
@@ -154,7 +154,7 @@ export class ZodActionProvider<TProps extends Schema>
   }
 }
 
-// The schemas have seen the values; the types above have seen the methods.
+// The schemas check the values, and the constructor checks the method types.
 // deno-lint-ignore no-explicit-any
 type AnyEphemeral = EphemeralResourceProviderMethods<any, any, any>;
 
@@ -169,7 +169,7 @@ async function parseResult(schema: Schema, value: unknown): Promise<unknown> {
   return (await parseAll([check]))[0];
 }
 
-/** Parses a result that is returned as it is, or beside diagnostics. */
+/** Parses a result that is returned alone or alongside diagnostics. */
 async function checkResult(
   returned: unknown,
   schema: Schema,

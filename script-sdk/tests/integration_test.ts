@@ -52,7 +52,7 @@ Deno.test("m45 the hooks of the library are those of the protocol", async () => 
   const schema = JSON.parse(
     await Deno.readTextFile(
       new URL(
-        "../../docs/integrations/protocol.schema.json",
+        "../../docs/reference/integration-protocol.schema.json",
         import.meta.url,
       ),
     ),
@@ -154,17 +154,17 @@ Deno.test("m45 another version of the protocol is refused", async () => {
     ...initialize,
     protocol_version: 2,
   });
-  match((error as Error).message, /speaks version 1 of the protocol, not 2/);
+  match((error as Error).message, /protocol version: expected 1, found 2/);
 });
 
 Deno.test("m45 a hook that comes too early, or that there is not", async () => {
   await using child = new Child(file);
   const { error } = await child.call("pre_plan_resource", plan("pass"));
-  match((error as Error).message, /came before "initialize"/);
+  match((error as Error).message, /Received "\w+" before "initialize"/);
   const wrong = { preDestroy: () => {} } as object;
   throws(
     () => integration({ name: "x", hooks: wrong }),
-    /There is no hook "preDestroy"; there are initStageStart/,
+    /Unknown hook "preDestroy"; expected one of: initStageStart/,
   );
 });
 
@@ -209,7 +209,10 @@ Deno.test("m45 an integration is tested without a host", async () => {
 Deno.test("m45 the test kit sends what the protocol requires", async () => {
   const schema = JSON.parse(
     await Deno.readTextFile(
-      new URL("../../docs/integrations/protocol.schema.json", import.meta.url),
+      new URL(
+        "../../docs/reference/integration-protocol.schema.json",
+        import.meta.url,
+      ),
     ),
   );
   const seen = new Map<string, object>();

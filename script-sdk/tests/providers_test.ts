@@ -301,7 +301,7 @@ Deno.test("functions get their arguments, and may be refused by name or place", 
   await rejects(apply("port", -1), /Not a port \(arguments\.0\): -1/);
   await rejects(apply("sub"), {
     code: -32602,
-    message: "There is no function sub. There are: add, nothing, port",
+    message: 'Unknown function "sub"; expected one of: add, nothing, port',
   });
   await rejects(apply("toString"), { code: -32602 });
 });

@@ -150,5 +150,5 @@ Deno.test("two providers in one script are refused with the reason", async () =>
   await using child = new Child("./scripts/two_providers.ts");
   const { code, errors } = await child.end();
   equal(code, 1);
-  match(errors, /A script is one provider/);
+  match(errors, /A script can define only one provider/);
 });

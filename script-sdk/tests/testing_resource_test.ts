@@ -69,7 +69,7 @@ Deno.test("modifyPlan may add defaults and plan part of the state", async () => 
   deepEqual(object.props, { name: "n", size: 3 });
   equal((await object.plan({ name: "n" })).action, "none");
   const wrong = subject({ modifyPlan: () => ({ plannedState: { a: 9 } }) });
-  await rejects(wrong.apply({}), /differs from the planned/);
+  await rejects(wrong.apply({}), /differs from plannedState/);
 });
 
 Deno.test("schema keywords decide replacement and drift", async () => {
@@ -94,5 +94,5 @@ Deno.test("schema keywords decide replacement and drift", async () => {
   equal(await action({ kind: "ssd" }), "none");
   equal(await action({ kind: "ssd", size: 2 }), "update");
   equal(await action({ kind: "hdd" }), "replace");
-  await rejects(object.apply({ zone: "other" }), /finds other props/);
+  await rejects(object.apply({ zone: "other" }), /returned unexpected props/);
 });

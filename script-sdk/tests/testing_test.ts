@@ -59,7 +59,10 @@ Deno.test("import finds what is there", async () => {
   await using object = resource(note);
   await object.import(folder.path);
   deepEqual(object.props, { path: folder.path, text: "one" });
-  await rejects(resource(note).import("nowhere"), /no object nowhere/);
+  await rejects(
+    resource(note).import("nowhere"),
+    /non-existent object nowhere/,
+  );
 });
 
 Deno.test("what users would see in every plan fails", async () => {
@@ -68,7 +71,7 @@ Deno.test("what users would see in every plan fails", async () => {
   await using object = resource(note);
   await rejects(
     object.apply({ path, text: "ONE" }),
-    /"read" finds other props than there should be/,
+    /"read" returned unexpected props after apply/,
   );
 });
 
@@ -77,7 +80,7 @@ Deno.test("a state that differs from the planned one fails", async () => {
   await using object = resource(note);
   await rejects(
     object.apply({ path: folder.path, text: "liar" }),
-    /state differs from the planned one: \{"length":4\} instead of \{"length":99\}/,
+    /state differs from plannedState: got \{"length":4\} instead of \{"length":99\}/,
   );
 });
 

@@ -1,5 +1,5 @@
 /**
- * The hooks, by their names here and on the wire.
+ * Hook names and their protocol methods.
  *
  * @module
  */
@@ -18,50 +18,50 @@ import type {
   StageStart,
 } from "./messages.ts";
 
-/** What each hook is told. */
+/** The event that each hook receives. */
 export interface HookEvents {
-  /** The provider is about to be configured for an operation. */
+  /** Runs before the provider is configured for an operation. */
   initStageStart: StageStart;
-  /** The provider is configured. */
+  /** Runs after the provider is configured. */
   initStageComplete: StageComplete;
-  /** The first thing of a plan is about to happen. */
+  /** Runs at the start of a plan. */
   planStageStart: StageStart;
-  /** A stored state is about to be compared with the real object. */
+  /** Runs before a resource is refreshed. */
   preRefresh: PreRefresh;
-  /** It has been compared. */
+  /** Runs after a resource is refreshed. */
   postRefresh: PostRefresh;
-  /** A change of an instance is about to be planned. */
+  /** Runs before a resource change is planned. */
   prePlan: PrePlan;
-  /** It is planned. */
+  /** Runs after a resource change is planned. */
   postPlan: PostPlan;
-  /** A data source is about to be read. */
+  /** Runs before a data source is read. */
   preReadDataSource: PreConfigured;
-  /** It has been read. */
+  /** Runs after a data source is read. */
   postReadDataSource: PostReadDataSource;
-  /** An ephemeral resource is about to be opened. */
+  /** Runs before an ephemeral resource is opened. */
   preOpenEphemeral: PreConfigured;
-  /** It is open. */
+  /** Runs after an ephemeral resource is opened. */
   postOpenEphemeral: PostConfigured;
-  /** All of a plan has happened. */
+  /** Runs at the end of a plan. */
   planStageComplete: StageComplete;
-  /** The first thing of an apply is about to happen. */
+  /** Runs at the start of an apply. */
   applyStageStart: StageStart;
-  /** A planned change is about to be made. */
+  /** Runs before a planned change is applied. */
   preApply: PreApply;
-  /** It has been made, or has failed. */
+  /** Runs after a change is applied, even if it failed. */
   postApply: PostApply;
-  /** An action is about to run. */
+  /** Runs before an action is invoked. */
   preInvokeAction: PreConfigured;
-  /** It has run. */
+  /** Runs after an action is invoked. */
   postInvokeAction: PostConfigured;
-  /** All of an apply has happened. */
+  /** Runs at the end of an apply. */
   applyStageComplete: StageComplete;
 }
 
 /** The name of a hook. */
 export type Hook = keyof HookEvents;
 
-/** The hooks' names as methods of the protocol. */
+/** The protocol method of each hook. */
 export const methods: Readonly<Record<Hook, string>> = {
   initStageStart: "init_stage_start",
   initStageComplete: "init_stage_complete",

@@ -1,5 +1,5 @@
 /**
- * An integration: hooks, and how they are asked.
+ * Defines integrations and dispatches requests to their hooks.
  *
  * @module
  */
@@ -12,25 +12,25 @@ import type { Awaitable } from "../wire.ts";
 import { type Hook, type HookEvents, methods } from "./hooks.ts";
 import type { Action, Initialize, Result, ShutdownReason } from "./messages.ts";
 
-/** The version of the protocol that this library speaks. */
+/** The protocol version that this library implements. */
 export const PROTOCOL_VERSION = 1;
 
-/** How important a line of the log is. */
+/** The severity of a log message. */
 export type LogLevel = "trace" | "debug" | "info" | "warn" | "error";
 
-/** What a hook gets beside its event. */
+/** The second argument of every hook. */
 export interface HookContext {
-  /** Aborted when nobody waits for the answer any more. */
+  /** Aborted when the request is cancelled or times out. */
   readonly signal: AbortSignal;
-  /** The table `settings` of the configuration file. */
+  /** The integration's `settings` table from the configuration file. */
   readonly settings: Record<string, unknown>;
-  /** What was said at the beginning. */
+  /** The parameters of the `initialize` request. */
   readonly initialize: Initialize;
   /** Writes a line to the host's log. */
   log(level: LogLevel, message: string): void;
 }
 
-/** What an integration does at its hooks: those that it has are asked. */
+/** An integration's hook handlers. Only defined hooks are called. */
 export type Hooks = {
   [H in Hook]?: (
     event: HookEvents[H],
@@ -38,25 +38,25 @@ export type Hooks = {
   ) => Awaitable<Result | void>;
 };
 
-/** What an integration is. */
+/** The definition of an integration. */
 export interface IntegrationOptions {
-  /** What it calls itself. */
+  /** The integration's name. */
   name: string;
-  /** Its version; that of this library if it has none. */
+  /** The integration's version. Defaults to the library's version. */
   version?: string;
-  /** What it does. A hook that returns nothing has nothing against it. */
+  /** The hook handlers. A hook that returns nothing passes. */
   hooks: Hooks;
-  /** What it wants to be asked about; all, unless it says so. */
+  /** Limits events to these resource types and actions. Defaults to all. */
   filter?: { types?: string[]; actions?: Action[] };
-  /** Called first; what it throws keeps the integration from being used. */
+  /** Called before any hook. If it throws, the integration fails to start. */
   initialize?: (
     context: Omit<HookContext, "signal">,
   ) => Awaitable<void>;
-  /** Called last. */
+  /** Called before the process exits. */
   shutdown?: (reason: ShutdownReason) => Awaitable<void>;
 }
 
-/** Calls an integration as the host does. Not for scripts: tests use it. */
+/** The key of the internal dispatch method, for the testing helpers. */
 export const ask: unique symbol = Symbol("ask");
 
 /** Writes a line to the host's log. */
@@ -68,14 +68,14 @@ export class Integration {
   readonly #hooks: ReadonlyMap<string, Hook>;
   #initialize: Initialize | undefined;
 
-  /** Begins to serve as soon as the script's modules have been evaluated. */
+  /** Starts handling requests once the script has finished loading. */
   constructor(options: IntegrationOptions) {
     this.#options = options;
     const hooks = Object.keys(options.hooks) as Hook[];
     const unknown = hooks.find((hook) => !Object.hasOwn(methods, hook));
     if (unknown !== undefined) {
       throw new TypeError(
-        `There is no hook "${unknown}"; there are ${
+        `Unknown hook "${unknown}"; expected one of: ${
           Object.keys(methods).join(", ")
         }`,
       );
@@ -84,7 +84,7 @@ export class Integration {
     onceLoaded(() => this.#serve());
   }
 
-  /** Calls a method as the host does. */
+  /** Dispatches a protocol request. */
   async [ask](
     method: string,
     params: unknown,
@@ -102,7 +102,7 @@ export class Integration {
     const hook = this.#hooks.get(method);
     if (hook === undefined) throw RpcError.methodNotFound(method);
     if (this.#initialize === undefined) {
-      throw new Error(`"${method}" came before "initialize"`);
+      throw new Error(`Received "${method}" before "initialize"`);
     }
     const context = { ...this.#context(this.#initialize, log), signal };
     const run = this.#options.hooks[hook] as (
@@ -115,7 +115,7 @@ export class Integration {
   async #begin(initialize: Initialize, log: Log): Promise<unknown> {
     if (initialize.protocol_version !== PROTOCOL_VERSION) {
       throw new Error(
-        `this integration speaks version ${PROTOCOL_VERSION} of the protocol, not ${initialize.protocol_version}`,
+        `unsupported protocol version: expected ${PROTOCOL_VERSION}, found ${initialize.protocol_version}`,
       );
     }
     this.#initialize = { ...initialize, settings: initialize.settings ?? {} };
@@ -150,13 +150,13 @@ export class Integration {
       cancelMethod: "cancel",
     });
     await connection.run(Deno.stdin.readable);
-    // Whatever timers or sockets there still are: the host has gone.
+    // The host has disconnected, so exit despite open timers or sockets.
     Deno.exit(0);
   }
 }
 
 /**
- * Makes the script an integration.
+ * Defines an integration and starts handling requests.
  *
  * ```ts
  * import { fail, integration } from "@denobridge/script-sdk/integration";
@@ -166,7 +166,7 @@ export class Integration {
  *   hooks: {
  *     prePlan({ resource, proposed_state }) {
  *       if (proposed_state && !/^[a-z-]+$/.test(String(proposed_state.name))) {
- *         return fail(`${resource.type} needs a name of small letters`);
+ *         return fail(`${resource.type} must have a lowercase name`);
  *       }
  *     },
  *   },
@@ -177,15 +177,15 @@ export function integration(options: IntegrationOptions): Integration {
   return new Integration(options);
 }
 
-/** What can be said beside a status. */
+/** Additional fields for the result of `warn` or `fail`. */
 export type Further = Omit<Result, "status" | "message" | "messages">;
 
-/** Nothing against it. */
+/** Returns a result that allows the operation. */
 export function pass(further: Omit<Result, "status"> = {}): Result {
   return { status: "pass", ...further };
 }
 
-/** Worth a warning, of one line or several. */
+/** Returns a result that shows one or more warnings. */
 export function warn(
   message: string | string[],
   further: Further = {},
@@ -193,7 +193,7 @@ export function warn(
   return { status: "warn", ...lines(message), ...further };
 }
 
-/** It must not be; says why, in one line or several. */
+/** Returns a result that reports one or more policy violations. */
 export function fail(
   message: string | string[],
   further: Further = {},

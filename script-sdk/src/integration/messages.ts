@@ -1,110 +1,110 @@
 /**
- * What an integration is told and what it answers, as it is on the wire.
+ * The wire types of integration events and results.
  *
  * @module
  */
 
-/** Who asks the provider. */
+/** The tool that runs the provider. */
 export interface Host {
-  /** `terraform`, `tofu` or `pulumi`, as far as it is known. */
+  /** `terraform`, `tofu` or `pulumi`, detected on a best-effort basis. */
   name: string;
-  /** Its version, where it says so. */
+  /** The host's version, if reported. */
   version: string | null;
-  /** What kind of host it is. */
+  /** The plugin protocol that the host uses. */
   kind: "terraform" | "pulumi";
 }
 
 /** One run of the user's command. */
 export interface Run {
-  /** The same for all provider processes of a run. */
+  /** An ID shared by all provider processes of the run. */
   id: string;
-  /** Grows with each event: of one provider process, or of the run with `denobridge run`. */
+  /** An event counter: per provider process, or per run with `denobridge run`. */
   seq: number;
-  /** Who asks. */
+  /** The kind of host. */
   host: "terraform" | "pulumi";
-  /** What the user asked for, as far as it can be told. */
+  /** The operation that the user started, if it can be detected. */
   operation: Operation;
   /** The stage that the provider is in. */
   stage: "init" | "plan" | "apply";
-  /** Which walk of the stage this is, from 1: a destroy plans twice. */
+  /** The iteration of the stage, starting at 1. A destroy plans twice. */
   pass: number;
   /** Whether this is part of a plan, or of an apply (which may plan again). */
   phase: "plan" | "apply";
-  /** Terraform's workspace or Pulumi's stack, where it is known. */
+  /** The Terraform workspace or Pulumi stack, if known. */
   workspace: string | null;
   /** Pulumi's project, or the name of the root module's folder. */
   project: string | null;
-  /** The provider that is asked; `null` in stages of a whole run. */
+  /** The provider being called, or `null` in run-level stage events. */
   provider: {
-    /** Its source address. */
+    /** The provider's source address. */
     address: string;
-    /** An alias or the name of an explicit provider, where it is known. */
+    /** The alias or explicit provider name, if known. */
     alias_hint: string | null;
   } | null;
 }
 
-/** What the user asked for. */
+/** The operation that the user started. */
 export type Operation = "plan" | "apply" | "refresh" | "destroy" | "unknown";
 
 /** One instance of a component. */
 export interface Resource {
-  /** Its type, as the provider calls it. */
+  /** The provider's type name. */
   type: string;
-  /** The name that the user gave it, where it is known. */
+  /** The name in the configuration, if known. */
   name: string | null;
-  /** The address that people know it by, where it is known. */
+  /** The resource address, if known. */
   address: string | null;
-  /** How the address is known; `state` is a guess. */
+  /** The source of the address. `state` is a heuristic. */
   address_source: "urn" | "stream" | "state" | "none";
-  /** The path of Terraform's module, where it is known. */
+  /** The Terraform module path, if known. */
   module_path: string | null;
   /** Terraform's key of a deposed object; known only for saved plans. */
   deposed_key: string | null;
   /** Pulumi's URN. */
   urn: string | null;
-  /** The id in its state, where there is one that is not secret. */
+  /** The `id` attribute, unless it is missing or sensitive. */
   id: string | null;
-  /** Its identity, where it has one that may be told. */
+  /** The resource identity, unless it is missing or redacted. */
   identity: unknown;
   /** The provider's source address. */
   provider: string;
 }
 
-/** What happens to an instance. */
+/** The kind of change to a resource instance. */
 export type Action = "create" | "update" | "replace" | "delete" | "no-op";
 
-/** A state without what is secret or unknown; `null` is no object. */
+/** A state without sensitive or unknown values. `null` means no object. */
 export type State = Record<string, unknown> | null;
 
-/** What the provider had to say. */
+/** A diagnostic that the provider returned. */
 export interface DiagnosticMessage {
-  /** Whether it failed. */
+  /** The severity. An error means that the operation failed. */
   severity: "error" | "warning";
-  /** One line. */
+  /** A one-line summary. */
   summary: string;
-  /** More of it. */
+  /** A detailed explanation. */
   detail: string;
-  /** The attribute that it is about, as a dotted path; empty for the whole. */
+  /** The dotted path of the affected attribute. Empty for the whole object. */
   attribute: string;
 }
 
-/** What every event about an instance has. */
+/** The fields common to all resource events. */
 export interface InstanceEvent {
-  /** The run. */
+  /** The current run. */
   run: Run;
-  /** The instance. */
+  /** The affected resource instance. */
   resource: Resource;
-  /** Dotted paths of what was taken out, by the name of the state. */
+  /** The dotted paths of redacted values, keyed by state field name. */
   redacted: Record<string, string[]>;
-  /** Dotted paths of what is not known yet, by the name of the state. */
+  /** The dotted paths of unknown values, keyed by state field name. */
   unknown: Record<string, string[]>;
 }
 
-/** What every event after a call of the provider has. */
+/** The fields common to all events that follow a provider call. */
 export interface AfterCall {
-  /** What the provider had to say. */
+  /** The diagnostics that the provider returned. */
   diagnostics: DiagnosticMessage[];
-  /** How long it took, in milliseconds. */
+  /** The duration of the call in milliseconds. */
   duration_ms: number;
 }
 
@@ -112,47 +112,47 @@ export interface AfterCall {
 export interface PrePlan extends InstanceEvent {
   /** The stored state. */
   prior_state: State;
-  /** What the user's configuration makes of it; `null` when it is to go. */
+  /** The state that the configuration proposes, or `null` for a delete. */
   proposed_state: State;
 }
 
 /** A change was planned. */
 export interface PostPlan extends InstanceEvent, AfterCall {
-  /** What is planned; absent where planning failed. */
+  /** The planned action. Absent if planning failed. */
   action?: Action;
   /** The stored state. */
   prior_state: State;
-  /** What the provider plans; absent where planning failed. */
+  /** The planned state. Absent if planning failed. */
   planned_state?: State;
-  /** Paths whose change makes a replacement necessary. */
+  /** The attribute paths that force a replacement. */
   requires_replace?: string[];
   /** Saved plans only: Terraform's reason, such as `replace_by_request`. */
   action_reason?: string;
 }
 
-/** A planned change is about to be made. */
+/** A planned change is about to be applied. */
 export interface PreApply extends InstanceEvent {
-  /** What is about to happen. */
+  /** The planned action. */
   action: Action;
   /** The stored state. */
   prior_state: State;
-  /** What was planned. */
+  /** The planned state. */
   planned_state: State;
 }
 
-/** A planned change was made, or has failed. */
+/** A planned change was applied or has failed. */
 export interface PostApply extends InstanceEvent, AfterCall {
-  /** What was to happen. */
+  /** The planned action. */
   action?: Action;
-  /** The state before. */
+  /** The state before the change. */
   prior_state: State;
-  /** What was planned. */
+  /** The planned state. */
   planned_state?: State;
-  /** What came of it; absent where the provider did not say. */
+  /** The resulting state. Absent if the provider returned none. */
   new_state?: State;
 }
 
-/** A stored state is about to be compared with the real object. */
+/** A resource is about to be refreshed. */
 export interface PreRefresh extends InstanceEvent {
   /** The stored state. */
   prior_state: State;
@@ -160,11 +160,11 @@ export interface PreRefresh extends InstanceEvent {
   import?: boolean;
 }
 
-/** A stored state was compared with the real object. */
+/** A resource was refreshed. */
 export interface PostRefresh extends InstanceEvent, AfterCall {
   /** The stored state. */
   prior_state: State;
-  /** What there is; `null` when it has gone, absent where reading failed. */
+  /** The current state: `null` if deleted, absent if the read failed. */
   new_state?: State;
   /** Paths that differ from the stored state. */
   drift?: string[];
@@ -172,96 +172,96 @@ export interface PostRefresh extends InstanceEvent, AfterCall {
   import?: boolean;
 }
 
-/** Something with a configuration is about to be read, opened or invoked. */
+/** A data source, ephemeral resource or action is about to be called. */
 export interface PreConfigured extends InstanceEvent {
-  /** The user's configuration of it. */
+  /** The component's configuration. */
   config: State;
 }
 
-/** Something with a configuration was opened or invoked. */
+/** An ephemeral resource was opened, or an action was invoked. */
 export interface PostConfigured extends PreConfigured, AfterCall {}
 
 /** A data source was read. */
 export interface PostReadDataSource extends PostConfigured {
-  /** What was read; absent where that failed. */
+  /** The result. Absent if the read failed. */
   new_state?: State;
 }
 
 /** A stage begins. */
 export interface StageStart {
-  /** The run. */
+  /** The current run. */
   run: Run;
-  /** What the user asked for. */
+  /** The operation that the user started. */
   operation: Operation;
-  /** Terraform's workspace or Pulumi's stack, where it is known. */
+  /** The Terraform workspace or Pulumi stack, if known. */
   workspace: string | null;
 }
 
-/** How many instances had what happen to them. */
+/** The number of resource instances by outcome. */
 export interface Counts {
-  /** New objects. */
+  /** Created objects. */
   create: number;
-  /** Changes in place. */
+  /** In-place updates. */
   update: number;
-  /** Replacements, which count here only. */
+  /** Replacements. These are not counted as creates or deletes. */
   replace: number;
-  /** Objects that went. */
+  /** Deleted objects. */
   delete: number;
   /** Instances without a change. */
   no_op: number;
   /** Data sources that were read. */
   read: number;
-  /** What failed or was denied. */
+  /** Failed or denied operations. */
   failed: number;
 }
 
-/** A stage is over. */
+/** A stage has completed. */
 export interface StageComplete extends StageStart {
-  /** What was counted. */
+  /** The totals for the stage. */
   counts?: Counts;
   /** How long the stage took, in milliseconds. */
   duration_ms?: number;
-  /** One line for people. */
+  /** A one-line, human-readable summary. */
   summary?: string;
-  /** At the end of a plan: what is planned, where Terraform has said it. */
+  /** The planned changes at the end of a plan, if Terraform reported them. */
   changes?: PlannedChange[];
 }
 
-/** A change that is planned, as Terraform tells it. */
+/** A planned change, as reported by Terraform. */
 export interface PlannedChange {
-  /** Terraform's address. */
+  /** The Terraform resource address. */
   address: string;
-  /** What is to happen. */
+  /** The planned action. */
   action: Action;
 }
 
-/** What an integration makes of what it is asked about. */
+/** The result of a hook. */
 export interface Result {
-  /** Nothing against it, worth a warning, or it must not be. */
+  /** Whether the check passed, raised a warning or failed. */
   status: "pass" | "warn" | "fail";
-  /** One line for the user. */
+  /** A one-line message for the user. */
   message?: string;
-  /** Further lines. */
+  /** Additional messages. */
   messages?: string[];
-  /** Facts for the report, by names of the integration's own. */
+  /** Custom data to include in the report. */
   metadata?: Record<string, unknown>;
-  /** Asks that the operation ends; counts where `fail_mode` is `hard`. */
+  /** Stops the operation. Only takes effect if `fail_mode` is `hard`. */
   action?: "halt";
 }
 
-/** What is said to an integration first. */
+/** The parameters of `initialize`, the first request to an integration. */
 export interface Initialize {
   /** The version of denobridge. */
   core_version: string;
   /** The version of the protocol. */
   protocol_version: number;
-  /** The methods that the integration can be asked. */
+  /** The hook methods that the integration can subscribe to. */
   available_hooks: string[];
-  /** Who asks the provider. */
+  /** The tool that runs the provider. */
   host: Host;
-  /** The run, as it is before anything has happened. */
+  /** The run at the time of initialization. */
   run: Run;
-  /** What the configuration file has for the integration itself. */
+  /** The integration's `settings` table from the configuration file. */
   settings: Record<string, unknown>;
 }
 

@@ -1,5 +1,5 @@
 /**
- * An action in a test.
+ * Test helpers for actions.
  *
  * @module
  */
@@ -8,11 +8,11 @@ import type { ActionProvider } from "../action.ts";
 import type { Diagnostic } from "../diagnostics.ts";
 import { call, type CallOptions, warningsOf } from "./call.ts";
 
-/** What came of an action. */
+/** The result of invoking an action. */
 export interface Invoked {
-  /** The progress that it reported, in order. */
+  /** The reported progress messages, in order. */
   progress: string[];
-  /** What it warned of. */
+  /** The reported warnings. */
   warnings: Diagnostic[];
 }
 
@@ -30,6 +30,6 @@ export async function invoke<TProps>(
       options.progress?.(message);
     },
   });
-  if (answer.done === false) throw new Error('"invoke" answered done: false');
+  if (answer.done === false) throw new Error('"invoke" returned done: false');
   return { progress, warnings: warningsOf(answer) };
 }

@@ -1,5 +1,5 @@
 /**
- * One call of a provider in a test.
+ * Calls a provider's protocol methods from a test.
  *
  * @module
  */
@@ -15,24 +15,24 @@ import { jsonValue, RpcError } from "../json_rpc.ts";
 import { storedId } from "../object_id.ts";
 import { dispatch, type Members, type Provider } from "../provider.ts";
 
-/** What comes with a call. */
+/** Options for a test call. */
 export interface CallOptions {
-  /** Gives the call up. */
+  /** Cancels the call. */
   signal?: AbortSignal;
-  /** Takes the call's progress. */
+  /** Receives each progress message. */
   progress?: (message: string) => void;
   /** Receives each ID that `create` reports. */
   reportId?: (id: string) => void;
 }
 
-/** The provider answered with error diagnostics. */
+/** Thrown when the provider returns error diagnostics. */
 export class OperationFailed extends Error {
-  /** All of the answer's diagnostics. */
+  /** All diagnostics in the response. */
   readonly diagnostics: Diagnostic[];
-  /** The whole answer: after a failed `create` it may name an object. */
+  /** The full response. After a failed `create`, it may contain an ID. */
   readonly answer: Members;
 
-  /** The failure of a method of the contract. */
+  /** Creates the error from a method's response. */
   constructor(method: string, answer: Members & Diagnostics) {
     const { diagnostics } = answer;
     const texts = diagnostics.map(({ severity, summary, detail, propPath }) => {
@@ -49,11 +49,11 @@ export class OperationFailed extends Error {
 }
 
 /**
- * Calls a method of the contract with the params that the host would send, and
- * returns the answer as the host would get it.
+ * Calls a protocol method with raw params and returns the raw response. Both
+ * pass through JSON, as they would with a real host.
  *
- * @throws {OperationFailed} when the answer has error diagnostics.
- * @throws {RpcError} when the provider has no such method.
+ * @throws {OperationFailed} if the response has error diagnostics.
+ * @throws {RpcError} if the provider does not implement the method.
  */
 export async function call(
   provider: Provider,
@@ -88,7 +88,7 @@ function withExactIds(answer: unknown): unknown {
   };
 }
 
-/** Calls a method that a provider need not have; `undefined` if it has not. */
+/** Calls an optional method. Returns `undefined` if it is not implemented. */
 export async function callOptional(
   ...args: Parameters<typeof call>
 ): Promise<Members | undefined> {
@@ -100,12 +100,12 @@ export async function callOptional(
   }
 }
 
-/** The warnings of an answer. */
+/** The warnings in a response. */
 export function warningsOf(answer: Members): Diagnostic[] {
   return isDiagnostics(answer) ? answer.diagnostics : [];
 }
 
-/** A value as it is after its way over the wire. */
+/** Round-trips a value through JSON. */
 export function transmitted(value: unknown): unknown {
   const text = JSON.stringify(value, jsonValue);
   return text === undefined ? null : JSON.parse(text);
@@ -121,7 +121,7 @@ function sorted(value: unknown): string {
     transmitted(value),
     (_, member) =>
       typeof member === "object" && member !== null && !Array.isArray(member)
-        // A member that is null and one that is absent are the same.
+        // Null and absent fields are equivalent.
         ? Object.fromEntries(
           Object.entries(member).filter(([, inner]) => inner !== null).sort(),
         )

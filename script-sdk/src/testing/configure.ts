@@ -1,5 +1,5 @@
 /**
- * The provider's configuration in a test.
+ * Test helpers for the provider configuration.
  *
  * @module
  */
@@ -9,8 +9,8 @@ import { splitSensitive } from "../wire.ts";
 import { call } from "./call.ts";
 
 /**
- * Configures a script as the host does when it starts it: what its methods find
- * in their context from then on, with the secrets under `sensitive`.
+ * Configures a provider, as the host does at startup. Later calls receive the
+ * value as `context.config`. Put secrets under `sensitive`.
  */
 export async function configure(
   provider: Provider,

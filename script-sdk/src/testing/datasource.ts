@@ -1,5 +1,5 @@
 /**
- * A data source in a test.
+ * Test helpers for data sources.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * An ephemeral resource in a test.
+ * Test helpers for ephemeral resources.
  *
  * @module
  */
@@ -9,15 +9,15 @@ import type { Members } from "../provider.ts";
 import { joinSensitive } from "../wire.ts";
 import { call, callOptional } from "./call.ts";
 
-/** What has been opened. With `await using` it is closed at the end. */
+/** An open ephemeral resource. `await using` closes it automatically. */
 export interface Opened<TResult> extends AsyncDisposable {
-  /** What it gave; secrets are under `sensitive`. */
+  /** The result of `open`, with secrets under `sensitive`. */
   readonly result: TResult;
-  /** When it is to be renewed, in seconds since 1970. */
+  /** The next renewal time, as a Unix timestamp in seconds. */
   readonly renewAt: number | undefined;
-  /** Renews it. */
+  /** Renews the resource. */
   renew(): Promise<void>;
-  /** Closes it, if the provider has a `close`. */
+  /** Closes the resource, if the provider implements `close`. */
   close(): Promise<void>;
 }
 
@@ -31,7 +31,7 @@ export async function open<TProps, TResult, TPrivateData>(
   const params = () => privateData == null ? {} : { privateData };
   const close = async () => {
     const answer = await callOptional(provider, "close", params());
-    if (answer?.done === false) throw new Error('"close" answered done: false');
+    if (answer?.done === false) throw new Error('"close" returned done: false');
   };
   return {
     result: joinSensitive(answer.result, answer.sensitiveResult) as TResult,

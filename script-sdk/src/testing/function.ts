@@ -1,5 +1,5 @@
 /**
- * A function in a test.
+ * Test helpers for functions.
  *
  * @module
  */

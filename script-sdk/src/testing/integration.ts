@@ -1,5 +1,5 @@
 /**
- * An integration in a test.
+ * Test helpers for integrations.
  *
  * @module
  */
@@ -16,21 +16,21 @@ import type {
 import { DENOBRIDGE_VERSION } from "../version.ts";
 import { transmitted } from "./call.ts";
 
-/** A part of an event: what is left out is as in an uneventful run. */
+/** A partial event. Omitted fields get default values. */
 export type PartOf<T> = {
   [K in keyof T]?: K extends "run" | "resource" ? Partial<T[K]> : T[K];
 };
 
-/** An integration that was started. */
+/** A running integration under test. */
 export class IntegrationUnderTest implements AsyncDisposable {
-  /** What it answered when it was started. */
+  /** The response to `initialize`. */
   readonly initialized: {
     name: string;
     version: string;
     subscribed_hooks: string[];
     filter?: { types?: string[]; actions?: string[] };
   };
-  /** What it has written to the log: `info: text`. */
+  /** The logged messages, formatted as `level: message`. */
   readonly log: string[];
   readonly #integration: Integration;
   #seq = 0;
@@ -48,9 +48,9 @@ export class IntegrationUnderTest implements AsyncDisposable {
   }
 
   /**
-   * Asks it at a hook, with what the host would send.
+   * Calls a hook with an event and returns its result.
    *
-   * @throws what the hook throws, and when there is no such hook.
+   * @throws if the hook throws or is not defined.
    */
   async ask<H extends Hook>(
     hook: H,
@@ -61,12 +61,12 @@ export class IntegrationUnderTest implements AsyncDisposable {
     const answer = await this.#call(methods[hook], params, signal);
     const { status } = answer as Partial<Result>;
     if (status !== "pass" && status !== "warn" && status !== "fail") {
-      throw new TypeError(`"${hook}" answered no status: ${status}`);
+      throw new TypeError(`"${hook}" returned an invalid status: ${status}`);
     }
     return answer as Result;
   }
 
-  /** Shuts it down, once. */
+  /** Shuts the integration down. Repeated calls have no effect. */
   async shutdown(reason: ShutdownReason = "complete"): Promise<void> {
     if (this.#isOver) return;
     this.#isOver = true;

@@ -1,5 +1,5 @@
 /**
- * A resource's life in a test.
+ * Test helpers for the resource lifecycle.
  *
  * @module
  */
@@ -20,13 +20,13 @@ import {
 } from "./call.ts";
 import { Rules, withDefaults } from "./rules.ts";
 
-/** What would be done. */
+/** A planned change. */
 export interface Plan {
-  /** `none` when nothing differs. */
+  /** The planned action, or `none` if nothing changes. */
   action: "create" | "update" | "replace" | "delete" | "none";
-  /** The state after the change, if the script says. */
+  /** The `plannedState` from `modifyPlan`, if any. */
   plannedState?: unknown;
-  /** What the script warns of. */
+  /** The warnings from `modifyPlan`. */
   warnings: Diagnostic[];
 }
 
@@ -37,7 +37,7 @@ interface Known {
   sensitiveState: unknown;
 }
 
-/** Begins the life of a resource; there is no object yet. */
+/** Creates a test harness for a resource. Call `apply` to create the object. */
 export function resource<TProps, TState, TID>(
   provider: ResourceProvider<TProps, TState, TID>,
 ): ResourceUnderTest<TProps, TState, TID> {
@@ -45,47 +45,47 @@ export function resource<TProps, TState, TID>(
 }
 
 /**
- * An object of a resource, and what the host would know of it. With
- * `await using` it is removed at the end of the test.
+ * Tracks the state of one object, as a host would. With `await using`, the
+ * object is deleted at the end of the test.
  */
 export class ResourceUnderTest<TProps, TState = void, TID = string>
   implements AsyncDisposable {
   /** Progress that the script reported. */
   readonly progress: string[] = [];
-  /** Warnings that the script gave. */
+  /** Warnings that the script reported. */
   readonly warnings: Diagnostic[] = [];
 
   readonly #provider: ResourceProvider<TProps, TState, TID>;
   #known: Known | undefined;
   #tainted = false;
 
-  /** No object yet. */
+  /** Creates a harness with an empty state. */
   constructor(provider: ResourceProvider<TProps, TState, TID>) {
     this.#provider = provider;
   }
 
-  /** Whether there is an object, as far as is known. */
+  /** Whether the state contains an object. */
   get exists(): boolean {
     return this.#known !== undefined;
   }
 
-  /** The object's id. */
+  /** The object's ID. */
   get id(): TID {
     return this.#object().id as TID;
   }
 
-  /** The object's props, as last known. */
+  /** The stored props. */
   get props(): TProps {
     return this.#object().props as TProps;
   }
 
-  /** The object's state, as last known, with its secrets under `sensitive`. */
+  /** The stored state, with secrets under `sensitive`. */
   get state(): TState {
     const { state, sensitiveState } = this.#object();
     return joinSensitive(state, sensitiveState) as TState;
   }
 
-  /** Looks at the change to `props`, or at the removal for `null`. */
+  /** Plans a change to `props`, or a deletion if `props` is `null`. */
   async plan(
     props: TProps | null,
     unknownPaths?: (string | number)[][],
@@ -134,10 +134,9 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
   }
 
   /**
-   * Makes or changes the object so that it is as `props` say, as the host
-   * would: plans, replaces where that is asked for, and then reads. Fails
-   * when what is read differs from what was asked for or answered, since users
-   * would then see a change in every plan.
+   * Plans and applies `props`, creating, updating or replacing the object, and
+   * then reads it back. Throws if `read` reports drift, because users would see
+   * a change in every plan.
    */
   async apply(props: TProps): Promise<Plan> {
     const { plan, filled } = await this.#plan(props);
@@ -153,7 +152,7 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
     const state = this.#known?.state;
     if (!sameOnWire(withDefaults(plannedState, state), state)) {
       throw new Error(
-        `The state differs from the planned one: ${
+        `The state differs from plannedState: got ${
           JSON.stringify(this.#known?.state)
         } instead of ${JSON.stringify(plannedState)}`,
       );
@@ -162,7 +161,7 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
     return plan;
   }
 
-  /** Looks at the object again; `false` when it is gone. */
+  /** Refreshes the state. Returns `false` if the object no longer exists. */
   async refresh(): Promise<boolean> {
     const found = await this.#read();
     if (found) this.#known = found;
@@ -170,7 +169,7 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
     return found !== undefined;
   }
 
-  /** Finds an object that somebody else made. */
+  /** Imports an existing object by its ID. */
   async import(id: TID, props: TProps | null = null): Promise<void> {
     this.#tainted = false;
     this.#known = {
@@ -179,20 +178,22 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
       state: null,
       sensitiveState: null,
     };
-    if (!await this.refresh()) throw new Error(`There is no object ${id}`);
+    if (!await this.refresh()) {
+      throw new Error(`Cannot import non-existent object ${id}`);
+    }
   }
 
-  /** Removes the object, if there is one. */
+  /** Deletes the object, if it exists. */
   async destroy(): Promise<void> {
     if (!this.#known) return;
     const { id, props, state, sensitiveState } = this.#known;
     const params = { id, props, state, sensitiveState };
     const answer = await this.#call("delete", params);
-    if (answer.done === false) throw new Error('"delete" answered done: false');
+    if (answer.done === false) throw new Error('"delete" returned done: false');
     this.#known = undefined;
   }
 
-  /** Removes the object. */
+  /** Deletes the object. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.destroy();
   }
@@ -250,7 +251,7 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
   async #checkRead(): Promise<void> {
     const known = this.#object();
     const found = await this.#read();
-    if (!found) throw new Error('"read" does not find what was just made');
+    if (!found) throw new Error('"read" did not find the object after apply');
     const schema = await this.#schema();
     for (const part of ["props", "state", "sensitiveState"] as const) {
       const rules = part === "props"
@@ -258,7 +259,7 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
         : new Rules(schema[part]);
       if (rules.drifted(transmitted(known[part]), found[part])) {
         throw new Error(
-          `"read" finds other ${part} than there should be: ${
+          `"read" returned unexpected ${part} after apply: got ${
             JSON.stringify(found[part])
           } instead of ${JSON.stringify(known[part])}`,
         );
@@ -294,7 +295,11 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
   }
 
   #object(): Known {
-    if (!this.#known) throw new Error("There is no object");
+    if (!this.#known) {
+      throw new Error(
+        "The object does not exist\nhint: call apply() or import() first",
+      );
+    }
     return this.#known;
   }
 }

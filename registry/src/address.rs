@@ -1,67 +1,70 @@
-//! Source addresses of providers: `[hostname/][namespace/]type`.
+//! Provider source addresses: `[hostname/][namespace/]type`.
 //!
-//! The rules are those of OpenTofu's address parser: each part is compared in the form that IDNA gives it, and parts that
-//! hosts or file systems would take for something else are refused.
+//! As in OpenTofu, each part is normalized with IDNA, and parts that are unsafe in URLs or paths are rejected.
 
 use std::fmt;
 
 use denobridge_core::url::redact_url;
 use thiserror::Error;
 
-/// Where a provider is looked for when its address names no host, as the Go bridge does.
+/// The registry for addresses without a hostname, as in the Go bridge.
 pub const DEFAULT_HOST: &str = "registry.opentofu.org";
 
-/// Whose provider it is when the address names nobody.
+/// The namespace for addresses without one.
 pub const DEFAULT_NAMESPACE: &str = "hashicorp";
 
-/// What Terraform 0.12 wrote for a provider of nobody in particular, in states that users copy addresses from.
+/// The placeholder namespace in Terraform 0.12 states.
 const LEGACY_NAMESPACE: &str = "-";
 
-/// How the names of provider repositories begin; users copy it into addresses by mistake.
+/// Repository name prefixes, which users often copy into addresses.
 const REPOSITORY_PREFIXES: [&str; 2] = ["terraform-provider-", "opentofu-provider-"];
 
-/// Prefixes that no type may have, since tools take them for other kinds of packages.
+/// Prefixes reserved for other kinds of packages.
 const RESERVED_PREFIXES: [&str; 2] = ["terraform-", "opentofu-"];
 
-/// A provider's address, in the one form that all its spellings have.
+/// A normalized provider source address.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ProviderAddress {
-    /// The registry, with its port where it has one.
+    /// The registry host, with an optional port.
     pub hostname: String,
-    /// Whose provider it is.
+    /// The publisher's namespace.
     pub namespace: String,
-    /// Its name.
+    /// The provider's name.
     pub provider_type: String,
 }
 
-/// Why text is no address.
+/// An invalid provider address.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("{address:?} is not the address of a provider: {reason}")]
+#[error("invalid provider address {address:?}: {reason}")]
 pub struct AddressError {
     address: String,
     reason: String,
 }
 
 impl ProviderAddress {
-    /// Reads an address.
+    /// Parses an address.
     ///
     /// # Errors
-    /// It has another number of parts, or a part that is no name.
+    /// Fails if the number of parts or any part is invalid.
     pub fn parse(text: &str) -> Result<Self, AddressError> {
         let fault = |reason: String| AddressError { address: text.to_owned(), reason };
         if text.rsplit_once('@').is_some_and(|(_, rest)| rest.contains('/')) {
-            let reason = "it contains credentials\nhint: use a `credentials` block or a TF_TOKEN_ variable".to_owned();
+            let reason =
+                "an address must not contain credentials\nhint: use a `credentials` block or a TF_TOKEN_ variable"
+                    .to_owned();
             return Err(AddressError { address: redact_url(text), reason });
         }
         if let Some((_, version)) = text.split_once('@') {
-            return Err(fault(format!("a version stands behind it, as a word of its own: {version:?}")));
+            return Err(fault(format!(
+                "an address must not contain a version\nhint: pass {version:?} as a separate argument"
+            )));
         }
         let parts: Vec<&str> = text.split('/').collect();
         let (hostname, namespace, provider_type) = match parts.as_slice() {
             [provider_type] | [LEGACY_NAMESPACE, provider_type] => (DEFAULT_HOST, DEFAULT_NAMESPACE, *provider_type),
             [namespace, provider_type] => (DEFAULT_HOST, *namespace, *provider_type),
             [hostname, namespace, provider_type] => (*hostname, *namespace, *provider_type),
-            _ => return Err(fault("an address is [HOSTNAME/][NAMESPACE/]TYPE".to_owned())),
+            _ => return Err(fault("expected [HOSTNAME/][NAMESPACE/]TYPE".to_owned())),
         };
         Ok(Self {
             hostname: normal_hostname(hostname).map_err(fault)?,
@@ -70,7 +73,7 @@ impl ProviderAddress {
         })
     }
 
-    /// The address without the parts that go without saying, for messages.
+    /// The short address for messages, without default parts.
     #[must_use]
     pub fn for_display(&self) -> String {
         let Self { hostname, namespace, provider_type } = self;
@@ -78,7 +81,7 @@ impl ProviderAddress {
     }
 }
 
-/// The whole address, as it is kept in parameters and in folders of caches and mirrors.
+/// The full address, as stored in parameters, caches and mirrors.
 impl fmt::Display for ProviderAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}/{}", self.hostname, self.namespace, self.provider_type)
@@ -89,11 +92,11 @@ fn normal_type(given: &str) -> Result<String, String> {
     let name = normal_part(given, "type")?;
     for prefix in REPOSITORY_PREFIXES {
         if let Some(rest) = name.strip_prefix(prefix).filter(|rest| !rest.is_empty()) {
-            return Err(format!("{given:?} is the name of its repository; the type is {rest:?}"));
+            return Err(format!("{given:?} is a repository name\nhint: use the type {rest:?}"));
         }
     }
     match RESERVED_PREFIXES.iter().find(|prefix| name.starts_with(**prefix)) {
-        Some(prefix) => Err(format!("a type does not begin with {prefix:?}")),
+        Some(prefix) => Err(format!("the type must not start with {prefix:?}")),
         None => Ok(name),
     }
 }
@@ -102,40 +105,40 @@ fn normal_type(given: &str) -> Result<String, String> {
 pub(crate) fn normal_part(given: &str, what: &str) -> Result<String, String> {
     let reason = |reason: &str| format!("the {what} {given:?} {reason}");
     if given.is_empty() {
-        return Err(format!("its {what} is empty"));
+        return Err(format!("the {what} is empty"));
     }
     if given.contains('.') {
-        return Err(reason("has a dot in it"));
+        return Err(reason("must not contain dots"));
     }
-    // Two dashes in a row are what IDNA marks its own encoding with.
+    // IDNA reserves consecutive dashes for its encoding.
     if given.contains("--") {
-        return Err(reason("has two dashes in a row"));
+        return Err(reason("must not contain consecutive dashes"));
     }
     let normal = idna::domain_to_ascii_cow(given.as_bytes(), idna::AsciiDenyList::URL)
-        .map_err(|_| reason("may have only letters, digits and dashes"))?;
+        .map_err(|_| reason("must contain only letters, digits and dashes"))?;
     let letters = |text: &str| text.chars().all(|letter| letter.is_alphanumeric() || letter == '-');
     let (normal, _) = idna::domain_to_unicode(&normal);
     if !letters(&normal) || normal.starts_with('-') || normal.ends_with('-') {
-        return Err(reason("may have only letters, digits and dashes, and no dash at its ends"));
+        return Err(reason("must contain only letters, digits and dashes, and must not start or end with a dash"));
     }
     Ok(normal)
 }
 
-/// A host as it is compared: its name by IDNA, and no port where it is the usual one.
+/// Normalizes a hostname with IDNA and removes the default port.
 pub(crate) fn normal_hostname(given: &str) -> Result<String, String> {
     let reason = |reason: &str| format!("the hostname {:?} {reason}", redact_url(given));
     if given.is_empty() {
-        return Err("its hostname is empty".to_owned());
+        return Err("the hostname is empty".to_owned());
     }
     let (name, port) = match given.split_once(':') {
         Some((name, port)) => (name, Some(port)),
         None => (given, None),
     };
-    let port = port.map(|port| port.parse::<u16>().map_err(|_| reason("has a port that is no number"))).transpose()?;
+    let port = port.map(|port| port.parse::<u16>().map_err(|_| reason("has an invalid port"))).transpose()?;
     let name = idna::domain_to_ascii_cow(name.as_bytes(), idna::AsciiDenyList::URL)
-        .map_err(|_| reason("is no name of a host"))?;
+        .map_err(|_| reason("is not a valid DNS name"))?;
     if name.is_empty() || name.split('.').any(str::is_empty) {
-        return Err(reason("is no name of a host"));
+        return Err(reason("is not a valid DNS name"));
     }
     let (name, _) = idna::domain_to_unicode(&name);
     Ok(match port {
@@ -184,23 +187,29 @@ mod tests {
     #[test]
     fn what_is_no_address_is_told_why() {
         for (given, reason) in [
-            ("", "its type is empty"),
-            ("a/", "its type is empty"),
-            ("a/b/c/d", "an address is [HOSTNAME/][NAMESPACE/]TYPE"),
-            ("/a/b", "its hostname is empty"),
-            ("a/b@1.2", "a version stands behind it, as a word of its own: \"1.2\""),
-            ("a.b/c", "the namespace \"a.b\" has a dot in it"),
-            ("a/b--c", "the type \"b--c\" has two dashes in a row"),
-            ("a/b_c", "the type \"b_c\" may have only letters, digits and dashes, and no dash at its ends"),
-            ("a/-b", "the type \"-b\" may have only letters, digits and dashes, and no dash at its ends"),
-            ("a/b c", "the type \"b c\" may have only letters, digits and dashes"),
-            ("a/terraform-provider-b", "\"terraform-provider-b\" is the name of its repository; the type is \"b\""),
-            ("a/terraform-b", "a type does not begin with \"terraform-\""),
-            ("example.com:x/a/b", "the hostname \"example.com:x\" has a port that is no number"),
-            ("example..com/a/b", "the hostname \"example..com\" is no name of a host"),
+            ("", "the type is empty"),
+            ("a/", "the type is empty"),
+            ("a/b/c/d", "expected [HOSTNAME/][NAMESPACE/]TYPE"),
+            ("/a/b", "the hostname is empty"),
+            ("a/b@1.2", "an address must not contain a version\nhint: pass \"1.2\" as a separate argument"),
+            ("a.b/c", "the namespace \"a.b\" must not contain dots"),
+            ("a/b--c", "the type \"b--c\" must not contain consecutive dashes"),
+            (
+                "a/b_c",
+                "the type \"b_c\" must contain only letters, digits and dashes, and must not start or end with a dash",
+            ),
+            (
+                "a/-b",
+                "the type \"-b\" must contain only letters, digits and dashes, and must not start or end with a dash",
+            ),
+            ("a/b c", "the type \"b c\" must contain only letters, digits and dashes"),
+            ("a/terraform-provider-b", "\"terraform-provider-b\" is a repository name\nhint: use the type \"b\""),
+            ("a/terraform-b", "the type must not start with \"terraform-\""),
+            ("example.com:x/a/b", "the hostname \"example.com:x\" has an invalid port"),
+            ("example..com/a/b", "the hostname \"example..com\" is not a valid DNS name"),
         ] {
             let error = ProviderAddress::parse(given).unwrap_err().to_string();
-            assert_eq!(error, format!("{given:?} is not the address of a provider: {reason}"));
+            assert_eq!(error, format!("invalid provider address {given:?}: {reason}"));
         }
     }
 }

@@ -1,6 +1,6 @@
-//! The user's CLI configuration for Terraform or OpenTofu: where providers come from, and credentials.
+//! The Terraform or OpenTofu CLI configuration: installation methods and credentials.
 //!
-//! The same files, with the same rules, as those programs read: <https://opentofu.org/docs/cli/config/config-file/>.
+//! See <https://opentofu.org/docs/cli/config/config-file/>.
 
 mod credentials;
 mod document;
@@ -27,7 +27,7 @@ use helper::Helper;
 
 /// Why the configuration cannot be used.
 #[derive(Debug, thiserror::Error)]
-#[error("{place} cannot be used: {reason}")]
+#[error("failed to use {place}: {reason}")]
 pub struct ConfigurationError {
     place: String,
     reason: String,
@@ -39,34 +39,34 @@ impl ConfigurationError {
         Self { place: place.into(), reason: reason.into(), is_variable: false }
     }
 
-    /// About an environment variable.
+    /// An error in an environment variable.
     pub(crate) fn variable(name: &str, reason: impl Into<String>) -> Self {
         Self { is_variable: true, ..Self::new(name, reason) }
     }
 
     pub(crate) fn advice(&self) -> &'static str {
         match self.is_variable {
-            true => "Correct the variable.",
-            false => "Correct the file, or have TF_CLI_CONFIG_FILE name another one.",
+            true => "correct or unset the variable",
+            false => "correct the file, or set TF_CLI_CONFIG_FILE to another one",
         }
     }
 }
 
-/// What the configuration says.
+/// The merged configuration.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CliConfiguration {
     /// `None`: implied mirrors, then registries.
     pub(crate) installation: Option<Installation>,
     pub(crate) dev_overrides: DevOverrides,
-    /// Read only: Terraform's cache is Terraform's.
+    /// Terraform's plugin cache, which denobridge never writes.
     pub(crate) plugin_cache: Option<PathBuf>,
-    /// Where a host's registry is, instead of asking the host.
+    /// Registry URLs that override service discovery, by host.
     pub(crate) registries: BTreeMap<String, String>,
     tokens: Tokens,
-    /// Asked for the token of a host that has none here.
+    /// Supplies tokens for hosts without configured credentials.
     helper: Option<Helper>,
     pub(crate) limits: Limits,
-    /// What the user should know.
+    /// Warnings for the user.
     pub(crate) warnings: Vec<String>,
 }
 
@@ -87,10 +87,10 @@ impl CliConfiguration {
         Ok(configuration)
     }
 
-    /// The token for a host, in the form of addresses.
+    /// Returns the token for a normalized hostname.
     ///
     /// # Errors
-    /// The credentials helper fails.
+    /// Fails if the credentials helper fails.
     pub(crate) async fn token_of(&self, host: &str) -> Result<Option<Token>, ConfigurationError> {
         match (self.tokens.of_host(host), &self.helper) {
             (Some(token), _) => Ok(Some(token.clone())),
@@ -103,9 +103,9 @@ impl CliConfiguration {
         let file = path.display().to_string();
         let text = match fs::read_to_string(path) {
             Ok(text) => text,
-            // As in Terraform: a name in a variable may be stale.
+            // As in Terraform, a missing file is only a warning.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                self.warnings.push(format!("the CLI configuration {file} does not exist"));
+                self.warnings.push(format!("the CLI configuration file {file} does not exist"));
                 return Ok(());
             }
             Err(error) => return Err(ConfigurationError::new(file, error.to_string())),
@@ -117,7 +117,7 @@ impl CliConfiguration {
     fn add(&mut self, body: &Body, file: &str, environment: &Environment) -> Result<(), String> {
         for block in body.blocks("provider_installation") {
             if let Some(first) = &self.installation {
-                return Err(format!("there can be only one provider_installation block, and {} has one", first.file));
+                return Err(format!("duplicate `provider_installation` block; the first is in {}", first.file));
             }
             let (installation, dev_overrides) = installation::read(block, file, environment)?;
             self.installation = Some(installation);
@@ -136,7 +136,7 @@ impl CliConfiguration {
         }
         for (name, block) in body.labelled("credentials_helper") {
             if self.helper.is_some() {
-                return Err("there can be only one credentials_helper block".to_owned());
+                return Err("duplicate `credentials_helper` block".to_owned());
             }
             match Helper::find(name, block.texts("args")?, file, environment) {
                 Ok(helper) => self.helper = Some(helper),
@@ -148,7 +148,7 @@ impl CliConfiguration {
 
     fn add_hosts(&mut self, body: &Body) -> Result<(), String> {
         for (host, block) in body.labelled("host") {
-            let host = normal_hostname(host).map_err(|reason| format!("in a host block {reason}"))?;
+            let host = normal_hostname(host).map_err(|reason| format!("invalid `host` block: {reason}"))?;
             for services in block.blocks("services") {
                 if let Some(registry) = services.text(crate::source::PROVIDERS_SERVICE)? {
                     self.registries.insert(host.clone(), registry.to_owned());
@@ -212,7 +212,7 @@ mod tests {
         assert_eq!(configuration.limits.request_timeout, Duration::from_secs(3));
         assert_eq!(configuration.installation.unwrap().methods.len(), 1);
         assert!(configuration.tokens.of_host("a.example").is_some());
-        assert!(configuration.warnings[0].starts_with("the credentials_helper \"vault\""));
+        assert!(configuration.warnings[0].starts_with("ignoring the credentials_helper \"vault\""));
         let named = load(&files, &[("TF_CLI_CONFIG_FILE", "gone"), ("TF_PLUGIN_CACHE_DIR", "/c")]).unwrap();
         assert!(named.tokens.of_host("a.example").is_none(), "a named file is the only one");
         assert_eq!(named.plugin_cache.unwrap(), Path::new("/c"));
@@ -230,10 +230,10 @@ mod tests {
         let syntax = [(".tofurc", "\nplugin_cache_dir = cache")];
         let messages = [&two[..], &token, &host, &syntax].map(|files| load(files, &[]).unwrap_err());
         insta::assert_snapshot!(messages.join("\n"), @r#"
-        HOME/.terraform.d/a.tfrc cannot be used: there can be only one provider_installation block, and HOME/.tofurc has one
-        HOME/.tofurc cannot be used: "token" must be text
-        HOME/.tofurc cannot be used: in a credentials block the hostname "a..b" is no name of a host
-        HOME/.tofurc cannot be used: line 2: "cache" is no value; text needs quotes
+        failed to use HOME/.terraform.d/a.tfrc: duplicate `provider_installation` block; the first is in HOME/.tofurc
+        failed to use HOME/.tofurc: "token" must be a string
+        failed to use HOME/.tofurc: invalid `credentials` block: the hostname "a..b" is not a valid DNS name
+        failed to use HOME/.tofurc: line 2: invalid value "cache"; strings must be quoted
         "#);
     }
 }

@@ -1,7 +1,7 @@
-//! Version constraints as users of Terraform write them: `>= 1.2, < 2.0`, `~> 3.1`.
+//! Terraform version constraints, such as `>= 1.2, < 2.0` and `~> 3.1`.
 //!
-//! Terms are joined by commas and must all hold. `~>` lets the last number that was written grow. A pre-release is taken
-//! only when it is named exactly, so that nobody gets one by accident.
+//! All comma-separated terms must match. `~>` allows only the last given component to increase. A pre-release matches
+//! only an exact constraint.
 
 use std::fmt;
 
@@ -18,7 +18,7 @@ pub struct VersionConstraint {
 struct Term {
     operator: Operator,
     version: Version,
-    /// How many numbers were written, 1 to 3.
+    /// The number of components given, from 1 to 3.
     written: usize,
 }
 
@@ -33,7 +33,7 @@ enum Operator {
     Pessimistic,
 }
 
-/// Longest first: `>=` is no `>`.
+/// Longest first, so that `>` does not match `>=`.
 const OPERATORS: [(&str, Operator); 7] = [
     ("!=", Operator::NotEqual),
     (">=", Operator::GreaterOrEqual),
@@ -44,19 +44,19 @@ const OPERATORS: [(&str, Operator); 7] = [
     ("<", Operator::Less),
 ];
 
-/// Why text is no constraint.
+/// An invalid version constraint.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("{constraint:?} is not a version constraint: {reason}")]
+#[error("invalid version constraint {constraint:?}: {reason}")]
 pub struct ConstraintError {
     constraint: String,
     reason: String,
 }
 
 impl VersionConstraint {
-    /// Reads a constraint. Empty text allows every released version.
+    /// Parses a constraint. An empty string allows every stable version.
     ///
     /// # Errors
-    /// A term is no operator with a version.
+    /// Fails if a term is not a version with an optional operator.
     pub fn parse(text: &str) -> Result<Self, ConstraintError> {
         if text.trim().is_empty() {
             return Ok(Self::default());
@@ -66,13 +66,13 @@ impl VersionConstraint {
         Ok(Self { terms: terms.map_err(|reason| ConstraintError { constraint: text.to_owned(), reason })? })
     }
 
-    /// This version and no other.
+    /// Allows exactly this version.
     #[must_use]
     pub fn exactly(version: &Version) -> Self {
         Self { terms: vec![Term { operator: Operator::Equal, version: version.clone(), written: 3 }] }
     }
 
-    /// The only version that is allowed, when just one is named.
+    /// The version, if the constraint is exact.
     #[must_use]
     pub fn exact(&self) -> Option<&Version> {
         match self.terms.as_slice() {
@@ -89,7 +89,7 @@ impl VersionConstraint {
         released && self.terms.iter().all(|term| term.allows(version))
     }
 
-    /// Whether any released version will do.
+    /// Whether the constraint allows every stable version.
     #[must_use]
     pub fn is_any(&self) -> bool {
         self.terms.is_empty()
@@ -114,7 +114,7 @@ impl fmt::Display for VersionConstraint {
     }
 }
 
-/// Whether two versions are one. Build metadata says nothing about order.
+/// Compares versions, ignoring build metadata.
 fn same(one: &Version, other: &Version) -> bool {
     one.cmp_precedence(other).is_eq()
 }
@@ -161,10 +161,10 @@ impl Term {
     }
 }
 
-/// A version with one to three numbers, and how many there were.
+/// Parses a version of one to three components, and returns their count too.
 fn parse_version(text: &str) -> Result<(Version, usize), String> {
     if text.is_empty() {
-        return Err("a version is missing".to_owned());
+        return Err("expected a version".to_owned());
     }
     if text.starts_with(['v', 'V']) {
         return Err("a \"v\" prefix should not be used when specifying versions".to_owned());
@@ -176,9 +176,9 @@ fn parse_version(text: &str) -> Result<(Version, usize), String> {
         2 => format!("{numbers}.0{rest}"),
         _ => text.to_owned(),
     };
-    let version = Version::parse(&whole).map_err(|error| format!("{text:?} is no version: {error}"))?;
+    let version = Version::parse(&whole).map_err(|error| format!("invalid version {text:?}: {error}"))?;
     if written < 3 && version.pre != Prerelease::EMPTY {
-        return Err(format!("{text:?} is a pre-release, and needs all three numbers"));
+        return Err(format!("the pre-release {text:?} must have major, minor and patch numbers"));
     }
     Ok((version, written))
 }
@@ -250,15 +250,15 @@ mod tests {
     fn what_is_no_constraint_is_told_why() {
         for (text, reason) in [
             ("v1.2.3", "a \"v\" prefix should not be used when specifying versions"),
-            (">= ", "a version is missing"),
-            ("1.0,", "a version is missing"),
-            ("1.x", "\"1.x\" is no version: unexpected character 'x' while parsing minor version number"),
-            ("1.2.3.4", "\"1.2.3.4\" is no version: unexpected character '.' after patch version number"),
-            ("1.2-rc1", "\"1.2-rc1\" is a pre-release, and needs all three numbers"),
-            ("latest", "\"latest\" is no version: unexpected character 'l' while parsing major version number"),
+            (">= ", "expected a version"),
+            ("1.0,", "expected a version"),
+            ("1.x", "invalid version \"1.x\": unexpected character 'x' while parsing minor version number"),
+            ("1.2.3.4", "invalid version \"1.2.3.4\": unexpected character '.' after patch version number"),
+            ("1.2-rc1", "the pre-release \"1.2-rc1\" must have major, minor and patch numbers"),
+            ("latest", "invalid version \"latest\": unexpected character 'l' while parsing major version number"),
         ] {
             let error = VersionConstraint::parse(text).unwrap_err().to_string();
-            assert_eq!(error, format!("{text:?} is not a version constraint: {reason}"));
+            assert_eq!(error, format!("invalid version constraint {text:?}: {reason}"));
         }
     }
 

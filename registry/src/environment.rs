@@ -1,6 +1,4 @@
-//! What the user has set on this machine: environment variables and folders.
-//!
-//! Nothing else in this crate asks the process for them, so that a test can have any machine it wants.
+//! A snapshot of the environment. The crate reads variables only through it, so tests can supply their own.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -15,7 +13,7 @@ pub struct Environment {
 }
 
 impl Environment {
-    /// That of this process. Variables that are not Unicode are left out.
+    /// Captures the current process, ignoring variables that are not valid Unicode.
     #[must_use]
     pub fn of_process() -> Self {
         let unicode = |(name, value): (OsString, OsString)| Some((name.into_string().ok()?, value.into_string().ok()?));
@@ -23,24 +21,24 @@ impl Environment {
         Self::new(std::env::vars_os().filter_map(unicode), working_directory)
     }
 
-    /// One made up, for tests and for hosts that know better.
+    /// Creates an environment from explicit values.
     pub fn new(variables: impl IntoIterator<Item = (String, String)>, working_directory: impl Into<PathBuf>) -> Self {
         Self { variables: variables.into_iter().collect(), working_directory: working_directory.into() }
     }
 
-    /// The value of a variable. One that is empty counts as not set, as in Terraform.
+    /// Returns a variable. As in Terraform, an empty value counts as unset.
     #[must_use]
     pub fn variable(&self, name: &str) -> Option<&str> {
         self.variables.get(name).map(String::as_str).filter(|value| !value.is_empty())
     }
 
-    /// All variables whose names begin with a prefix: what follows it, and the values.
+    /// The variables that start with `prefix`, with the prefix removed.
     pub(crate) fn with_prefix<'a>(&'a self, prefix: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
         let from = self.variables.range(prefix.to_owned()..);
         from.map_while(move |(name, value)| Some((name.strip_prefix(prefix)?, value.as_str())))
     }
 
-    /// A folder that a variable names.
+    /// Reads a variable as a path.
     pub(crate) fn folder(&self, name: &str) -> Option<PathBuf> {
         self.variable(name).map(|path| self.resolve(path))
     }
@@ -51,14 +49,13 @@ impl Environment {
         self.folder("HOME").or_else(|| cfg!(windows).then(|| self.folder("USERPROFILE"))?)
     }
 
-    /// A path as the user means it: relative to the working directory.
+    /// Resolves a path against the working directory.
     #[must_use]
     pub fn resolve(&self, path: impl AsRef<Path>) -> PathBuf {
         self.working_directory.join(path)
     }
 
-    /// `$NAME` and `${NAME}` replaced by values of variables, by nothing when they are not set: what Go's `os.ExpandEnv`
-    /// does to `plugin_cache_dir`.
+    /// Expands `$NAME` and `${NAME}` like Go's `os.ExpandEnv`. Unset variables become empty.
     pub(crate) fn expand(&self, text: &str) -> String {
         let mut expanded = String::new();
         let mut rest = text;

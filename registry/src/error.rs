@@ -1,4 +1,4 @@
-//! Why a provider was not installed: what happened, and what to do next.
+//! Installation errors and their hints.
 
 use std::io;
 use std::path::PathBuf;
@@ -15,89 +15,87 @@ use crate::limits::{LOCK_TIMEOUT, PACKAGE_BYTES};
 use crate::platform::Platform;
 use crate::verification::VerificationError;
 
-/// Why a provider was not installed. Says what happened; [`InstallError::advice`] says what to do.
+/// Why a provider could not be installed. [`InstallError::advice`] suggests a fix.
 #[derive(Debug, thiserror::Error)]
 pub enum InstallError {
-    /// What was asked for is no address.
+    /// The address is invalid.
     #[error(transparent)]
     Address(#[from] AddressError),
-    /// What was asked for is no version constraint.
+    /// The version constraint is invalid.
     #[error(transparent)]
     Constraint(#[from] ConstraintError),
     /// The user's configuration cannot be used.
     #[error(transparent)]
     Configuration(#[from] ConfigurationError),
-    /// A variable has a value that it cannot have.
-    #[error("{name} is {value:?}, and must be a whole number above 0")]
+    /// An environment variable is invalid.
+    #[error("invalid value {value:?} for {name}: expected a positive integer")]
     Setting {
         /// The variable.
         name: &'static str,
         /// Its value.
         value: String,
     },
-    /// Nobody answered, or not what was asked for.
+    /// A request failed.
     #[error(transparent)]
     Fetch(#[from] FetchError),
-    /// Something was answered that is against the protocol.
-    #[error("{place} answered something that cannot be used: {reason}")]
+    /// The response is invalid.
+    #[error("invalid response from {place}: {reason}")]
     Answer {
-        /// What was asked.
+        /// The requested URL.
         place: String,
-        /// What is wrong with it.
+        /// The cause.
         reason: String,
     },
-    /// The host of an address has no registry of providers.
-    #[error("{host} is no registry of providers: {place} names no service \"providers.v1\"")]
+    /// The host is not a provider registry.
+    #[error("{host} is not a provider registry: {place} does not list the \"providers.v1\" service")]
     NoRegistry {
         /// The host.
         host: String,
-        /// Where its services were looked for.
+        /// The service discovery URL.
         place: String,
     },
-    /// No place that was asked knows the provider.
-    #[error("there is no provider {address} in {}", asked.join(", nor in "))]
+    /// No source has the provider.
+    #[error("provider {address} was not found in {}", asked.join(" or "))]
     UnknownProvider {
         /// The provider.
         address: ProviderAddress,
-        /// Where it was looked for.
+        /// The sources that were searched.
         asked: Vec<String>,
     },
-    /// The configuration leaves nowhere to look.
-    #[error("the provider_installation block in {file} says nowhere to get {address} from")]
+    /// No installation method matches the provider.
+    #[error("no `provider_installation` method in {file} matches {address}")]
     NoSource {
         /// The provider.
         address: ProviderAddress,
         /// The configuration file.
         file: String,
     },
-    /// The configuration names a kind of source that is not known here.
-    #[error(
-        "{address} would come from an {kind}, as the provider_installation block in {file} says, which is not supported"
-    )]
+    /// The matching installation method is not supported.
+    #[error("cannot install {address}: the `{kind}` method in {file} is not supported")]
     UnsupportedSource {
         /// The provider.
         address: ProviderAddress,
-        /// What the configuration calls the kind of source.
+        /// The installation method.
         kind: String,
         /// The configuration file.
         file: String,
     },
-    /// No version is in the set that was asked for.
-    #[error("there is no {}: {}", wanted(address, constraint), newest_of(asked, newest.as_ref(), pre_release.as_ref()))]
+    /// No version matches the constraint.
+    #[error("could not find {}: {}", wanted(address, constraint), newest_of(asked, newest.as_ref(), pre_release.as_ref()))]
     NoVersion {
         /// The provider.
         address: ProviderAddress,
-        /// The set.
+        /// The version constraint.
         constraint: VersionConstraint,
-        /// Where versions were looked for.
+        /// The sources that were searched.
         asked: Vec<String>,
-        /// The newest released version that there is.
+        /// The latest stable version.
         newest: Option<Version>,
-        /// The newest pre-release, when nothing was ever released.
+        /// The latest pre-release, if there is no stable version.
         pre_release: Option<Version>,
     },
-    /// The version exists, and not for this platform.
-    #[error("{address} {version} is not available for {platform} in {}", asked.join(", nor in "))]
+    /// The version is not available for this platform.
+    #[error("{address} {version} is not available for {platform} in {}", asked.join(" or "))]
     NoPackage {
         /// The provider.
         address: ProviderAddress,
@@ -105,46 +103,47 @@ pub enum InstallError {
         version: Version,
         /// This platform.
         platform: Platform,
-        /// Where it was looked for.
+        /// The sources that were searched.
         asked: Vec<String>,
-        /// The platforms that it is known to be available for.
+        /// The supported platforms, if known.
         available: Vec<String>,
     },
-    /// The provider speaks another protocol.
-    #[error("{address} {version} speaks versions {} of the plugin protocol, and 5 and 6 are understood", protocols.join(", "))]
+    /// The provider uses an unsupported plugin protocol.
+    #[error("{address} {version} requires plugin protocol {}, but only 5 and 6 are supported", protocols.join(", "))]
     Protocol {
         /// The provider.
         address: ProviderAddress,
         /// The version.
         version: Version,
-        /// What the registry says it speaks.
+        /// The protocol versions that the registry lists.
         protocols: Vec<String>,
-        /// The newest version that speaks 5 or 6.
+        /// The latest version that supports protocol 5 or 6.
         closest: Option<Version>,
     },
-    /// The network is not to be used.
-    #[error("{} is not on this machine, and the network is not to be used", wanted(address, constraint))]
+    /// The provider is not installed, and network access is disabled.
+    #[error("could not find {} locally, and network access is disabled", wanted(address, constraint))]
     Offline {
         /// The provider.
         address: ProviderAddress,
-        /// The versions that were asked for.
+        /// The version constraint.
         constraint: VersionConstraint,
     },
-    /// The package is not what its author or the registry says it is.
-    #[error("{address} {version} from {place} cannot be trusted: {reason}")]
+    /// The checksum or signature is invalid.
+    #[error("failed to verify {address} {version} from {place}: {reason}")]
     Unverified {
         /// The provider.
         address: ProviderAddress,
         /// The version.
         version: Version,
-        /// Where it came from.
+        /// The package's URL or path.
         place: String,
-        /// Why not.
+        /// The cause.
         reason: VerificationError,
     },
-    /// The package is not the one that was recorded.
+    /// The package matches none of the recorded hashes.
     #[error(
-        "{address} {version} from {place} is not the one that was recorded: it is {}, recorded are {}",
+        "{address} {version} from {place} does not match the recorded checksums: found {}, expected one of \
+                 {}",
         list(found),
         list(recorded)
     )]
@@ -153,61 +152,61 @@ pub enum InstallError {
         address: ProviderAddress,
         /// The version.
         version: Version,
-        /// Where it came from.
+        /// The package's URL or path.
         place: String,
-        /// Its hashes.
+        /// The computed hashes.
         found: Vec<PackageHash>,
-        /// Those that were recorded.
+        /// The recorded hashes.
         recorded: Vec<PackageHash>,
     },
     /// The archive cannot be unpacked.
-    #[error("the archive from {place} cannot be unpacked: {reason}")]
+    #[error("failed to unpack {place}: {reason}")]
     Archive {
-        /// Where it came from.
+        /// The package's URL or path.
         place: String,
-        /// Why not.
+        /// The cause.
         reason: String,
     },
-    /// What is in a folder or archive is no provider.
-    #[error("{place} has no file whose name begins with {prefix:?}")]
+    /// The package contains no provider executable.
+    #[error("no provider executable starting with {prefix:?} was found in {place}")]
     NoExecutable {
         /// The folder, or where the archive came from.
         place: String,
-        /// How the name of the executable begins.
+        /// The expected file name prefix.
         prefix: String,
     },
-    /// The path of a local provider does not name one.
-    #[error("{given:?} is not the path of a provider: {reason}")]
+    /// The path of a local provider is invalid.
+    #[error("invalid provider path {given:?}: {reason}")]
     LocalPath {
-        /// As it was given.
+        /// The path as given.
         given: String,
-        /// Why not.
+        /// The cause.
         reason: String,
     },
-    /// There is nowhere to keep providers.
-    #[error("there is no folder to keep providers in")]
+    /// No cache folder is available.
+    #[error("cannot determine the provider cache directory")]
     NoFolder,
     /// A file cannot be read or written.
     #[error("{}: {error}", path.display())]
     Io {
         /// The file.
         path: PathBuf,
-        /// What the system says.
+        /// The operating system's error.
         #[source]
         error: io::Error,
     },
-    /// Another process is installing the same provider, and does not finish.
-    #[error("another process has been installing the same provider for {} s, which is what {LOCK_TIMEOUT} allows: it holds {}", limit.as_secs(), path.display())]
+    /// Waiting for another process to install the provider timed out.
+    #[error("timed out after {}s waiting for another process to release {}", limit.as_secs(), path.display())]
     Locked {
         /// The lock file.
         path: PathBuf,
-        /// How long was waited.
+        /// The timeout.
         limit: Duration,
     },
-    /// An archive holds more than is allowed.
-    #[error("the archive from {place} unpacks to more than {limit} bytes, which is what {PACKAGE_BYTES} allows")]
+    /// The unpacked archive exceeds the size limit.
+    #[error("the archive from {place} unpacks to more than {limit} bytes")]
     TooLarge {
-        /// Where it came from.
+        /// The package's URL or path.
         place: String,
         /// The limit.
         limit: u64,
@@ -219,21 +218,23 @@ fn list(hashes: &[PackageHash]) -> String {
     texts.join(", ")
 }
 
-/// A provider and its versions, as people say it.
+/// Describes the requested versions.
 fn wanted(address: &ProviderAddress, constraint: &VersionConstraint) -> String {
     match constraint.exact() {
         Some(version) => format!("{address} {version}"),
-        None if constraint.is_any() => format!("released version of {address}"),
-        None => format!("version of {address} that is {constraint}"),
+        None if constraint.is_any() => format!("a stable version of {address}"),
+        None => format!("a version of {address} matching {constraint}"),
     }
 }
 
 fn newest_of(asked: &[String], newest: Option<&Version>, pre_release: Option<&Version>) -> String {
     let places = asked.join(" and ");
     match (newest, pre_release) {
-        (Some(newest), _) => format!("the newest in {places} is {newest}"),
-        (None, Some(pre_release)) => format!("{places} has pre-releases only, the newest is {pre_release}"),
-        (None, None) => format!("{places} has no version of it"),
+        (Some(newest), _) => format!("the latest version in {places} is {newest}"),
+        (None, Some(pre_release)) => {
+            format!("only pre-releases are available in {places}; the latest is {pre_release}")
+        }
+        (None, None) => format!("no versions are available in {places}"),
     }
 }
 
@@ -243,81 +244,83 @@ impl InstallError {
         move |error| Self::Io { path, error }
     }
 
-    /// Whether the places that providers come from could not be asked, so that what is on this machine may do.
+    /// Whether the source was unreachable, so that an installed version may be used instead.
     pub(crate) fn is_unreachable(&self) -> bool {
-        matches!(self, Self::Fetch(error) if error.is_unreachable())
+        matches!(self, Self::Fetch(error) if error.is_transient())
     }
 
-    /// What the user can do about it, as sentences. Empty when the error says it all.
+    /// Returns a suggested fix, or an empty string if there is none.
     #[must_use]
     pub fn advice(&self) -> String {
         match self {
-            Self::Fetch(error) => error.advice(),
-            Self::Address(_) => "Write [HOSTNAME/][NAMESPACE/]TYPE, for example hashicorp/random.".into(),
-            Self::Constraint(_) => "Write for example 1.2.3, \">= 1.2, < 2.0\" or \"~> 1.2\".".into(),
+            Self::Fetch(error) => crate::http::hint(error),
+            Self::Address(_) => "use [HOSTNAME/][NAMESPACE/]TYPE, for example hashicorp/random".into(),
+            Self::Constraint(_) => "use a constraint such as 1.2.3, \">= 1.2, < 2.0\" or \"~> 1.2\"".into(),
             Self::Configuration(error) => error.advice().into(),
             Self::NoRegistry { host, .. } => format!(
-                "Check the host at the beginning of the address. If {host} cannot be reached from here, configure a \
-                 network_mirror or filesystem_mirror in the provider_installation block of Terraform's CLI configuration."
+                "check the hostname in the address. If {host} is unreachable, configure a `network_mirror` or \
+                 `filesystem_mirror` in the Terraform CLI configuration."
             ),
             Self::UnknownProvider { address, .. } => unknown_provider_advice(address),
-            Self::NoSource { .. } => "Add an installation method whose `include` fits the provider.".into(),
+            Self::NoSource { .. } => "add an installation method whose `include` matches the provider".into(),
             Self::UnsupportedSource { .. } => {
-                "Use direct, network_mirror or filesystem_mirror for this provider.".into()
+                "use `direct`, `network_mirror` or `filesystem_mirror` for this provider".into()
             }
             Self::NoVersion { pre_release: Some(version), newest: None, .. } => {
-                format!("A pre-release is taken only when it is named: ask for {version}.")
+                format!("to use a pre-release, specify its exact version: {version}")
             }
-            Self::NoVersion { .. } => "Ask for another version, or leave it out for the newest.".into(),
-            Self::NoPackage { available, .. } if available.is_empty() => "Ask for another version.".into(),
+            Self::NoVersion { .. } => "select another version, or omit the version to use the latest".into(),
+            Self::NoPackage { available, .. } if available.is_empty() => "select another version".into(),
             Self::NoPackage { available, .. } => {
-                format!("It is available for {}. Ask for another version, or its author for this platform.", available.join(", "))
+                format!("select another version; this one supports {}", available.join(", "))
             }
-            Self::Protocol { closest: Some(version), .. } => format!("Ask for version {version}."),
-            Self::Protocol { closest: None, .. } => "No version of this provider can be used.".into(),
-            Self::Offline { .. } => "Run once with the network, or put the provider into a filesystem_mirror.".into(),
+            Self::Protocol { closest: Some(version), .. } => format!("use version {version}"),
+            Self::Protocol { closest: None, .. } => "no published version of this provider is compatible".into(),
+            Self::Offline { .. } => {
+                "install the provider once with network access, or add it to a `filesystem_mirror`".into()
+            }
             Self::Unverified { reason, .. } => reason.advice(),
-            Self::NotAsRecorded { .. } => "If the provider was replaced on purpose, record it anew by adding the package \
-                again (`pulumi package add`). If it was not, do not use it: somebody may have tampered with it. An unpacked \
-                folder can be compared only with what was recorded on the same platform; use the packed archive instead."
-                .into(),
-            Self::Archive { .. } => {
-                "The package is damaged at its source. Ask for another version, or tell its author.".into()
+            Self::NotAsRecorded { .. } => {
+                "the package may have been tampered with. If the change is intentional, run `pulumi package add` \
+                 again to record the new checksums. An unpacked directory matches only checksums recorded on the \
+                 same platform; use the packed archive instead."
+                    .into()
             }
+            Self::Archive { .. } => "select another version, or report the corrupt package to its author".into(),
             Self::NoExecutable { .. } => {
-                "If the folder is yours, put the provider there. If it was downloaded, tell its author.".into()
+                "add the executable to the directory, or report the incomplete package to its author".into()
             }
-            Self::LocalPath { .. } => {
-                "Write the path of an executable whose name begins with \"terraform-provider-\".".into()
+            Self::LocalPath { .. } => "specify an executable whose name starts with \"terraform-provider-\"".into(),
+            Self::NoFolder => "set HOME, PULUMI_HOME or PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR".into(),
+            Self::Io { error, .. } if error.kind() == io::ErrorKind::StorageFull => {
+                "free some disk space, or set PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR to a directory on another disk".into()
             }
-            Self::NoFolder => "Set HOME, PULUMI_HOME or PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR.".into(),
-            Self::Io { error, .. } if error.kind() == io::ErrorKind::StorageFull => "The disk is full: make room on it, or have \
-                PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR name a folder on another one. Nothing half is left behind."
-                .into(),
-            Self::Locked { .. } => "End that process, or wait longer.".into(),
-            Self::TooLarge { .. } => format!("If the provider really is that large, set {PACKAGE_BYTES} higher."),
+            Self::Locked { .. } => format!("stop the other process, or increase {LOCK_TIMEOUT}"),
+            Self::TooLarge { .. } => format!("if this size is expected, increase {PACKAGE_BYTES}"),
             Self::Io { .. } | Self::Setting { .. } | Self::Answer { .. } => String::new(),
         }
     }
 
-    /// What happened and what to do about it.
+    /// Formats the error with its `hint:` line.
     #[must_use]
     pub fn report(&self) -> String {
-        let advice = self.advice();
-        if advice.is_empty() { format!("{self}.") } else { format!("{self}. {advice}") }
+        let (message, advice) = (self.to_string(), self.advice());
+        // A hint in the message is more specific than the advice for its variant.
+        if advice.is_empty() || message.contains("\nhint: ") { message } else { format!("{message}\nhint: {advice}") }
     }
 }
 
 fn unknown_provider_advice(address: &ProviderAddress) -> String {
     let other_registry = if address.hostname == crate::address::DEFAULT_HOST {
         format!(
-            " Without a hostname, {} is asked; for HashiCorp's registry write registry.terraform.io/{}/{}.",
+            " The default registry is {}; for HashiCorp's registry, use registry.terraform.io/{}/{}.",
             address.hostname, address.namespace, address.provider_type
         )
     } else {
         String::new()
     };
     format!(
-        "Check the spelling of the namespace and the type.{other_registry} A private registry may also hide what a token does not allow."
+        "check the spelling of the namespace and type.{other_registry} A private registry may hide \
+                 providers that your token cannot read."
     )
 }

@@ -1,4 +1,4 @@
-//! Which file of a package is the provider, and providers that are given by their path.
+//! Finds the executable in a package, and resolves providers specified by path.
 
 use std::fs;
 use std::io;
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use crate::environment::Environment;
 use crate::error::InstallError;
 
-/// How the name of every provider's executable begins.
+/// The file name prefix of provider executables.
 pub const EXECUTABLE_PREFIX: &str = "terraform-provider-";
 
 /// Whether a file name is that of a provider: `terraform-provider-TYPE`, alone or followed by `_` or `.`, as in
@@ -17,7 +17,7 @@ pub(crate) fn is_named(file_name: &str, provider_type: &str) -> bool {
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['_', '.']))
 }
 
-/// The provider in a folder: the first one, in the order of names. `None`: there is none.
+/// Finds the first provider executable in a folder, in name order.
 pub(crate) fn find(folder: &Path, provider_type: &str) -> Result<Option<PathBuf>, InstallError> {
     let entries = match fs::read_dir(folder) {
         Ok(entries) => entries,
@@ -31,7 +31,7 @@ pub(crate) fn find(folder: &Path, provider_type: &str) -> Result<Option<PathBuf>
     Ok(entries.flatten().map(|entry| entry.path()).filter(is_provider).min())
 }
 
-/// The provider that a package must have.
+/// Like [`find`], but a missing executable is an error.
 pub(crate) fn required(folder: &Path, provider_type: &str, place: &str) -> Result<PathBuf, InstallError> {
     let missing = || InstallError::NoExecutable {
         place: place.to_owned(),
@@ -40,19 +40,18 @@ pub(crate) fn required(folder: &Path, provider_type: &str, place: &str) -> Resul
     find(folder, provider_type)?.ok_or_else(missing)
 }
 
-/// A provider on this machine, given by its path.
+/// A provider specified by a local path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LocalProvider {
-    /// As it was given, and as it is to be stored: relative paths stay relative.
+    /// The path as given and as stored. Relative paths stay relative.
     pub given: String,
-    /// What follows `terraform-provider-` in it, without `.exe` and, where files of releases have one, the version.
+    /// The file name without `terraform-provider-`, the version and `.exe`.
     pub name: String,
     /// The executable.
     pub executable: PathBuf,
 }
 
-/// Whether something that was given for a provider is a path and no address: its last part begins with
-/// `terraform-provider-`. The file system is not asked.
+/// Whether the last component of `given` starts with `terraform-provider-`. Does not access the file system.
 #[must_use]
 pub fn is_local_path(given: &str) -> bool {
     last_part(given).starts_with(EXECUTABLE_PREFIX)
@@ -62,8 +61,7 @@ fn last_part(given: &str) -> &str {
     given.trim_end_matches(['/', '\\']).rsplit(['/', '\\']).next().unwrap_or(given)
 }
 
-/// The name without the version in it that files of releases have: `time` of `time_v0.14.2_x5`. What could be the name of a
-/// package as it stands is one, as in the Go bridge.
+/// Strips a release suffix: `time_v0.14.2_x5` becomes `time`. As in the Go bridge, a valid package name is unchanged.
 fn without_version(name: &str) -> &str {
     let begins_version = |at: usize| at > 0 && name[at + 2..].starts_with(|first: char| first.is_ascii_digit());
     let version = name.match_indices("_v").map(|(at, _)| at).find(|at| begins_version(*at));
@@ -71,25 +69,23 @@ fn without_version(name: &str) -> &str {
 }
 
 impl LocalProvider {
-    /// Finds the provider that a path means: relative to the working directory, then to the folder of the nearest
-    /// `Pulumi.yaml` upwards, so that a project works from its subfolders too. `~/` is the home folder.
+    /// Finds a provider among the [`local_candidates`] of a path.
     ///
-    /// When there is no such file, one with a version after that name will do, as in the Go bridge:
-    /// `./terraform-provider-random` finds `./terraform-provider-random_v3.6.3`.
+    /// As in the Go bridge, `./terraform-provider-random` also matches `./terraform-provider-random_v3.6.3`.
     ///
     /// # Errors
-    /// There is no such file, or it cannot be run.
+    /// Fails if the file does not exist or is not executable.
     pub fn find(given: &str, environment: &Environment) -> Result<Self, InstallError> {
         let fault = |reason: String| InstallError::LocalPath { given: given.to_owned(), reason };
         let file_name = last_part(given);
         let name = file_name.strip_suffix(".exe").unwrap_or(file_name).strip_prefix(EXECUTABLE_PREFIX);
         let Some(name) = name.filter(|name| !name.is_empty()) else {
-            return Err(fault(format!("its last part does not begin with {EXECUTABLE_PREFIX:?}")));
+            return Err(fault(format!("the file name must start with {EXECUTABLE_PREFIX:?}")));
         };
         let mut tried = Vec::new();
         for path in local_candidates(given, environment) {
             if path.is_dir() {
-                return Err(fault(format!("{} is a folder", path.display())));
+                return Err(fault(format!("{} is a directory", path.display())));
             }
             let folder = path.parent().unwrap_or(Path::new("."));
             let executable = if path.is_file() { Some(path.clone()) } else { find(folder, name)? };
@@ -99,12 +95,12 @@ impl LocalProvider {
             }
             tried.push(path.display().to_string());
         }
-        Err(fault(format!("there is no {}", tried.join(" and no "))))
+        Err(fault(format!("could not find {}", tried.join(" or "))))
     }
 }
 
-/// Where something that was given by its path may be: from the working directory, then from the folder of the nearest
-/// `Pulumi.yaml` upwards; `~/` is the home folder. The file system is not asked for the thing itself.
+/// Resolves a path against the working directory, then against the nearest parent with a `Pulumi.yaml`. `~/` is the
+/// home folder. The returned paths may not exist.
 #[must_use]
 pub fn local_candidates(given: &str, environment: &Environment) -> Vec<PathBuf> {
     if let (Some(below_home), Some(home)) = (given.strip_prefix("~/"), environment.home()) {
@@ -123,7 +119,7 @@ fn check_executable(path: &Path) -> Result<(), String> {
     use std::os::unix::fs::PermissionsExt as _;
     let mode = path.metadata().map_err(|error| error.to_string())?.permissions().mode();
     if mode & 0o111 == 0 {
-        return Err(format!("{0} is not executable (`chmod +x {0}` changes that)", path.display()));
+        return Err(format!("{0} is not executable\nhint: run `chmod +x {0}`", path.display()));
     }
     Ok(())
 }
@@ -226,12 +222,13 @@ mod tests {
         let told = given.map(|given| LocalProvider::find(given, &environment).unwrap_err().to_string());
         let told = told.join("\n").replace(folder.path().to_str().unwrap(), "DIR");
         insta::assert_snapshot!(told, @r#"
-        "./terraform-provider-none" is not the path of a provider: there is no DIR/./terraform-provider-none
-        "terraform-provider-text" is not the path of a provider: DIR/terraform-provider-text is not executable (`chmod +x DIR/terraform-provider-text` changes that)
-        "./terraform-provider-folder" is not the path of a provider: DIR/./terraform-provider-folder is a folder
-        "./terraform-provider-folder/" is not the path of a provider: DIR/./terraform-provider-folder/ is a folder
-        "./x" is not the path of a provider: its last part does not begin with "terraform-provider-"
-        "terraform-provider-" is not the path of a provider: its last part does not begin with "terraform-provider-"
+        invalid provider path "./terraform-provider-none": could not find DIR/./terraform-provider-none
+        invalid provider path "terraform-provider-text": DIR/terraform-provider-text is not executable
+        hint: run `chmod +x DIR/terraform-provider-text`
+        invalid provider path "./terraform-provider-folder": DIR/./terraform-provider-folder is a directory
+        invalid provider path "./terraform-provider-folder/": DIR/./terraform-provider-folder/ is a directory
+        invalid provider path "./x": the file name must start with "terraform-provider-"
+        invalid provider path "terraform-provider-": the file name must start with "terraform-provider-"
         "#);
     }
 }

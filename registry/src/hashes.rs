@@ -12,13 +12,13 @@ use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-/// A SHA-256.
+/// A SHA-256 checksum.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub struct Sum(pub [u8; 32]);
 
 impl Sum {
-    /// The sum of bytes.
+    /// Hashes `bytes`.
     #[must_use]
     pub fn of(bytes: &[u8]) -> Self {
         Self(Sha256::digest(bytes).into())
@@ -28,20 +28,14 @@ impl Sum {
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let mut sum = [0; 32];
-        if text.len() != 64 || !text.is_ascii() {
-            return None;
-        }
-        for (byte, digits) in sum.iter_mut().zip(text.as_bytes().chunks_exact(2)) {
-            let digit = |digit: u8| char::from(digit).to_digit(16);
-            *byte = u8::try_from(digit(digits[0])? * 16 + digit(digits[1])?).ok()?;
-        }
+        hex::decode_to_slice(text, &mut sum).ok()?;
         Some(Self(sum))
     }
 }
 
 impl fmt::Display for Sum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        f.write_str(&hex::encode(self.0))
     }
 }
 
@@ -61,7 +55,7 @@ impl TryFrom<String> for Sum {
     type Error = &'static str;
 
     fn try_from(text: String) -> Result<Self, Self::Error> {
-        Self::parse(&text).ok_or("no SHA-256 in hexadecimal")
+        Self::parse(&text).ok_or("expected a hexadecimal SHA-256 checksum")
     }
 }
 
@@ -76,7 +70,7 @@ pub enum PackageHash {
 }
 
 impl PackageHash {
-    /// The hash of files by their paths, with `/` in them on every platform.
+    /// Computes the `h1:` hash. Paths use `/` separators on every platform.
     #[must_use]
     pub fn of_files<'a>(files: impl IntoIterator<Item = (&'a str, Sum)>) -> Self {
         let sorted: BTreeMap<&str, Sum> = files.into_iter().collect();
@@ -94,9 +88,9 @@ impl fmt::Display for PackageHash {
     }
 }
 
-/// A hash in a scheme that is not known here. Schemes are added over time, and an unknown one says nothing.
+/// A hash in an unknown scheme. Registries add schemes over time, so callers usually ignore it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no hash in the schemes zh: or h1:")]
+#[error("invalid hash {0:?}: expected a zh: or h1: checksum")]
 pub struct UnknownHash(pub String);
 
 impl FromStr for PackageHash {
@@ -127,7 +121,7 @@ impl TryFrom<String> for PackageHash {
     }
 }
 
-/// Those hashes of a list that are in a known scheme.
+/// Parses the hashes that use a known scheme.
 pub(crate) fn known<'a>(texts: impl IntoIterator<Item = &'a String>) -> Vec<PackageHash> {
     texts.into_iter().filter_map(|text| text.parse().ok()).collect()
 }

@@ -1,10 +1,15 @@
-//! Asking hosts: tokens only for the hosts that they are for, repetitions, limits, and errors that name who was asked.
+//! Configures the downloader from Terraform's environment variables, and explains failed requests.
 
 mod client;
-mod error;
+mod hint;
 mod proxy;
-mod retry;
 
-pub(crate) use client::{Access, Document, Http};
-pub use error::FetchError;
-pub(crate) use error::shown;
+pub(crate) use client::Http;
+pub use denobridge_download::FetchError;
+pub(crate) use denobridge_download::{Access, Document};
+pub(crate) use hint::hint;
+
+/// Formats a URL without its credentials and query string.
+pub(crate) fn shown(url: &reqwest::Url) -> String {
+    denobridge_core::url::redact_url(url.as_str())
+}

@@ -1,10 +1,9 @@
-//! From an address and versions to a provider that can be run.
+//! Resolves an address and a version constraint to an executable.
 //!
-//! 1. `dev_overrides` names a folder: that is the provider.
-//! 2. Which version: the one that was asked for, or the newest that fits and that the provider's places have. When they
-//!    cannot be reached, or the network is not to be used, the newest that is on this machine, with a warning.
-//! 3. Where it is: in our cache, in Terraform's plugin cache, or at one of its places, from which it goes into our cache.
-//! 4. What it must be: what its registry's list says, signed; and what was recorded when the package was added.
+//! 1. Use the `dev_overrides` folder, if one is configured.
+//! 2. Select the latest matching version. Offline, use the latest installed version and warn.
+//! 3. Look in the provider cache, then in Terraform's plugin cache, then download from the provider's sources.
+//! 4. Verify the signed checksum list, and the hashes recorded when the package was added.
 
 mod fetch;
 
@@ -26,30 +25,30 @@ use crate::platform::Platform;
 use crate::source::{Content, FilesystemMirror, Listed, NetworkMirror, Registry, Source};
 use crate::verification::Policy;
 
-/// What is wanted.
+/// The provider to install.
 #[derive(Clone, Debug)]
 pub struct Requirement {
     /// The provider.
     pub address: ProviderAddress,
-    /// The versions that will do.
+    /// The version constraint.
     pub constraint: VersionConstraint,
-    /// What was recorded of the packages for all platforms; the provider is one of them. Empty: nothing was.
+    /// The hashes recorded for all platforms. Unless empty, the package must match one.
     pub recorded: Vec<PackageHash>,
-    /// The network is not to be used.
+    /// Disables network access.
     pub offline: bool,
 }
 
 impl Requirement {
-    /// A provider in some version, with nothing recorded.
+    /// Creates a requirement without recorded hashes.
     #[must_use]
     pub fn new(address: ProviderAddress, constraint: VersionConstraint) -> Self {
         Self { address, constraint, recorded: Vec::new(), offline: false }
     }
 
-    /// As users write it.
+    /// Parses an address and a version constraint.
     ///
     /// # Errors
-    /// The address is none, or the version.
+    /// Fails if either is invalid.
     pub fn parse(address: &str, version: &str) -> Result<Self, InstallError> {
         Ok(Self::new(ProviderAddress::parse(address)?, VersionConstraint::parse(version)?))
     }
@@ -60,16 +59,15 @@ impl Requirement {
 pub struct InstalledProvider {
     /// The executable.
     pub path: PathBuf,
-    /// Its version; 0.0.0 for one that is being developed.
+    /// The version, or 0.0.0 for a development override.
     pub version: Version,
-    /// What to record, so that the same provider is had everywhere: `zh:` hashes of the archives for all platforms that
-    /// are known, and the `h1:` of this one. Empty for one that is being developed.
+    /// The hashes to record: `zh:` for all known platforms and `h1:` for this one. Empty for a development override.
     pub hashes: Vec<PackageHash>,
-    /// Sentences for the user, without secrets.
+    /// Warnings for the user, without secrets.
     pub warnings: Vec<String>,
 }
 
-/// Installs providers, as this machine's user has configured it.
+/// Installs providers according to the user's CLI configuration.
 #[derive(Debug)]
 pub struct Installer {
     environment: Environment,
@@ -77,32 +75,31 @@ pub struct Installer {
     policy: Policy,
     platform: Platform,
     cache: Cache,
-    /// Made when it is needed: a provider that is there already should not wait for certificate authorities to be read.
+    /// Created lazily, so that using a cached provider does not load certificates.
     http: OnceLock<Http>,
 }
 
-/// A version, and what the user should know about how it was chosen.
+/// The selected version, with warnings about the selection.
 struct Choice {
     version: Version,
     warnings: Vec<String>,
 }
 
-/// What our cache has of a version.
+/// The state of a version in the cache.
 enum Kept {
-    /// It is there, and is what it should be.
+    /// The provider is installed and matches its record.
     Good(InstalledProvider),
-    /// It is there, and differs from what was installed: a clause that says how.
+    /// The provider differs from its record. The string describes the difference.
     Changed(String),
-    /// It is not there, or it is another one than was recorded.
+    /// The provider is missing or does not match the required hashes.
     Nothing,
 }
 
 impl Installer {
-    /// An installer that follows the environment and the CLI configuration of Terraform or OpenTofu. Nothing is asked of
-    /// the network, and nothing is written.
+    /// Loads the Terraform or OpenTofu CLI configuration. Does not use the network or write files.
     ///
     /// # Errors
-    /// The configuration cannot be used.
+    /// Fails if the configuration is invalid.
     pub fn from_environment(environment: &Environment) -> Result<Self, InstallError> {
         let mut configuration = CliConfiguration::load(environment)?;
         configuration.limits = configuration.limits.overridden_by(environment)?;
@@ -117,10 +114,10 @@ impl Installer {
         })
     }
 
-    /// Finds a provider, and installs it if that is needed.
+    /// Finds a provider, and installs it if needed.
     ///
     /// # Errors
-    /// It is not to be had, or not what it should be.
+    /// Fails if the provider is unavailable or cannot be verified.
     pub async fn install(&self, requirement: &Requirement) -> Result<InstalledProvider, InstallError> {
         let mut warnings = self.configuration.warnings.clone();
         if let Some(folder) = self.configuration.dev_overrides.get(&requirement.address) {
@@ -140,7 +137,7 @@ impl Installer {
         Ok(InstalledProvider { warnings, ..installed })
     }
 
-    /// A provider that is being developed: neither its version nor its hashes mean anything.
+    /// Applies `dev_overrides`, which ignores versions and hashes.
     fn overridden(
         &self,
         requirement: &Requirement,
@@ -151,7 +148,8 @@ impl Installer {
         let place = format!("{} (dev_overrides)", folder.display());
         let path = executable::required(folder, &address.provider_type, &place)?;
         warnings.push(format!(
-            "{} is the one in {}, since dev_overrides in Terraform's CLI configuration says so; versions and hashes are not looked at",
+            "using {} from {} because of `dev_overrides` in the CLI configuration; versions and checksums are \
+                 not verified",
             address.for_display(),
             folder.display()
         ));
@@ -166,7 +164,7 @@ impl Installer {
         Ok(self.http.get_or_init(|| http).clone())
     }
 
-    /// The places that a provider may come from, in their order.
+    /// The provider's sources, in order of precedence.
     fn sources(&self, address: &ProviderAddress) -> Result<Vec<Source>, InstallError> {
         let methods = match &self.configuration.installation {
             Some(installation) => installation.methods.clone(),
@@ -182,7 +180,7 @@ impl Installer {
         Ok(sources)
     }
 
-    /// Without configuration: folders that are there, and for what is in none of them the registry.
+    /// The default sources: implied local mirrors, or the registry if none of them has the provider.
     fn implied_sources(&self, address: &ProviderAddress) -> Result<Vec<Source>, InstallError> {
         let mirrors = implied_mirrors(&self.environment).into_iter().map(FilesystemMirror::implied);
         let mirrors: Vec<_> = mirrors.filter(|mirror| mirror.has(address)).map(Source::FilesystemMirror).collect();
@@ -214,7 +212,7 @@ impl Installer {
         })
     }
 
-    /// Which version it is to be.
+    /// Selects the version.
     async fn choose(&self, requirement: &Requirement, sources: &[Source]) -> Result<Choice, InstallError> {
         if let Some(version) = requirement.constraint.exact() {
             return Ok(Choice { version: version.clone(), warnings: Vec::new() });
@@ -230,7 +228,7 @@ impl Installer {
         }
     }
 
-    /// The newest version that the provider's places have.
+    /// The latest matching version in any source.
     async fn newest(&self, requirement: &Requirement, sources: &[&Source]) -> Result<Choice, InstallError> {
         let (listed, warnings) = list(&requirement.address, sources).await?;
         match requirement.constraint.newest(listed.iter().map(|listed| &listed.version)) {
@@ -239,16 +237,16 @@ impl Installer {
         }
     }
 
-    /// The newest version on this machine, instead of an error.
+    /// Falls back to the latest installed version.
     fn newest_here(&self, requirement: &Requirement, error: InstallError) -> Result<Choice, InstallError> {
         let address = &requirement.address;
         let mut here = self.cache.versions(address);
         let plugin_cache = self.plugin_cache().and_then(|mirror| mirror.versions_here(address));
         here.extend(plugin_cache.into_iter().flatten());
         let Some(version) = requirement.constraint.newest(&here) else { return Err(error) };
-        let why = if requirement.offline { "the network is not to be used".to_owned() } else { error.to_string() };
+        let why = if requirement.offline { "network access is disabled".to_owned() } else { error.to_string() };
         let warning = format!(
-            "{} {version} is the newest that is on this machine; whether there is a newer one is not known: {why}",
+            "using {} {version}, the latest installed version; could not check for a newer one: {why}",
             address.for_display()
         );
         Ok(Choice { version: version.clone(), warnings: vec![warning] })
@@ -258,7 +256,7 @@ impl Installer {
         self.configuration.plugin_cache.clone().map(FilesystemMirror::implied)
     }
 
-    /// What our cache has of a version.
+    /// Looks up a version in the cache.
     async fn kept(&self, requirement: &Requirement, version: &Version) -> Result<Kept, InstallError> {
         let entry = self.cache.entry(&requirement.address, version);
         let checked = {
@@ -274,7 +272,7 @@ impl Installer {
         })
     }
 
-    /// A provider in one version: from this machine, or from where it is to be had.
+    /// Returns an installed version, or downloads it.
     async fn obtain(
         &self,
         requirement: &Requirement,
@@ -286,7 +284,7 @@ impl Installer {
         match self.kept(requirement, version).await? {
             Kept::Good(installed) => return Ok(installed),
             Kept::Changed(how) => warnings.push(format!(
-                "{} {version} was installed again, since it was not as it had been installed: {how}",
+                "reinstalled {} {version} because the cached copy was modified: {how}",
                 address.for_display()
             )),
             Kept::Nothing => {}
@@ -311,7 +309,8 @@ impl Installer {
         Err(self.not_there(requirement, version, &asked).await)
     }
 
-    /// From Terraform's plugin cache, which Terraform has filled and verified. What does not fit the record is left alone.
+    /// Looks in Terraform's plugin cache, which Terraform has verified. Entries that fail the recorded hashes are
+    /// ignored.
     async fn in_plugin_cache(&self, requirement: &Requirement, version: &Version) -> Option<InstalledProvider> {
         let package = self.plugin_cache()?.package(&requirement.address, version, &self.platform).ok()??;
         match package.content {
@@ -320,7 +319,7 @@ impl Installer {
         }
     }
 
-    /// Why no place has a version: it is not there at all, or not for this platform.
+    /// Distinguishes a missing version from a missing platform.
     async fn not_there(&self, requirement: &Requirement, version: &Version, asked: &[&Source]) -> InstallError {
         let listed = match list(&requirement.address, asked).await {
             Ok((listed, _)) => listed,
@@ -339,7 +338,7 @@ impl Installer {
     }
 }
 
-/// The versions that any of some places has.
+/// Lists the versions of all sources.
 async fn list(address: &ProviderAddress, sources: &[&Source]) -> Result<(Vec<Listed>, Vec<String>), InstallError> {
     let (mut listed, mut warnings, mut is_known) = (Vec::new(), Vec::new(), false);
     for source in sources {
@@ -347,7 +346,7 @@ async fn list(address: &ProviderAddress, sources: &[&Source]) -> Result<(Vec<Lis
             is_known = true;
             listed.append(&mut versions.listed);
             let from = source.place();
-            warnings.extend(versions.warnings.into_iter().map(|warning| format!("{from} says: {warning}")));
+            warnings.extend(versions.warnings.into_iter().map(|warning| format!("warning from {from}: {warning}")));
         }
     }
     if is_known {
@@ -376,12 +375,12 @@ fn offline(requirement: &Requirement) -> InstallError {
     InstallError::Offline { address: requirement.address.clone(), constraint: requirement.constraint.clone() }
 }
 
-/// Whether a package with these hashes is one of those that were recorded, if any were.
+/// Whether any hash matches the recorded ones, or none are recorded.
 fn is_recorded(requirement: &Requirement, hashes: &[PackageHash]) -> bool {
     requirement.recorded.is_empty() || requirement.recorded.iter().any(|recorded| hashes.contains(recorded))
 }
 
-/// Reads and writes files where that holds up nobody else.
+/// Runs file operations on a blocking thread.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, InstallError> + Send + 'static,
 ) -> Result<T, InstallError> {

@@ -1,16 +1,12 @@
-//! Finds Terraform providers: in registries and mirrors, as the user has configured it for Terraform or OpenTofu; verifies
-//! what it downloads, and keeps it.
+//! Finds, verifies and caches Terraform providers, following the user's Terraform or OpenTofu CLI configuration.
 //!
-//! [`Installer::install`] is the way in: it takes an address and a version constraint, and returns the path of an
-//! executable that may be trusted. [`LocalProvider`] is for providers that are given by their path.
+//! [`Installer::install`] resolves an [`address`] and a version [`constraint`] to a verified executable.
+//! [`LocalProvider`] resolves a path.
 //!
-//! Each module reads as the specification of one thing: [`address`] and [`constraint`] are what users write,
-//! [`environment`] and `cli_config` what they have configured, `source` the places that providers come from,
-//! `verification` and `signature` what must hold, `cache` what is kept, and `installer` how it all goes together.
-//!
-//! Knows nothing of providers' protocols or of Pulumi.
+//! Internally, `cli_config` reads the configuration, `source` queries registries and mirrors, `verification` and
+//! `signature` check packages, and `cache` stores them. The crate is independent of the plugin protocols.
 
-#![expect(clippy::result_large_err, reason = "an installation fails once in a run, and boxes would hide what it says")]
+#![expect(clippy::result_large_err, reason = "errors are rare, and callers match on their fields")]
 
 pub mod address;
 mod cache;

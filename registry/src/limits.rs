@@ -1,6 +1,4 @@
-//! How long to wait, how often to try again, and how much to take.
-//!
-//! Where OpenTofu has a variable for a limit, it has the same name and unit here.
+//! Timeouts, retries and size limits. Variables that OpenTofu also has use the same name and unit.
 
 use std::time::Duration;
 
@@ -20,29 +18,27 @@ pub const LOCK_TIMEOUT: &str = "DENOBRIDGE_PROVIDER_LOCK_TIMEOUT";
 /// The variable for [`Limits::package_bytes`].
 pub const PACKAGE_BYTES: &str = "DENOBRIDGE_PROVIDER_MAX_BYTES";
 
-/// The longest list of versions or checksums that is read; the largest known one has 200 KiB.
+/// The size limit for version and checksum lists. The largest known list is 200 KiB.
 pub(crate) const DOCUMENT_BYTES: u64 = 16 << 20;
 /// How many files an archive may have; the largest known provider has five.
 pub(crate) const PACKAGE_FILES: usize = 10_000;
-/// How often an answer may send us elsewhere.
-pub(crate) const REDIRECTS: usize = 10;
 
 /// The limits that a user can set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// From a question to the end of its answer.
+    /// The timeout for one metadata request.
     pub request_timeout: Duration,
-    /// How often a question is asked again.
+    /// The number of retries for a metadata request.
     pub request_retries: u32,
-    /// From asking for an archive to its last byte.
+    /// The timeout for one archive download.
     pub download_timeout: Duration,
-    /// How often an archive is asked for again.
+    /// The number of retries for an archive download.
     pub download_retries: u32,
     /// How long to wait for another process that is installing the same provider.
     pub lock_timeout: Duration,
-    /// The size of an archive, and of what is in it.
+    /// The maximum size of an archive, packed or unpacked.
     pub package_bytes: u64,
-    /// The pause before the first repetition; each further one is twice as long.
+    /// The delay before the first retry. It doubles each time.
     pub first_pause: Duration,
 }
 
@@ -61,10 +57,8 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// What the environment says, over these.
-    ///
-    /// # Errors
-    /// One of our own variables is no whole number above 0. OpenTofu's are then ignored, as OpenTofu does.
+    /// Applies environment variables. An invalid `DENOBRIDGE_*` value is an error; OpenTofu's are ignored, as in
+    /// OpenTofu.
     pub(crate) fn overridden_by(mut self, environment: &Environment) -> Result<Self, InstallError> {
         if let Some(seconds) = theirs(environment, REQUEST_TIMEOUT) {
             self.request_timeout = Duration::from_secs(u64::from(seconds));
@@ -116,6 +110,6 @@ mod tests {
     fn nonsense_is_an_error_where_the_variable_is_ours() {
         assert_eq!(from(&[(REQUEST_TIMEOUT, "10s"), (REQUEST_RETRIES, "-1")]).unwrap(), Limits::default());
         let error = from(&[(LOCK_TIMEOUT, "0")]).unwrap_err().to_string();
-        assert_eq!(error, "DENOBRIDGE_PROVIDER_LOCK_TIMEOUT is \"0\", and must be a whole number above 0");
+        assert_eq!(error, "invalid value \"0\" for DENOBRIDGE_PROVIDER_LOCK_TIMEOUT: expected a positive integer");
     }
 }

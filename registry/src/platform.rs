@@ -12,7 +12,7 @@ pub struct Platform {
 }
 
 impl Platform {
-    /// The one this program runs on.
+    /// The current platform.
     #[must_use]
     pub fn current() -> Self {
         Self::from_rust(std::env::consts::OS, std::env::consts::ARCH)

@@ -1,12 +1,11 @@
-//! Whether a document was signed with a key, by the rules of OpenPGP (RFC 9580).
+//! Verifies OpenPGP signatures (RFC 9580).
 //!
-//! The library checks cryptography. What a key may be used for, and for how long, is checked here:
+//! The `pgp` crate checks the cryptography. This module checks key usage and expiry:
 //!
-//! - A signature is made with the primary key, or with a subkey that the primary key has bound to itself for signing and
-//!   that has confirmed it.
-//! - What was said last about a key, by the key itself, holds: its uses, its end, that it is revoked.
-//! - SHA-1 and older are not good enough for documents. (For what a key says about itself they are: many keys of authors
-//!   are that old, and no collision helps against them.)
+//! - The signer must be the primary key, or a cross-certified signing subkey.
+//! - The latest self-signature determines a key's usage, expiry and revocation.
+//! - SHA-1 and older hashes are rejected for documents. They are accepted in self-signatures, which are often that old
+//!   and are not exposed to collision attacks.
 
 use std::time::{Duration, SystemTime};
 
@@ -15,49 +14,49 @@ use pgp::crypto::hash::HashAlgorithm;
 use pgp::packet::{Signature, SignatureType};
 use pgp::types::{KeyDetails as _, Tag, Timestamp, VerifyingKey};
 
-/// What became of checking a signature against a key.
+/// The result of checking a signature against a key.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// The key made it.
+    /// The signature is valid.
     Valid,
-    /// The key made it, and it or the signature has expired: a clause that says so.
+    /// The signature matches, but it or the key has expired. The string describes which.
     Expired(String),
-    /// Another key made it. These are the identifiers of the ones that were given.
+    /// Another key signed the document. Contains the IDs of the keys that were tried.
     OtherSigner(Vec<String>),
 }
 
 /// Why a key or a signature cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    /// The registry announces something that is no key.
-    #[error("a key that the registry announces cannot be read: {0}")]
+    /// The registry's key is malformed.
+    #[error("failed to parse the registry's signing key: {0}")]
     UnreadableKey(String),
-    /// The signature is none.
-    #[error("the signature of its list of checksums cannot be read: {0}")]
+    /// The signature is malformed.
+    #[error("failed to parse the signature of the checksum file: {0}")]
     UnreadableSignature(String),
-    /// The signature is of another document.
-    #[error("the signature by the key {key} does not fit its list of checksums")]
+    /// The signature does not match the document.
+    #[error("the signature from key {key} does not match the checksum file")]
     Mismatch {
         /// The key.
         key: String,
     },
     /// The key may not sign documents.
-    #[error("it is signed with the key {key}, which {why}")]
+    #[error("the signing key {key} {why}")]
     UnfitKey {
         /// The key.
         key: String,
-        /// Why not.
+        /// The cause.
         why: &'static str,
     },
     /// The signature uses an algorithm that is broken.
-    #[error("it is signed by way of {0}, which can be forged")]
+    #[error("the signature uses the insecure hash algorithm {0}")]
     WeakHash(String),
 }
 
-/// Checks a document's signature against an armored key, or several in one armor.
+/// Checks a signature against one armored block of keys.
 ///
 /// # Errors
-/// The key made the signature, and it is no good; or one of them cannot be read.
+/// Fails if the input is malformed, or a matching key produced an unacceptable signature.
 pub(crate) fn check(document: &[u8], signature: &[u8], key: &str, now: SystemTime) -> Result<Outcome, KeyError> {
     let (keys, _) = SignedPublicKey::from_string_many(key).map_err(unreadable_key)?;
     let keys: Vec<SignedPublicKey> = keys.collect::<Result<_, _>>().map_err(unreadable_key)?;
@@ -87,17 +86,17 @@ fn signatures(bytes: &[u8]) -> Result<Vec<Signature>, KeyError> {
     let read: Vec<Signature> =
         read.map(|read| read.map(|read| read.signature)).collect::<Result<_, _>>().map_err(unreadable)?;
     if read.is_empty() {
-        return Err(KeyError::UnreadableSignature("it is empty".to_owned()));
+        return Err(KeyError::UnreadableSignature("no key was found".to_owned()));
     }
     Ok(read)
 }
 
-/// As people write identifiers of keys.
+/// Formats a key ID.
 fn shown(key: &impl pgp::types::KeyDetails) -> String {
     key.legacy_key_id().to_string().to_uppercase()
 }
 
-/// The key that a signature names, and the primary key that it belongs to.
+/// The issuer of a signature and its primary key.
 enum Signer<'k> {
     Primary(&'k SignedPublicKey),
     Subkey(&'k SignedPublicKey, &'k SignedPublicSubKey),
@@ -118,7 +117,7 @@ impl<'k> Signer<'k> {
                 return Err(KeyError::WeakHash(hash.to_string()));
             }
             _ if signature.typ() == Some(SignatureType::Binary) || signature.typ() == Some(SignatureType::Text) => {}
-            _ => return Err(KeyError::UnreadableSignature("it is not that of a document".to_owned())),
+            _ => return Err(KeyError::UnreadableSignature("expected a document signature".to_owned())),
         }
         match self {
             Self::Primary(key) => {
@@ -135,7 +134,7 @@ impl<'k> Signer<'k> {
     }
 }
 
-/// Whether a signature names a key as its maker. One that names nobody may be anybody's.
+/// Whether the key is the signature's issuer. A signature without an issuer matches any key.
 fn is_named(signature: &Signature, key: &impl pgp::types::KeyDetails) -> bool {
     let (ids, fingerprints) = (signature.issuer_key_id(), signature.issuer_fingerprint());
     (ids.is_empty() && fingerprints.is_empty())
@@ -147,7 +146,7 @@ fn made_by(key: &impl VerifyingKey, document: &[u8], signature: &Signature) -> R
     signature.verify(key, document).map_err(|_| KeyError::Mismatch { key: shown(key) })
 }
 
-/// What a primary key said last about itself: until when it is good, and whether it may sign documents.
+/// Validates a primary key against its latest self-signature, and returns its expiry.
 fn primary_key_expiry(key: &SignedPublicKey, must_sign: bool) -> Result<Option<SystemTime>, KeyError> {
     let (primary, details) = (&key.primary_key, &key.details);
     let unfit = |why| KeyError::UnfitKey { key: shown(primary), why };
@@ -160,14 +159,14 @@ fn primary_key_expiry(key: &SignedPublicKey, must_sign: bool) -> Result<Option<S
         user.signatures.iter().filter(|said| said.is_certification()).filter(is_own)
     });
     let last = direct.chain(of_users).max_by_key(|said| said.created());
-    let last = last.ok_or_else(|| unfit("does not say itself what it is for"))?;
+    let last = last.ok_or_else(|| unfit("has no valid self-signature"))?;
     if must_sign && !may_sign(last) {
-        return Err(unfit("is not for signing"));
+        return Err(unfit("is not authorized for signing"));
     }
     Ok(end(primary.created_at(), last.key_expiration_time()))
 }
 
-/// What a primary key said last about a subkey.
+/// Validates a subkey against its latest binding signature, and returns its expiry.
 fn subkey_expiry(key: &SignedPublicKey, subkey: &SignedPublicSubKey) -> Result<Option<SystemTime>, KeyError> {
     let unfit = |why| KeyError::UnfitKey { key: shown(&subkey.key), why };
     let said = subkey.signatures.iter();
@@ -176,23 +175,23 @@ fn subkey_expiry(key: &SignedPublicKey, subkey: &SignedPublicSubKey) -> Result<O
         return Err(unfit("was revoked"));
     }
     let last = said.into_iter().max_by_key(|said| said.created());
-    let last = last.ok_or_else(|| unfit("does not belong to the announced key"))?;
+    let last = last.ok_or_else(|| unfit("is not bound to the published primary key"))?;
     let is_confirmed = last
         .embedded_signature()
         .is_some_and(|confirmation| confirmation.verify_primary_key_binding(&subkey.key, &key.primary_key).is_ok());
     if !last.key_flags().sign() || !is_confirmed {
-        return Err(unfit("is not for signing"));
+        return Err(unfit("is not authorized for signing"));
     }
     Ok(end(subkey.key.created_at(), last.key_expiration_time()))
 }
 
-/// A primary key without flags is from the time before them, and is for everything.
+/// A primary key without flags predates them and allows every use.
 fn may_sign(said: &Signature) -> bool {
     let flags = said.key_flags();
     flags == pgp::packet::KeyFlags::default() || flags.sign()
 }
 
-/// When something ends that lasts for so long; not at all when it lasts for no time.
+/// The expiry time. A duration of zero means no expiry.
 fn end(start: Timestamp, lasts: Option<pgp::types::Duration>) -> Option<SystemTime> {
     let lasts = lasts.map(|lasts| u64::from(lasts.as_secs())).filter(|seconds| *seconds > 0)?;
     SystemTime::from(start).checked_add(Duration::from_secs(lasts))
@@ -209,15 +208,15 @@ fn outcome(
     if is_over(key_expiry) {
         Outcome::Expired(format!("the key {} has expired", shown(key)))
     } else if made.is_some_and(|made| is_over(end(made, signature.signature_expiration_time()))) {
-        Outcome::Expired(format!("the signature by the key {} has expired", shown(key)))
+        Outcome::Expired(format!("the signature from key {} has expired", shown(key)))
     } else if made.is_some_and(|made| SystemTime::from(made) > now + CLOCK_SKEW) {
-        Outcome::Expired(format!("the signature by the key {} is from the future", shown(key)))
+        Outcome::Expired(format!("the signature from key {} is dated in the future", shown(key)))
     } else {
         Outcome::Valid
     }
 }
 
-/// How far the clock of who signed may be ahead of ours.
+/// How far the signer's clock may be ahead.
 const CLOCK_SKEW: Duration = Duration::from_secs(24 * 60 * 60);
 
 #[cfg(test)]
@@ -261,17 +260,17 @@ mod tests {
             ("another document", checked!("primary" of OTHER by "primary")),
         ];
         let text: Vec<_> = outcomes.iter().map(|(name, outcome)| format!("{name}: {outcome}")).collect();
-        insta::assert_snapshot!(text.join("\n"), @r"
+        insta::assert_snapshot!(text.join("\n"), @"
         a primary key: valid
         armored: valid
         a subkey: valid
         an expired key: the key 5E0CBCC67091A237 has expired
         the same, extended: valid
-        an expired signature: the signature by the key 5E0CBCC67091A237 has expired
-        a revoked key: it is signed with the key CB6AE4DAA8642227, which was revoked
-        SHA-1: it is signed by way of SHA1, which can be forged
+        an expired signature: the signature from key 5E0CBCC67091A237 has expired
+        a revoked key: the signing key CB6AE4DAA8642227 was revoked
+        SHA-1: the signature uses the insecure hash algorithm SHA1
         another key: none of 86A9BC8D97CEA46D
-        another document: the signature by the key D80D233C07ACBA2F does not fit its list of checksums
+        another document: the signature from key D80D233C07ACBA2F does not match the checksum file
         ");
     }
 
@@ -286,11 +285,11 @@ mod tests {
             check(DOCUMENT, &signature[..100], key, SystemTime::now()),
         ]
         .map(|outcome| outcome.unwrap_err().to_string());
-        insta::assert_snapshot!(told.join("\n"), @r"
-        a key that the registry announces cannot be read: not enough bytes in buffer: armor header
-        a key that the registry announces cannot be read: IO error: not enough bytes in buffer: armor footer
-        the signature of its list of checksums cannot be read: empty input
-        the signature of its list of checksums cannot be read: IO error: PacketBodyReader errored
+        insta::assert_snapshot!(told.join("\n"), @"
+        failed to parse the registry's signing key: not enough bytes in buffer: armor header
+        failed to parse the registry's signing key: IO error: not enough bytes in buffer: armor footer
+        failed to parse the signature of the checksum file: empty input
+        failed to parse the signature of the checksum file: IO error: PacketBodyReader errored
         ");
     }
 }

@@ -1,4 +1,4 @@
-//! Places that providers come from, behind one question each: which versions are there, and where is this one.
+//! Registries and mirrors. Each source lists versions and locates packages.
 
 mod discovery;
 mod filesystem_mirror;
@@ -21,7 +21,7 @@ pub(crate) use filesystem_mirror::{FilesystemMirror, provider_folder};
 pub(crate) use network_mirror::NetworkMirror;
 pub(crate) use registry::Registry;
 
-/// A place that providers come from.
+/// A source of providers.
 pub(crate) enum Source {
     Registry(Registry),
     NetworkMirror(NetworkMirror),
@@ -29,32 +29,32 @@ pub(crate) enum Source {
     Unsupported { kind: String, file: String },
 }
 
-/// A version that a place has.
+/// A version available from a source.
 #[derive(Clone, Debug)]
 pub(crate) struct Listed {
     pub(crate) version: Version,
-    /// Empty when the place does not say.
+    /// Empty if unknown.
     pub(crate) protocols: Vec<String>,
-    /// Empty when the place does not say.
+    /// Empty if unknown.
     pub(crate) platforms: Vec<String>,
 }
 
-/// The versions that a place has.
+/// The versions available from a source.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Versions {
     pub(crate) listed: Vec<Listed>,
-    /// What the place wants users to know.
+    /// Warnings from the source.
     pub(crate) warnings: Vec<String>,
 }
 
-/// A provider for this platform, at some place.
+/// A provider package for this platform.
 #[derive(Clone, Debug)]
 pub(crate) struct Package {
     pub(crate) version: Version,
     pub(crate) content: Content,
-    /// The package has one of these hashes; any when there are none.
+    /// Unless empty, the package must match one of these hashes.
     pub(crate) required: Vec<PackageHash>,
-    /// The hashes that are known of the packages for all platforms.
+    /// The known hashes for all platforms.
     pub(crate) hashes: Vec<PackageHash>,
     pub(crate) warnings: Vec<String>,
 }
@@ -66,7 +66,7 @@ pub(crate) enum Content {
     Download { url: Url, access: Access, retries: Option<u32> },
     /// In an archive on this machine.
     Archive(PathBuf),
-    /// In a folder that is not ours.
+    /// In an external folder.
     Folder(PathBuf),
 }
 
@@ -86,17 +86,17 @@ impl Source {
         match self {
             Self::Registry(registry) => format!("the registry {}", registry.host()),
             Self::NetworkMirror(mirror) => format!("the mirror {}", crate::http::shown(mirror.url())),
-            Self::FilesystemMirror(mirror) => format!("the folder {}", mirror.folder().display()),
+            Self::FilesystemMirror(mirror) => format!("the directory {}", mirror.folder().display()),
             Self::Unsupported { kind, .. } => kind.clone(),
         }
     }
 
-    /// Whether asking needs the network.
+    /// Whether the source requires network access.
     pub(crate) fn is_remote(&self) -> bool {
         !matches!(self, Self::FilesystemMirror(_))
     }
 
-    /// The versions of a provider. `None`: the place does not know it.
+    /// Lists a provider's versions. Returns `None` if the source does not have the provider.
     pub(crate) async fn versions(&self, address: &ProviderAddress) -> Result<Option<Versions>, InstallError> {
         match self {
             Self::Registry(registry) => registry.versions(address).await,
@@ -106,7 +106,7 @@ impl Source {
         }
     }
 
-    /// A version of a provider for this platform. `None`: the place does not have it.
+    /// Locates a version for this platform. Returns `None` if the source does not have it.
     pub(crate) async fn package(
         &self,
         address: &ProviderAddress,
@@ -126,7 +126,7 @@ fn unsupported(address: &ProviderAddress, kind: &str, file: &str) -> InstallErro
     InstallError::UnsupportedSource { address: address.clone(), kind: kind.to_owned(), file: file.to_owned() }
 }
 
-/// Reads a document of JSON.
+/// Parses a JSON document.
 fn parse<'b, T: serde::Deserialize<'b>>(document: &'b crate::http::Document) -> Result<T, InstallError> {
     serde_json::from_slice(&document.body).map_err(|error| answer(&document.url, error.to_string()))
 }

@@ -1,15 +1,15 @@
-//! What must hold before an archive from a registry is unpacked.
+//! Verifies a registry archive before it is unpacked.
 //!
-//! 1. The registry's list of checksums has the archive, with the checksum that the registry announces for it.
-//! 2. The list is signed by one of the keys that the registry announces for the provider.
-//! 3. The archive that was downloaded has that checksum. (Checked before it is unpacked, as for every other archive.)
+//! 1. The checksum file lists the archive with the checksum in the registry's metadata.
+//! 2. One of the provider's published keys signed the checksum file.
+//! 3. The downloaded archive has that checksum.
 //!
-//! Exceptions to the second are OpenTofu's:
+//! As in OpenTofu, the second rule has two exceptions:
 //!
-//! - When a registry announces no key at all: only OpenTofu's own registry may, since it serves providers whose authors
-//!   have none, and not even that when `OPENTOFU_ENFORCE_GPG_VALIDATION` is `true`.
-//! - When the key or the signature has expired: the provider is taken with a warning, unless
-//!   `OPENTOFU_ENFORCE_GPG_EXPIRATION` is `true`. A key that was revoked is never good.
+//! - OpenTofu's own registry may publish no key, because some of its authors have none, unless
+//!   `OPENTOFU_ENFORCE_GPG_VALIDATION` is `true`.
+//! - An expired key or signature is only a warning, unless `OPENTOFU_ENFORCE_GPG_EXPIRATION` is `true`. A revoked key
+//!   is always an error.
 
 use std::time::SystemTime;
 
@@ -18,9 +18,9 @@ use crate::environment::Environment;
 use crate::hashes::{PackageHash, Sum};
 use crate::signature::{self, KeyError, Outcome};
 
-/// The variable that takes away the exception for providers without keys.
+/// The variable that rejects unsigned providers.
 pub const ENFORCE_VALIDATION: &str = "OPENTOFU_ENFORCE_GPG_VALIDATION";
-/// The variable that takes away the exception for expired keys.
+/// The variable that rejects expired keys.
 pub const ENFORCE_EXPIRATION: &str = "OPENTOFU_ENFORCE_GPG_EXPIRATION";
 
 /// Which exceptions are allowed.
@@ -36,33 +36,33 @@ impl Policy {
         Self { unsigned_from_default_registry: !enforced(ENFORCE_VALIDATION), expired: !enforced(ENFORCE_EXPIRATION) }
     }
 
-    /// Whether a provider may come without a signature when its registry announces no key.
+    /// Whether the provider may be unsigned if its registry publishes no key.
     pub(crate) fn allows_unsigned(self, address: &ProviderAddress) -> bool {
         self.unsigned_from_default_registry && address.hostname == DEFAULT_HOST
     }
 }
 
-/// What a registry says about an archive.
+/// A registry's metadata for an archive.
 pub(crate) struct Claim<'a> {
     pub(crate) address: &'a ProviderAddress,
     /// The archive's name in the list.
     pub(crate) filename: &'a str,
-    /// Its announced checksum.
+    /// The published checksum.
     pub(crate) checksum: Sum,
     /// The list of checksums.
     pub(crate) list: &'a [u8],
-    /// The signature of the list; not asked for when there are no keys.
+    /// The signature of the list. It is not fetched if there are no keys.
     pub(crate) signature: &'a [u8],
     /// The keys, armored.
     pub(crate) keys: &'a [String],
 }
 
-/// What is known after verification.
+/// The result of a successful verification.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Verified {
     /// The hashes of the archives for all platforms, from the list.
     pub(crate) hashes: Vec<PackageHash>,
-    /// What the user should know.
+    /// Warnings for the user.
     pub(crate) warnings: Vec<String>,
 }
 
@@ -70,45 +70,45 @@ pub(crate) struct Verified {
 #[derive(Debug, thiserror::Error)]
 pub enum VerificationError {
     /// The list does not have the archive.
-    #[error("the list of checksums has none for {filename}")]
+    #[error("the checksum file does not list {filename}")]
     NotListed {
         /// The archive.
         filename: String,
     },
-    /// The list has another checksum than the registry announces.
-    #[error("the list of checksums has {listed} for {filename}, and the registry announces {announced}")]
+    /// The checksum file contradicts the registry's metadata.
+    #[error("the checksum file lists {listed} for {filename}, but the registry reports {announced}")]
     ListedDifferently {
         /// The archive.
         filename: String,
-        /// What the list has.
+        /// The entry in the checksum file.
         listed: String,
-        /// What is announced.
+        /// The published checksum.
         announced: Sum,
     },
-    /// No key is announced, and one is needed.
-    #[error("the registry announces no key that it is signed with")]
+    /// A signature is required, but no key is published.
+    #[error("the registry did not provide a signing key")]
     NoKeys,
-    /// No announced key made the signature.
-    #[error("its list of checksums is signed by none of the keys that the registry announces ({})", keys.join(", "))]
+    /// No published key signed the checksum file.
+    #[error("the checksum file is not signed by any of the registry's keys ({})", keys.join(", "))]
     UnknownSigner {
-        /// The identifiers of the announced keys.
+        /// The IDs of the published keys.
         keys: Vec<String>,
     },
     /// The signature, or the key, is expired, and that is enforced.
     #[error("{what}, and {ENFORCE_EXPIRATION} is true")]
     Expired {
-        /// What has expired, and when.
+        /// Describes the expired key or signature.
         what: String,
     },
     /// A key or a signature cannot be used.
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// The archive is not the announced one.
-    #[error("its archive has the hash {found}, and {expected} is announced")]
+    /// The archive does not match its published checksum.
+    #[error("checksum mismatch: expected {expected}, found {found}")]
     WrongArchive {
-        /// That of the archive.
+        /// The computed checksum.
         found: PackageHash,
-        /// What is announced.
+        /// The published checksum.
         expected: String,
     },
 }
@@ -117,23 +117,24 @@ impl VerificationError {
     pub(crate) fn advice(&self) -> String {
         match self {
             Self::NoKeys => format!(
-                "Only {DEFAULT_HOST} may serve providers without keys, and only unless {ENFORCE_VALIDATION} is true. Ask whoever \
-                 runs the registry to announce the author's key, or install the provider from a filesystem_mirror that you \
-                 filled yourself."
+                "ask the registry's operator to publish the signing key, or install the provider from a \
+                 `filesystem_mirror`. Only {DEFAULT_HOST} may serve unsigned providers, and only if \
+                 {ENFORCE_VALIDATION} is not true."
             ),
             Self::Expired { .. } => {
-                format!("Ask the author for a new key, or unset {ENFORCE_EXPIRATION} to take it with a warning.")
+                format!("ask the author for a new key, or unset {ENFORCE_EXPIRATION} to continue with a warning")
             }
-            Self::WrongArchive { .. } => "The download may be damaged: try again. If that does not help, do not use it: \
-                somebody may have replaced it on its way."
-                .into(),
-            _ => "Do not use it: somebody may have replaced it. Tell whoever runs the registry, or ask for another version."
+            Self::WrongArchive { .. } => {
+                "retry the download; if the mismatch persists, the package may have been tampered with".into()
+            }
+            _ => "the package may have been tampered with; contact the registry's operator, or select another \
+                 version"
                 .into(),
         }
     }
 }
 
-/// Checks what a registry says about an archive, before the archive is downloaded.
+/// Verifies the registry's metadata before the archive is downloaded.
 pub(crate) fn verify(claim: &Claim<'_>, policy: Policy, now: SystemTime) -> Result<Verified, VerificationError> {
     check_list(claim)?;
     let warnings = check_signature(claim, policy, now)?;
@@ -155,7 +156,7 @@ fn check_signature(claim: &Claim<'_>, policy: Policy, now: SystemTime) -> Result
     if claim.keys.is_empty() {
         return match policy.allows_unsigned(claim.address) {
             true => Ok(vec![format!(
-                "{} is not signed: {DEFAULT_HOST} announces no key for it, so that only the registry's own word was verified",
+                "{} is not signed: {DEFAULT_HOST} has no signing key for it, so only its checksum was verified",
                 claim.address.for_display()
             )]),
             false => Err(VerificationError::NoKeys),
@@ -173,14 +174,14 @@ fn check_signature(claim: &Claim<'_>, policy: Policy, now: SystemTime) -> Result
     match expired {
         None => Err(VerificationError::UnknownSigner { keys: strangers }),
         Some(what) if policy.expired => Ok(vec![format!(
-            "{} was signed, but {what}; {ENFORCE_EXPIRATION}=true would make that an error",
+            "{} is signed, but {what}\nhint: set {ENFORCE_EXPIRATION}=true to make this an error",
             claim.address.for_display()
         )]),
         Some(what) => Err(VerificationError::Expired { what }),
     }
 }
 
-/// `CHECKSUM NAME`, one a line; `sha256sum` marks binary files with a star.
+/// Parses `CHECKSUM NAME` lines. `sha256sum` marks binary files with an asterisk.
 fn entries(list: &[u8]) -> impl Iterator<Item = (&str, &str)> {
     let lines = std::str::from_utf8(list).unwrap_or_default().lines();
     lines.filter_map(|line| {
@@ -190,7 +191,7 @@ fn entries(list: &[u8]) -> impl Iterator<Item = (&str, &str)> {
     })
 }
 
-/// Those of all archives in the list. It may list other files too, such as a manifest: their hashes fit no archive.
+/// All hashes in the list. Extra entries, such as a manifest, are harmless because they match no archive.
 fn hashes(list: &[u8]) -> Vec<PackageHash> {
     entries(list).filter_map(|(sum, _)| Sum::parse(sum)).map(PackageHash::Archive).collect()
 }
@@ -230,11 +231,11 @@ mod tests {
         let list = format!("{other} *b.zip\nSUM  a.zip\n");
         assert_eq!(unsigned("a/b", LENIENT, &list).unwrap().hashes.len(), 2);
         let told = |list: &str| unsigned("a/b", LENIENT, list).unwrap_err();
-        assert_eq!(told("SUM  b.zip"), "the list of checksums has none for a.zip");
-        assert_eq!(told(""), "the list of checksums has none for a.zip");
+        assert_eq!(told("SUM  b.zip"), "the checksum file does not list a.zip");
+        assert_eq!(told(""), "the checksum file does not list a.zip");
         let different = told(&format!("{other}  a.zip"));
         assert!(
-            different.starts_with("the list of checksums has 0000")
+            different.starts_with("the checksum file lists 0000")
                 && different.ends_with(&Sum::of(b"archive").to_string())
         );
     }

@@ -1,4 +1,4 @@
-//! The folder of installed versions, and the locks that keep processes out of each other's way.
+//! The folder of installed Deno versions, shared between processes through file locks.
 
 use super::InstallError;
 use super::platform::executable;
@@ -9,12 +9,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-/// How many versions are kept, those in use and the one just installed apart.
+/// The number of versions to retain. Versions in use are never removed.
 const KEPT: usize = 3;
-/// How long the newest release is taken to be the newest.
+/// How long the latest release is cached.
 const FRESH: Duration = Duration::from_secs(24 * 60 * 60);
-/// How often to look whether a lock has become free.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+/// The polling interval for a held lock.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Installed versions of Deno.
 #[derive(Debug, Clone)]
@@ -22,7 +22,7 @@ pub struct Cache {
     folder: PathBuf,
 }
 
-/// An installed version that is not removed as long as this lives.
+/// An installed version that cannot be evicted until this value is dropped.
 #[derive(Debug, Clone)]
 pub struct InUse {
     /// The executable.
@@ -34,7 +34,7 @@ pub struct InUse {
 }
 
 impl Cache {
-    /// The cache below a user's [`cache_folder`](super::cache_folder). Nothing is created before something is installed.
+    /// Opens the cache under [`cache_folder`](super::cache_folder). The first installation creates it.
     pub fn new(folder: &Path) -> Self {
         Self { folder: folder.join("deno") }
     }
@@ -63,16 +63,16 @@ impl Cache {
         versions
     }
 
-    /// An installed version, kept from being removed; `None` when it is not there.
+    /// Protects an installed version from eviction. Returns `None` if it is not installed.
     pub fn take(&self, version: &Version) -> Option<InUse> {
         self.program(version)?;
-        // Nobody removes anything from a cache that can only be read.
+        // A read-only cache needs no lock.
         let lock = self.lock_file(version).ok();
-        // Being removed or put in place right now.
+        // Another process is removing or installing this version.
         if matches!(lock.as_ref().map(File::try_lock_shared), Some(Err(TryLockError::WouldBlock))) {
             return None;
         }
-        // It may have been removed before the lock was ours.
+        // The version may have been removed before the lock was acquired.
         self.program(version).map(|program| InUse { program, version: version.clone(), _lock: lock.map(Arc::new) })
     }
 
@@ -81,55 +81,55 @@ impl Cache {
         OpenOptions::new().create(true).truncate(false).write(true).open(&path).map_err(InstallError::io(path))
     }
 
-    /// The right to install a version, and nobody else's. Waits for as long as somebody has it.
+    /// Waits for the exclusive lock on a version.
     pub(super) async fn lock(&self, version: &Version) -> Result<File, InstallError> {
         create_private(&self.folder)?;
         let lock = self.lock_file(version)?;
         loop {
             match lock.try_lock() {
                 Ok(()) => return Ok(lock),
-                Err(TryLockError::WouldBlock) => tokio::time::sleep(LOOK_AGAIN).await,
+                Err(TryLockError::WouldBlock) => tokio::time::sleep(POLL_INTERVAL).await,
                 Err(TryLockError::Error(error)) => return Err(InstallError::io(&self.folder)(error)),
             }
         }
     }
 
-    /// Removes the oldest versions that nobody uses, and what killed installations have left.
+    /// Removes the oldest unused versions and the leftovers of interrupted installations.
     pub(super) fn tidy(&self, installed: &Version) {
         for version in self.versions().into_iter().filter(|version| version != installed).skip(KEPT - 1) {
             if let Ok(lock) = self.lock_file(&version)
                 && lock.try_lock().is_ok()
             {
-                // What cannot be removed is tried again after the next installation.
+                // The next installation retries a failed removal.
                 let _ = fs::remove_dir_all(self.version_folder(&version));
             }
         }
         for entry in fs::read_dir(&self.folder).into_iter().flatten().flatten() {
             let is_old = || entry.metadata().and_then(|data| data.modified()).is_ok_and(|time| !is_fresh(time));
-            if entry.file_name().to_string_lossy().starts_with(ASIDE) && is_old() {
+            if entry.file_name().to_string_lossy().starts_with(STAGING_PREFIX) && is_old() {
                 let _ = fs::remove_dir_all(entry.path());
             }
         }
     }
 
-    /// A folder to unpack in: in the same file system, so that the result can be renamed.
-    pub(super) fn aside(&self) -> Result<tempfile::TempDir, InstallError> {
-        tempfile::Builder::new().prefix(ASIDE).tempdir_in(&self.folder).map_err(InstallError::io(&self.folder))
+    /// Creates a staging folder on the same file system, so that the result can be renamed.
+    pub(super) fn staging(&self) -> Result<tempfile::TempDir, InstallError> {
+        tempfile::Builder::new().prefix(STAGING_PREFIX).tempdir_in(&self.folder).map_err(InstallError::io(&self.folder))
     }
 
-    /// The newest release as last seen, unless that was long ago.
+    /// The cached latest release, unless the entry has expired.
     pub(super) fn known_latest(&self) -> Option<Version> {
         let path = self.folder.join(LATEST);
         is_fresh(path.metadata().ok()?.modified().ok()?).then(|| fs::read_to_string(&path).ok())??.trim().parse().ok()
     }
 
-    /// Remembers the newest release. That it cannot be remembered costs a question the next time.
+    /// Caches the latest release. A failure only costs another request later.
     pub(super) fn remember_latest(&self, version: &Version) {
         let _ = write_atomically(&self.folder.join(LATEST), version.to_string().as_bytes());
     }
 }
 
-const ASIDE: &str = ".unpacking-";
+const STAGING_PREFIX: &str = ".unpacking-";
 const LATEST: &str = "latest";
 
 fn is_fresh(time: SystemTime) -> bool {

@@ -1,47 +1,44 @@
-//! One installation: find the release, download, verify, unpack aside, rename.
+//! Finds, downloads, verifies and atomically installs one release.
 
 use super::super::version::VersionWish;
 use super::cache::{Cache, InUse};
+use super::client::{save, text};
 use super::platform::{self, executable};
-use super::release::{Checksum, Release, Releases, get, sum_in, text};
+use super::release::{Checksum, Release, Releases, sum_in};
 use super::{InstallError, Source};
-use reqwest::Client;
-use reqwest::header::HeaderMap;
+use denobridge_download::Downloader;
 use sha2::{Digest, Sha256};
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-/// How long to wait for a connection; what comes after is bounded by the installation's own limit.
-const CONNECT: Duration = Duration::from_secs(20);
-
 /// Installs releases of Deno.
 pub struct Installer {
-    client: Client,
+    client: Downloader,
     source: Source,
     cache: Cache,
     target: &'static str,
 }
 
 impl Installer {
-    /// An installer for this platform.
+    /// Creates an installer for this platform.
     ///
     /// # Errors
-    /// Deno has no releases for it, or TLS cannot be set up.
+    /// Fails if Deno has no release for the platform, or TLS cannot be initialized.
     pub fn new(source: Source, cache: Cache) -> Result<Self, InstallError> {
         let (system, architecture) = (std::env::consts::OS, std::env::consts::ARCH);
         let target = platform::target(system, architecture)
             .ok_or_else(|| InstallError::Platform(format!("{system} on {architecture}")))?;
-        let client = Client::builder().connect_timeout(CONNECT).build();
-        let client = client.map_err(|error| InstallError::unreachable("the network", &error))?;
+        let client =
+            Downloader::system().map_err(|reason| InstallError::Unreachable { address: "Deno".into(), reason })?;
         Ok(Self { client, source, cache, target })
     }
 
-    /// A version that fits the wish: installed already, or from now on.
+    /// Returns a matching version, and installs it if needed.
     ///
     /// # Errors
-    /// It cannot be found, downloaded, verified or unpacked, or takes longer than `limit`.
+    /// Fails if the release cannot be found, downloaded, verified or unpacked within `limit`.
     pub async fn install(&self, wish: &VersionWish, limit: Duration) -> Result<InUse, InstallError> {
         let install = self.find_and_install(wish);
         tokio::time::timeout(limit, install).await.unwrap_or(Err(InstallError::TimedOut { limit }))
@@ -60,7 +57,7 @@ impl Installer {
                 return Ok(self.remembered(wish, installed));
             }
             let lock = self.cache.lock(&release.version).await?;
-            // Whoever had the lock before may have installed it.
+            // The previous lock holder may have installed this version.
             if !self.cache.versions().contains(&release.version) {
                 self.download(&release).await?;
                 self.cache.tidy(&release.version);
@@ -80,41 +77,36 @@ impl Installer {
         let expected = match &release.checksum {
             Checksum::Known(sum) => sum.clone(),
             Checksum::File(address) => {
-                let text = text(&self.client, address, HeaderMap::new()).await?;
-                let reason = "it has no SHA-256 in it".to_owned();
+                let text = text(&self.client, address, None).await?;
+                let reason = "expected a SHA-256 checksum".to_owned();
                 sum_in(&text).ok_or_else(|| InstallError::Answer { address: address.clone(), reason })?
             }
         };
-        let aside = self.cache.aside()?;
-        let archive = aside.path().join("archive.zip");
-        let found = self.save(&release.archive, &archive).await?;
-        if found != expected {
-            return Err(InstallError::Checksum { address: release.archive.clone(), expected, found });
-        }
-        let unpacked = aside.path().join("unpacked");
+        let staging = self.cache.staging()?;
+        let archive = staging.path().join("archive.zip");
+        save(&self.client, &release.archive, &archive).await?;
+        let unpacked = staging.path().join("unpacked");
         let (address, place) = (release.archive.clone(), self.cache.version_folder(&release.version));
         let work = move || {
+            let found = sha256(&archive).map_err(InstallError::io(&archive))?;
+            if found != expected {
+                return Err(InstallError::Checksum { address, expected, found });
+            }
             unpack(&archive, &unpacked, &address)?;
             put_in_place(&unpacked, &place)
         };
         let outcome = tokio::task::spawn_blocking(work).await;
         outcome.map_err(|error| InstallError::io(self.cache.folder())(io::Error::other(error)))?
     }
-
-    /// Saves what is at an address, and returns its SHA-256.
-    async fn save(&self, address: &str, path: &Path) -> Result<String, InstallError> {
-        let mut response = get(&self.client, address, HeaderMap::new()).await?;
-        let mut file = File::create(path).map_err(InstallError::io(path))?;
-        let mut sum = Sha256::new();
-        while let Some(chunk) = response.chunk().await.map_err(|error| InstallError::unreachable(address, &error))? {
-            sum.update(&chunk);
-            file.write_all(&chunk).map_err(InstallError::io(path))?;
-        }
-        Ok(format!("{:x}", sum.finalize()))
-    }
 }
 
-/// Unpacks the executable, which is all that is in Deno's archives.
+fn sha256(path: &Path) -> io::Result<String> {
+    let mut hasher = Sha256::new();
+    io::copy(&mut File::open(path)?, &mut hasher)?;
+    Ok(hex::encode(hasher.finalize()))
+}
+
+/// Unpacks the executable, the only file in a Deno archive.
 fn unpack(archive: &Path, folder: &Path, address: &str) -> Result<(), InstallError> {
     let unusable =
         |error: zip::result::ZipError| InstallError::Archive { address: address.to_owned(), reason: error.to_string() };
@@ -130,7 +122,7 @@ fn unpack(archive: &Path, folder: &Path, address: &str) -> Result<(), InstallErr
         let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
         file.set_permissions(mode).map_err(InstallError::io(&path))?;
     }
-    // Before the rename, so that a machine that goes down has all of it or nothing.
+    // Sync before the rename, so that a crash cannot leave a partial installation.
     file.sync_all().map_err(InstallError::io(&path))?;
     // A fork on another thread may hold the descriptor until its `exec`, and running the file would fail with `ETXTBSY`.
     // The lock is released when the last copy of the descriptor is closed.
@@ -141,7 +133,7 @@ fn unpack(archive: &Path, folder: &Path, address: &str) -> Result<(), InstallErr
 
 fn put_in_place(unpacked: &Path, place: &Path) -> Result<(), InstallError> {
     if place.exists() {
-        // Without its executable, or we would not be here.
+        // The existing folder has no executable.
         fs::remove_dir_all(place).map_err(InstallError::io(place))?;
     }
     fs::rename(unpacked, place).map_err(InstallError::io(place))

@@ -1,21 +1,21 @@
-//! Downloads Deno: which release, verified against the published checksum, into a cache of the user's own.
+//! Downloads Deno into the user's cache and verifies its published checksum.
 //!
 //! ```text
-//! CACHE/deno/v2.1.4.lock     held shared by who uses the version, exclusively by who installs or removes it
-//! CACHE/deno/v2.1.4/deno     complete, or not there: unpacked aside and renamed
-//! CACHE/deno/latest          the newest release as last seen, trusted for a day
+//! CACHE/deno/v2.1.4.lock     shared while the version is in use, exclusive during installation and removal
+//! CACHE/deno/v2.1.4/deno     installed atomically
+//! CACHE/deno/latest          the latest release, cached for a day
 //! ```
 //!
-//! Processes that start at the same time wait for one another at the lock of their version, and only the first downloads.
+//! Concurrent processes wait on the version's lock, so only the first one downloads it.
 
 mod cache;
+mod client;
 mod fetch;
 mod platform;
 mod release;
 #[cfg(test)]
 mod tests;
 
-use super::http::causes;
 use denobridge_core::url::redact_url;
 use semver::Version;
 use std::io;
@@ -28,25 +28,24 @@ pub use platform::{CACHE_VARIABLE, cache_folder, cache_folder_of};
 /// Where releases come from.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Source {
-    /// GitHub, whose API names releases, archives and checksums.
+    /// The GitHub releases API.
     GitHub {
-        /// The API's base address.
+        /// The base URL.
         api: String,
-        /// Sent to the API, which then allows more requests.
+        /// An API token, which raises the rate limit.
         token: Option<String>,
     },
     /// Files at `BASE/TAG/deno-TARGET.zip`, each with its `.sha256sum`, and `BASE/release-latest.txt`.
     Mirror {
-        /// The base address.
+        /// The base URL.
         base: String,
     },
 }
 
-/// The address of GitHub's API.
 const GITHUB: &str = "https://api.github.com";
 
 impl Source {
-    /// The mirror, if there is one, or GitHub with the token of the environment.
+    /// Selects the mirror if one is given, otherwise GitHub with `GITHUB_TOKEN`.
     pub fn new(mirror: Option<&str>) -> Self {
         match mirror.filter(|mirror| !mirror.is_empty()) {
             Some(base) => Self::Mirror { base: base.to_owned() },
@@ -58,102 +57,97 @@ impl Source {
     }
 }
 
-/// Why a Deno was not installed.
+/// Why Deno could not be installed.
 #[derive(Debug, thiserror::Error)]
 pub enum InstallError {
     /// Deno has no releases for this platform.
     #[error("Deno has no releases for {0}")]
     Platform(String),
     /// Neither a home folder nor a cache is set.
-    #[error("there is no folder to keep it in: set the environment variable HOME or {CACHE_VARIABLE}")]
+    #[error("no cache directory is available because neither HOME nor {CACHE_VARIABLE} is set")]
     NoFolder,
-    /// Nobody answered.
-    #[error("{} cannot be reached: {reason}", redact_url(address))]
+    /// The connection failed.
+    #[error("failed to fetch {}: {reason}", redact_url(address))]
     Unreachable {
-        /// What was asked.
+        /// The requested URL.
         address: String,
         /// All causes, outermost first.
         reason: String,
     },
-    /// The address is there and what it should name is not.
-    #[error("{} does not exist", redact_url(address))]
+    /// The server returned 404.
+    #[error("failed to fetch {}: the server returned 404 Not Found", redact_url(address))]
     NotThere {
-        /// What was asked.
+        /// The requested URL.
         address: String,
     },
-    /// Another answer than success.
-    #[error("{} answered with status {status}{}", redact_url(address), if *limited { ": too many requests without a token; set GITHUB_TOKEN" } else { "" })]
+    /// The server returned another error status.
+    #[error("failed to fetch {}: the server returned {status}{}", redact_url(address), if *limited { " (rate limit exceeded)" } else { "" })]
     Status {
-        /// What was asked.
+        /// The requested URL.
         address: String,
-        /// HTTP's number.
+        /// The HTTP status code.
         status: u16,
-        /// GitHub counts requests, and these were too many.
+        /// Whether GitHub's rate limit was exceeded.
         limited: bool,
     },
-    /// The answer makes no sense.
-    #[error("{} answered with something else than expected: {reason}", redact_url(address))]
+    /// The response is invalid.
+    #[error("invalid response from {}: {reason}", redact_url(address))]
     Answer {
-        /// What was asked.
+        /// The requested URL.
         address: String,
-        /// What is wrong.
+        /// The cause.
         reason: String,
     },
-    /// No release fits.
-    #[error("no release of Deno fits {wish:?}")]
+    /// No release matches the constraint.
+    #[error("no Deno release matches {wish:?}")]
     NoSuchRelease {
-        /// The user's words.
+        /// The version constraint.
         wish: String,
     },
-    /// A mirror knows its newest release only.
-    #[error(
-        "the mirror's newest release is {newest}, which does not fit {wish:?}, and a mirror cannot list others: name an exact version"
-    )]
+    /// The mirror's latest release does not match, and a mirror cannot list older ones.
+    #[error("the mirror's latest release, {newest}, does not match {wish:?}")]
     NotNewest {
-        /// The user's words.
+        /// The version constraint.
         wish: String,
-        /// What the mirror has.
+        /// The mirror's latest release.
         newest: Version,
     },
-    /// A release without what we need of it.
-    #[error("the release {tag} cannot be used: {reason}")]
+    /// The release lacks a required file.
+    #[error("invalid Deno release {tag}: {reason}")]
     Unusable {
         /// The release.
         tag: String,
-        /// What is missing.
+        /// The cause.
         reason: String,
     },
-    /// The archive is not what was published.
-    #[error(
-        "{} has the SHA-256 {found}, and {expected} was published: it was damaged or replaced on its way",
-        redact_url(address)
-    )]
+    /// The archive does not match its published checksum.
+    #[error("checksum mismatch for {}: expected SHA-256 {expected}, found {found}", redact_url(address))]
     Checksum {
         /// The archive.
         address: String,
-        /// As published.
+        /// The published checksum.
         expected: String,
-        /// As computed.
+        /// The computed checksum.
         found: String,
     },
     /// The archive cannot be unpacked.
-    #[error("{} cannot be unpacked: {reason}", redact_url(address))]
+    #[error("failed to unpack {}: {reason}", redact_url(address))]
     Archive {
         /// The archive.
         address: String,
-        /// What is wrong.
+        /// The cause.
         reason: String,
     },
     /// The cache cannot be written.
     #[error("{}: {error}", path.display())]
     Io {
-        /// Where.
+        /// The file or folder.
         path: PathBuf,
-        /// What the operating system says.
+        /// The operating system's error.
         error: io::Error,
     },
-    /// It took too long.
-    #[error("it was not done within {limit:?} (`{}` in the provider's `limits`)", super::limits::setting::DOWNLOAD)]
+    /// The installation timed out.
+    #[error("the download timed out after {limit:?} (limit set by `limits.{}`)", super::limits::setting::DOWNLOAD)]
     TimedOut {
         /// [`Limits::download`](super::Limits::download).
         limit: std::time::Duration,
@@ -161,37 +155,29 @@ pub enum InstallError {
 }
 
 impl InstallError {
-    /// What the user can do.
+    /// Returns a suggested fix.
     pub fn advice(&self) -> &'static str {
         match self {
+            Self::Status { limited: true, .. } => "set GITHUB_TOKEN to raise the rate limit, or install Deno on PATH",
             Self::Checksum { .. } => {
-                "Nothing of it was kept. Try again; if it comes out the same, the mirror that `deno_mirror` names or a proxy \
-                 on the way hands out another file than was published."
+                "the download was discarded; if a retry fails too, check that `deno_mirror` and your proxy serve \
+                 unmodified Deno releases"
             }
             Self::Archive { .. } => {
-                "Nothing of it was kept. Have the mirror that `deno_mirror` names hold Deno's releases as they are."
+                "the download was discarded; check that `deno_mirror` serves unmodified Deno releases"
             }
             Self::Io { .. } => {
-                "Deno is kept in the folder of the user's cache, or of the environment variable DENOBRIDGE_CACHE: it must be \
-                 a folder that can be written to, with some 200 MB left. Or install Deno and put it on PATH."
+                "set DENOBRIDGE_CACHE to a writable directory with about 200 MB free, or install Deno on PATH"
             }
-            Self::TimedOut { .. } => {
-                "Raise that limit if the network is slow. Or install that version of Deno and put it on PATH."
-            }
+            Self::TimedOut { .. } => "increase the timeout, or install this version of Deno on PATH",
             Self::NoSuchRelease { .. } | Self::NotNewest { .. } => {
-                "Change `deno_version`, or install such a version of Deno and put it on PATH."
+                "set `deno_version` to an exact, published version, or install a matching Deno on PATH"
             }
             _ => {
-                "Without a network: install that version of Deno and put it on PATH, or set `deno_binary_path` or the \
-                 environment variable DENOBRIDGE_DENO to where it is. Behind a firewall: set `deno_mirror` to a copy of \
-                 Deno's releases, or HTTPS_PROXY to a proxy. A version that was downloaded once is kept and needs no \
-                 network again."
+                "to work offline, install Deno on PATH or set `deno_binary_path` or DENOBRIDGE_DENO. Behind a \
+                 firewall, set `deno_mirror` or HTTPS_PROXY. Downloaded versions are cached."
             }
         }
-    }
-
-    fn unreachable(address: &str, error: &reqwest::Error) -> Self {
-        Self::Unreachable { address: address.to_owned(), reason: causes(error) }
     }
 
     fn io(path: impl Into<PathBuf>) -> impl FnOnce(io::Error) -> Self {

@@ -1,10 +1,10 @@
-//! What Deno's releases are called on each platform, and where a user's cache is.
+//! Deno's archive names and the cache folder on each platform.
 
 use std::env;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-/// Overrides where downloaded Denos are kept.
+/// Overrides the cache folder.
 pub const CACHE_VARIABLE: &str = "DENOBRIDGE_CACHE";
 
 /// The target of this build in the names of Deno's archives; `None` where Deno has no releases.
@@ -25,13 +25,13 @@ pub(super) fn executable() -> String {
     format!("deno{}", env::consts::EXE_SUFFIX)
 }
 
-/// The folder of this user's downloads: [`CACHE_VARIABLE`], or the platform's place for caches. Never the shared folder
-/// for temporary files, where another user could put a program for us to run.
+/// The user's cache folder: [`CACHE_VARIABLE`] or the platform's default. It never falls back to the shared temporary
+/// folder, where another user could plant an executable.
 pub fn cache_folder() -> Option<PathBuf> {
     cache_folder_of(env::consts::OS, &|name| env::var_os(name).filter(|value| !value.is_empty()))
 }
 
-/// The same on a system of that name with those variables, of which none is empty.
+/// Like [`cache_folder`], for a given operating system. `variable` must not return empty values.
 pub fn cache_folder_of(system: &str, variable: &dyn Fn(&str) -> Option<OsString>) -> Option<PathBuf> {
     if let Some(folder) = variable(CACHE_VARIABLE) {
         return std::path::absolute(PathBuf::from(folder)).ok();

@@ -1,18 +1,16 @@
-//! Finds out which release of Deno to download, from where, and what its checksum must be.
+//! Resolves a version constraint to a release, its URL and its checksum.
 
 use super::super::version::{MINIMUM, VersionWish};
+use super::client::text;
 use super::{InstallError, Source};
-use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderMap, HeaderValue, USER_AGENT};
-use reqwest::{Client, StatusCode};
+use denobridge_download::Downloader;
 use semver::Version;
 use serde::Deserialize;
 
-/// Releases asked for at a time: the most that GitHub gives.
+/// GitHub's maximum page size.
 const PAGE: usize = 100;
-/// How many pages to look through for a range. Deno 2.0 was some fifty releases ago.
+/// The number of pages to search for a range, which covers all Deno 2 releases.
 const PAGES: usize = 5;
-/// An answer that names releases is a few megabytes at most.
-const LONGEST_ANSWER: usize = 32 << 20;
 
 /// A release of Deno for this platform.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,13 +23,13 @@ pub(super) struct Release {
 /// Where the archive's SHA-256 is published.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Checksum {
-    /// In the release's description.
+    /// In the release metadata.
     Known(String),
-    /// In a file of its own beside the archive.
+    /// In a file next to the archive.
     File(String),
 }
 
-/// The part of GitHub's description of a release that counts.
+/// A release in the GitHub API.
 #[derive(Debug, Deserialize)]
 struct Described {
     tag_name: String,
@@ -47,20 +45,20 @@ struct Described {
 struct Asset {
     name: String,
     browser_download_url: String,
-    /// `sha256:` and the sum in hexadecimal digits; older releases have none.
+    /// `sha256:HEX`. Older releases have no digest.
     digest: Option<String>,
 }
 
-/// Asks where releases come from.
+/// Queries a release source.
 pub(super) struct Releases<'a> {
-    pub(super) client: &'a Client,
+    pub(super) client: &'a Downloader,
     pub(super) source: &'a Source,
     /// The target in archive names.
     pub(super) target: &'static str,
 }
 
 impl Releases<'_> {
-    /// The release to download for a wish.
+    /// Selects the release to download.
     pub(super) async fn find(&self, wish: &VersionWish) -> Result<Release, InstallError> {
         match (self.source, wish.exact()) {
             (Source::Mirror { base }, Some(version)) => Ok(self.mirrored(base, version)),
@@ -84,7 +82,7 @@ impl Releases<'_> {
                 let version = version_of_tag(&release.tag_name);
                 !release.draft && version.is_some_and(|version| version >= MINIMUM && wish.accepts(&version))
             };
-            // A release candidate only when no other fits: a range does not mean one unless it names one.
+            // Prefer any matching stable release to a release candidate.
             let newest = releases
                 .iter()
                 .filter(fits)
@@ -101,15 +99,16 @@ impl Releases<'_> {
 
     fn described(&self, release: &Described) -> Result<Release, InstallError> {
         let unusable = |reason: String| InstallError::Unusable { tag: release.tag_name.clone(), reason };
-        let version = version_of_tag(&release.tag_name).ok_or_else(|| unusable("its tag is no version".to_owned()))?;
+        let version =
+            version_of_tag(&release.tag_name).ok_or_else(|| unusable("the tag is not a valid version".to_owned()))?;
         let asset = |name: &str| release.assets.iter().find(|asset| asset.name == name);
         let name = self.archive();
-        let archive = asset(&name).ok_or_else(|| unusable(format!("it has no {name}")))?;
+        let archive = asset(&name).ok_or_else(|| unusable(format!("the asset {name} is missing")))?;
         let digest = archive.digest.as_deref().and_then(|digest| digest.strip_prefix("sha256:"));
         let checksum = match (digest, asset(&format!("{name}.sha256sum"))) {
             (Some(digest), _) => Checksum::Known(digest.to_ascii_lowercase()),
             (None, Some(file)) => Checksum::File(file.browser_download_url.clone()),
-            (None, None) => return Err(unusable(format!("no checksum of {name} is published"))),
+            (None, None) => return Err(unusable(format!("no checksum is published for {name}"))),
         };
         Ok(Release { version, archive: archive.browser_download_url.clone(), checksum })
     }
@@ -119,12 +118,14 @@ impl Releases<'_> {
         Release { version, checksum: Checksum::File(format!("{archive}.sha256sum")), archive }
     }
 
-    /// A mirror is files without a list of them: all that it can tell is its newest release.
+    /// A mirror has no index, so only its latest release is known.
     async fn newest_mirrored(&self, base: &str, wish: &VersionWish) -> Result<Release, InstallError> {
         let address = format!("{}/release-latest.txt", base.trim_end_matches('/'));
-        let tag = text(self.client, &address, HeaderMap::new()).await?;
-        let newest = version_of_tag(tag.trim())
-            .ok_or_else(|| InstallError::Answer { address, reason: "it is not the tag of a release".to_owned() })?;
+        let tag = text(self.client, &address, None).await?;
+        let newest = version_of_tag(tag.trim()).ok_or_else(|| InstallError::Answer {
+            address,
+            reason: "expected a release tag such as v2.1.4".to_owned(),
+        })?;
         if wish.accepts(&newest) {
             Ok(self.mirrored(base, newest))
         } else {
@@ -142,45 +143,8 @@ impl Releases<'_> {
         };
         let separator = if what.starts_with('?') { "" } else { "/" };
         let address = format!("{}/repos/denoland/deno/releases{separator}{what}", api.trim_end_matches('/'));
-        let mut headers = HeaderMap::new();
-        headers.insert(ACCEPT, HeaderValue::from_static("application/vnd.github+json"));
-        // Only to the API: what it names may be anywhere.
-        if let Some(token) = token
-            && let Ok(mut value) = HeaderValue::from_str(&format!("Bearer {token}"))
-        {
-            value.set_sensitive(true);
-            headers.insert(AUTHORIZATION, value);
-        }
-        let text = text(self.client, &address, headers).await?;
+        let text = text(self.client, &address, token.as_deref()).await?;
         serde_json::from_str(&text).map_err(|error| InstallError::Answer { address, reason: error.to_string() })
-    }
-}
-
-/// A short text from an address.
-pub(super) async fn text(client: &Client, address: &str, headers: HeaderMap) -> Result<String, InstallError> {
-    let mut response = get(client, address, headers).await?;
-    let mut bytes = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(|error| InstallError::unreachable(address, &error))? {
-        bytes.extend_from_slice(&chunk);
-        if bytes.len() > LONGEST_ANSWER {
-            let reason = format!("it is longer than {LONGEST_ANSWER} bytes");
-            return Err(InstallError::Answer { address: address.to_owned(), reason });
-        }
-    }
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
-}
-
-/// A successful answer from an address.
-pub(super) async fn get(client: &Client, address: &str, headers: HeaderMap) -> Result<reqwest::Response, InstallError> {
-    let request = client.get(address).header(USER_AGENT, concat!("denobridge/", env!("CARGO_PKG_VERSION")));
-    let response = request.headers(headers).send().await.map_err(|error| InstallError::unreachable(address, &error))?;
-    match response.status() {
-        status if status.is_success() => Ok(response),
-        StatusCode::NOT_FOUND => Err(InstallError::NotThere { address: address.to_owned() }),
-        status => {
-            let limited = response.headers().get("x-ratelimit-remaining").is_some_and(|left| left == "0");
-            Err(InstallError::Status { address: address.to_owned(), status: status.as_u16(), limited })
-        }
     }
 }
 
@@ -188,8 +152,7 @@ fn version_of_tag(tag: &str) -> Option<Version> {
     Version::parse(tag.strip_prefix('v').unwrap_or(tag)).ok()
 }
 
-/// The sum in a published checksum file: the first word of 64 hexadecimal digits. Deno's files for Unix are those of
-/// `sha256sum`, those for Windows what PowerShell's `Get-FileHash` prints.
+/// Extracts the checksum from the output of `sha256sum` (Unix releases) or `Get-FileHash` (Windows releases).
 pub(super) fn sum_in(text: &str) -> Option<String> {
     text.split(|character: char| !character.is_ascii_alphanumeric())
         .find(|word| word.len() == 64 && word.bytes().all(|byte| byte.is_ascii_hexdigit()))

@@ -1,11 +1,11 @@
 //! Downloads from a server on this machine, with a real Deno in the archive.
 
 use super::super::program::{Deno, Search};
-use super::super::testing::deno;
-use super::super::testing::server::{Reply, Server};
 use super::super::{DenoSource, FindError, VersionWish};
 use super::platform::{executable, target};
 use super::{Cache, InstallError, Installer, Source};
+use crate::tests::deno;
+use crate::tests::server::{Reply, Server};
 use semver::Version;
 use serde_json::json;
 use sha2::{Digest, Sha256};
@@ -155,7 +155,7 @@ async fn what_is_damaged_cut_or_missing_is_not_installed() {
     };
     let damaged = fails("2.1.4").await;
     assert!(matches!(damaged, InstallError::Checksum { .. }));
-    assert!(damaged.advice().starts_with("Nothing of it was kept. Try again;"), "it is no matter of the network");
+    assert!(damaged.advice().starts_with("the download was discarded; if a retry"), "not a network error");
     assert!(matches!(fails("2.1.5").await, InstallError::Unreachable { .. }));
     assert!(matches!(fails("2.1.6").await, InstallError::NotThere { .. }));
     assert!(matches!(fails("latest").await, InstallError::NotThere { .. }));
@@ -249,23 +249,23 @@ async fn what_the_user_is_told() {
     }
     let text = texts.join("\n\n").replace(files.path().to_str().unwrap(), "DIR").replace(&server.address, "SERVER");
     insta::assert_snapshot!(text, @r#"
-    Deno is too old: DIR/old is Deno 1.46.3. Scripts need 2.0.0 or newer, since the contract's libraries are written for Deno 2, and older ones know neither its lock files nor `jsr:` workspaces.
-    Run `deno upgrade`, or leave the path out to have a newer one downloaded.
+    Deno is too old: DIR/old is Deno 1.46.3, but 2.0.0 or newer is required because the script libraries use Deno 2 lock files and `jsr:` workspaces.
+    Run `deno upgrade`, or unset the path to download a newer version.
 
-    A program that is no Deno: `deno_binary_path` names "DIR/other", which is no Deno: `--version` said "v22".
-    `deno_binary_path` must lead to the executable of Deno itself, such as /usr/local/bin/deno, not to a folder, an archive or another program. Correct it, or leave it out to use the "deno" that is on PATH, or else a downloaded one.
+    Invalid Deno executable: "DIR/other" (from `deno_binary_path`) is not a Deno executable: `--version` printed "v22".
+    Point `deno_binary_path` to the Deno executable, such as /usr/local/bin/deno. If no path is set, denobridge uses "deno" from PATH or downloads it.
 
-    Deno has another version: `deno_version` asks for ^2.5, and DIR/named (from the environment variable DENOBRIDGE_DENO) is Deno 2.1.0.
+    No matching Deno version: `deno_version` requires ^2.5, but DIR/named (from DENOBRIDGE_DENO) is Deno 2.1.0.
     Change `deno_version`, or unset DENOBRIDGE_DENO.
 
-    Deno has another version: no Deno on this machine is ^2.5, and `deno_download` is false.
-    Install that version of Deno and put it on PATH, set `deno_binary_path` to where it is, or allow the download with `deno_download = true`.
+    No matching Deno version: Deno ^2.5 is not installed, and `deno_download` is false.
+    Install a matching Deno and add it to PATH or set `deno_binary_path`, or set `deno_download = true`.
 
-    Deno could not be downloaded: no Deno on this machine is ^3, and it could not be downloaded: the mirror's newest release is 2.9.0, which does not fit "^3", and a mirror cannot list others: name an exact version.
-    Change `deno_version`, or install such a version of Deno and put it on PATH.
+    Deno could not be downloaded: Deno ^3 is not installed, and the download failed: the mirror's latest release, 2.9.0, does not match "^3".
+    Set `deno_version` to an exact, published version, or install a matching Deno on PATH.
 
-    Deno could not be downloaded: no Deno on this machine is 2.0.0 or newer, and it could not be downloaded: http://127.0.0.1:1/release-latest.txt cannot be reached: client error (Connect): tcp connect error: Connection refused (os error 111).
-    Without a network: install that version of Deno and put it on PATH, or set `deno_binary_path` or the environment variable DENOBRIDGE_DENO to where it is. Behind a firewall: set `deno_mirror` to a copy of Deno's releases, or HTTPS_PROXY to a proxy. A version that was downloaded once is kept and needs no network again.
+    Deno could not be downloaded: Deno 2.0.0 or newer is not installed, and the download failed: failed to fetch http://127.0.0.1:1/release-latest.txt: client error (Connect): tcp connect error: Connection refused (os error 111).
+    To work offline, install Deno on PATH or set `deno_binary_path` or DENOBRIDGE_DENO. Behind a firewall, set `deno_mirror` or HTTPS_PROXY. Downloaded versions are cached.
     "#);
 }
 

@@ -1,8 +1,7 @@
-//! One process at a time installs a provider: ours by a lock of our own, and the Go bridge by its lock.
+//! Serializes installations between denobridge processes and the Go bridge.
 //!
-//! Two locks, since the Go bridge's is a POSIX record lock. Such a lock belongs to the process, and is lost as soon as the
-//! process closes any handle of the file, so that it cannot keep two tasks of one process apart. It is taken second, by the
-//! one task that has ours.
+//! The Go bridge uses a POSIX record lock. That lock belongs to the process and is released when any handle of the file
+//! closes, so it cannot separate two tasks. denobridge therefore takes its own lock first.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
@@ -11,10 +10,10 @@ use std::time::Duration;
 
 use crate::error::InstallError;
 
-/// How often to look whether a lock has become free.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+/// The polling interval for a held lock.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Held until it is dropped, or the process ends.
+/// Released on drop or when the process exits.
 #[derive(Debug)]
 pub(crate) struct Lock {
     _theirs: File,
@@ -40,7 +39,7 @@ async fn wait_for(path: &Path, try_lock: impl Fn(&File) -> io::Result<bool>) -> 
     let file = OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path);
     let file = file.map_err(InstallError::io(path))?;
     while !try_lock(&file).map_err(InstallError::io(path))? {
-        tokio::time::sleep(LOOK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(file)
 }

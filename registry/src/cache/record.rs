@@ -1,4 +1,4 @@
-//! What was installed: the hash of each file, and what the file looked like when it was last hashed.
+//! The checksum of each installed file, with the file's metadata at the time of hashing.
 
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
@@ -11,18 +11,18 @@ use super::unpack::sum_of;
 use crate::error::InstallError;
 use crate::hashes::{PackageHash, Sum};
 
-/// The form of the file. One of another form counts as none.
+/// The format version. Records of other versions are ignored.
 const FORM: u32 = 1;
 
 /// A provider's files.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Record {
     form: u32,
-    /// The hash of the archive that they come from, if they do.
+    /// The hash of the source archive, if any.
     pub(crate) archive: Option<PackageHash>,
-    /// What is known of the archives for all platforms.
+    /// The known hashes for all platforms.
     pub(crate) hashes: Vec<PackageHash>,
-    /// By path, with `/` in it on every platform.
+    /// Keyed by path, with `/` separators on every platform.
     files: BTreeMap<String, FileRecord>,
 }
 
@@ -32,26 +32,26 @@ struct FileRecord {
     stamp: Stamp,
 }
 
-/// What changes when a file does.
+/// File metadata used to detect changes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Stamp {
     size: u64,
-    /// Device and inode, where there are such things.
+    /// The device and inode, where available.
     identity: Option<(u64, u64)>,
-    /// When the contents, and where it is known anything about the file, last changed: seconds and nanoseconds.
+    /// The modification time and, where available, the status change time, in seconds and nanoseconds.
     times: Vec<(i64, i64)>,
 }
 
 /// How files compare to their record.
 pub(super) enum State {
     Same,
-    /// The contents are the same, and the files are others. The record says what they look like now.
-    SameInOtherClothes(Record),
+    /// Only metadata changed. Contains the updated record.
+    MetadataChanged(Record),
     Changed(String),
 }
 
 impl Record {
-    /// Of files in a folder, whose sums are known.
+    /// Creates a record from known checksums.
     pub(super) fn of(sums: BTreeMap<String, Sum>, folder: &Path) -> Result<Self, InstallError> {
         let mut files = BTreeMap::new();
         for (name, sum) in sums {
@@ -62,18 +62,18 @@ impl Record {
         Ok(Self { form: FORM, files, ..Self::default() })
     }
 
-    /// `None`: there is none that can be read.
+    /// Returns `None` if the record is missing or invalid.
     pub(super) fn read(path: &Path) -> Option<Self> {
         let record: Self = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
         (record.form == FORM).then_some(record)
     }
 
-    /// Aside, then renamed.
+    /// Writes the record atomically.
     pub(super) fn write(&self, path: &Path) -> io::Result<()> {
         let folder = path.parent().unwrap_or(Path::new("."));
         let mut builder = tempfile::Builder::new();
         builder.prefix(".record-");
-        // A cache may be shared by users, who then have to read what was recorded.
+        // Other users of a shared cache must be able to read the record.
         #[cfg(unix)]
         builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o644));
         let mut file = builder.tempfile_in(folder)?;
@@ -89,12 +89,12 @@ impl Record {
         PackageHash::of_files(self.files.iter().map(|(name, file)| (name.as_str(), file.sum)))
     }
 
-    /// The hashes that the files themselves have, whatever else is known.
+    /// The hashes of this installation only.
     pub(crate) fn own_hashes(&self) -> Vec<PackageHash> {
         self.archive.into_iter().chain([self.hash_of_files()]).collect()
     }
 
-    /// Compares files with the record. Those that look as they did are not read.
+    /// Compares a folder with the record, reading only files whose metadata changed.
     pub(super) fn compare(&self, folder: &Path) -> Result<State, InstallError> {
         let (now, is_new) = self.updated(folder)?;
         if !is_new {
@@ -102,9 +102,9 @@ impl Record {
         }
         for (name, file) in &self.files {
             match now.files.get(name) {
-                None => return Ok(State::Changed(format!("{name} is gone"))),
+                None => return Ok(State::Changed(format!("{name} is missing"))),
                 Some(found) if found.sum != file.sum => {
-                    let change = format!("{name} has the SHA-256 {}, and {} was recorded", found.sum, file.sum);
+                    let change = format!("{name} has SHA-256 {}, expected {}", found.sum, file.sum);
                     return Ok(State::Changed(change));
                 }
                 Some(_) => {}
@@ -112,11 +112,11 @@ impl Record {
         }
         match now.files.keys().find(|name| !self.files.contains_key(*name)) {
             Some(name) => Ok(State::Changed(format!("{name} was added"))),
-            None => Ok(State::SameInOtherClothes(now)),
+            None => Ok(State::MetadataChanged(now)),
         }
     }
 
-    /// The record of what is there now, and whether that is news.
+    /// Returns the folder's current record and whether it changed.
     pub(super) fn updated(&self, folder: &Path) -> Result<(Self, bool), InstallError> {
         let mut now = Self { form: FORM, files: BTreeMap::new(), ..self.clone() };
         let mut is_new = false;
@@ -124,7 +124,7 @@ impl Record {
         list(folder, "", &mut names)?;
         for name in names {
             let path = folder.join(&name);
-            // Of what a link points to, as that is what would be run.
+            // Follow symbolic links, as execution does.
             let stamp = Stamp::of(&path.metadata().map_err(InstallError::io(&path))?);
             let known = self.files.get(&name).filter(|known| known.stamp == stamp);
             let sum = match known {

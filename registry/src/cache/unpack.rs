@@ -1,4 +1,4 @@
-//! Unpacking archives that may be made to do harm: too large, or with files for other folders.
+//! Unpacks untrusted archives, with size limits and path traversal checks.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -13,7 +13,7 @@ use crate::error::InstallError;
 use crate::hashes::Sum;
 use crate::limits::{Limits, PACKAGE_FILES};
 
-/// Unpacks, and returns the sums of what was written.
+/// Unpacks an archive and returns the checksum of each file.
 pub(super) fn unpack(
     archive: &mut File,
     folder: &Path,
@@ -26,7 +26,7 @@ pub(super) fn unpack(
     archive.seek(SeekFrom::Start(0)).map_err(|error| unusable(error.to_string()))?;
     let mut archive = ZipArchive::new(archive).map_err(broken)?;
     if archive.len() > PACKAGE_FILES {
-        return Err(unusable(format!("it has more than {PACKAGE_FILES} files")));
+        return Err(unusable(format!("the archive contains more than {PACKAGE_FILES} files")));
     }
     fs::create_dir(folder).map_err(InstallError::io(folder))?;
     let mut sums = BTreeMap::new();
@@ -34,26 +34,26 @@ pub(super) fn unpack(
     for index in 0..archive.len() {
         let mut packed = archive.by_index(index).map_err(broken)?;
         let given = packed.name().map_err(broken)?.into_owned();
-        let name = safe_name(&given).ok_or_else(|| unusable(format!("{given:?} is no name of a file")))?;
+        let name = safe_name(&given).ok_or_else(|| unusable(format!("invalid file name {given:?}")))?;
         let path = folder.join(&name);
         if packed.is_dir() {
             fs::create_dir_all(&path).map_err(InstallError::io(&path))?;
             continue;
         }
         if packed.is_symlink() {
-            return Err(unusable(format!("{name} is a link")));
+            return Err(unusable(format!("{name} is a symbolic link")));
         }
         let mode = mode(packed.unix_mode(), is_executable(&name, provider_type));
         let sum = write(&mut packed, &path, mode, &mut left, &unusable)?;
         let sum = sum.ok_or_else(|| InstallError::TooLarge { place: place.to_owned(), limit: limits.package_bytes })?;
         if sums.insert(name.clone(), sum).is_some() {
-            return Err(unusable(format!("it has {name} twice")));
+            return Err(unusable(format!("duplicate entry {name}")));
         }
     }
     Ok(sums)
 }
 
-/// A path that stays within its folder, on every platform. Directories' names end with a slash.
+/// Accepts only paths that stay inside the target on every platform. Directory names end with a slash.
 fn safe_name(name: &str) -> Option<String> {
     let name = name.strip_suffix('/').unwrap_or(name);
     let is_plain = |part| matches!(part, Component::Normal(_));
@@ -61,7 +61,7 @@ fn safe_name(name: &str) -> Option<String> {
     stays.then(|| name.to_owned())
 }
 
-/// The archive's, but readable and writable by its owner. Archives made on Windows do not say what can be run.
+/// The archived mode plus owner read and write. Archives created on Windows have no executable bits.
 fn mode(archived: Option<u32>, is_executable: bool) -> u32 {
     let mode = archived.unwrap_or(0o644) & 0o755 | 0o600;
     if is_executable { mode | 0o755 } else { mode }
@@ -71,7 +71,7 @@ fn is_executable(name: &str, provider_type: &str) -> bool {
     crate::executable::is_named(name, provider_type)
 }
 
-/// `None`: it is larger than what is left.
+/// Returns `None` if the file exceeds the remaining size limit.
 fn write(
     packed: &mut impl Read,
     path: &Path,
@@ -101,7 +101,7 @@ fn write(
         file.write_all(chunk).map_err(io)?;
     }
     set_mode(&file, mode).map_err(io)?;
-    // Before the rename, so that a machine that goes down has all of it or nothing.
+    // Sync before the rename, so that a crash cannot leave a partial installation.
     file.sync_all().map_err(io)?;
     Ok(Some(Sum(sum.finalize().into())))
 }
@@ -116,7 +116,7 @@ fn set_mode(_: &File, _: u32) -> io::Result<()> {
     Ok(())
 }
 
-/// The sum of a file from its beginning.
+/// Hashes a file from the start.
 pub(crate) fn sum_of(file: &mut File) -> io::Result<Sum> {
     file.seek(SeekFrom::Start(0))?;
     let mut sum = Sha256::new();

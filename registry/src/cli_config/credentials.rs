@@ -1,55 +1,31 @@
-//! Tokens for hosts: `TF_TOKEN_*` variables, and `credentials` blocks in files, of which `credentials.tfrc.json` is one.
+//! Registry tokens from `TF_TOKEN_*` variables and `credentials` blocks, including `credentials.tfrc.json`.
 
 use std::collections::BTreeMap;
-use std::fmt;
+
+pub(crate) use denobridge_download::Token;
 
 use super::document::Body;
 use crate::address::normal_hostname;
 use crate::environment::Environment;
 
-/// How the variables with tokens begin.
 const PREFIX: &str = "TF_TOKEN_";
 
-/// A token, and where it was found.
-#[derive(Clone)]
-pub struct Token {
-    secret: String,
-    /// For messages.
-    pub found_in: String,
-}
-
-impl Token {
-    pub(crate) fn new(secret: impl Into<String>, found_in: impl Into<String>) -> Self {
-        Self { secret: secret.into(), found_in: found_in.into() }
-    }
-
-    pub(crate) fn secret(&self) -> &str {
-        &self.secret
-    }
-}
-
-impl fmt::Debug for Token {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Token from {}", self.found_in)
-    }
-}
-
-/// Tokens by the host that they are for.
+/// Tokens by hostname.
 #[derive(Clone, Debug, Default)]
 pub struct Tokens {
     by_host: BTreeMap<String, Token>,
 }
 
 impl Tokens {
-    /// The token for a host, in the form of addresses.
+    /// Returns the token for a normalized hostname.
     pub(crate) fn of_host(&self, host: &str) -> Option<&Token> {
         self.by_host.get(host)
     }
 
-    /// Adds those of a file; a later file replaces what an earlier one says of a host, as in OpenTofu.
+    /// Adds a file's tokens. As in OpenTofu, later files take precedence.
     pub(super) fn add_file(&mut self, body: &Body, file: &str) -> Result<(), String> {
         for (host, block) in body.labelled("credentials") {
-            let host = normal_hostname(host).map_err(|reason| format!("in a credentials block {reason}"))?;
+            let host = normal_hostname(host).map_err(|reason| format!("invalid `credentials` block: {reason}"))?;
             if let Some(token) = block.text("token")? {
                 self.by_host.insert(host, Token::new(token, format!("the credentials block in {file}")));
             }
@@ -57,7 +33,7 @@ impl Tokens {
         Ok(())
     }
 
-    /// Adds those of variables, which come before those of files. A variable that names no host is left alone.
+    /// Adds tokens from variables, which take precedence over files. Invalid hostnames are ignored.
     pub(super) fn add_variables(&mut self, environment: &Environment) {
         for (name, token) in environment.with_prefix(PREFIX) {
             if let Ok(host) = normal_hostname(&decode(name))
@@ -69,12 +45,12 @@ impl Tokens {
     }
 }
 
-/// Names of variables cannot have dots and dashes: a dash may be written as two underscores, and a dot as one.
+/// In variable names, two underscores encode a dash and one encodes a dot.
 fn decode(name: &str) -> String {
     name.replace("__", "-").replace('_', ".")
 }
 
-/// The variable that a token for a host can be in. None has a colon in its name, as a host with a port would need.
+/// The token variable for a host. A host with a port has none, because names cannot contain a colon.
 pub(crate) fn token_variable(host: &str) -> Option<String> {
     let ascii = idna::domain_to_ascii(host).unwrap_or_else(|_| host.to_owned());
     (!ascii.contains(':')).then(|| format!("{PREFIX}{}", ascii.replace('-', "__").replace('.', "_")))

@@ -1,4 +1,4 @@
-//! A configuration file as it was written, whatever its syntax.
+//! The syntax tree of a configuration file, in HCL or JSON.
 
 use std::path::Path;
 
@@ -15,11 +15,11 @@ pub(super) enum Value {
     Flag(bool),
     List(Vec<Value>),
     Body(Body),
-    /// JSON's.
+    /// Occurs only in JSON.
     Null,
 }
 
-/// What is between braces.
+/// The content of a file or block.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Body {
     pub(super) items: Vec<Item>,
@@ -30,12 +30,12 @@ pub(super) struct Body {
 pub(super) struct Item {
     /// The name and the labels.
     pub(super) keys: Vec<String>,
-    /// Where it begins; 0 when that is not known.
+    /// The first line, or 0 if unknown.
     pub(super) line: usize,
     pub(super) value: Value,
 }
 
-/// Reads a file: JSON when its name ends so or it begins with a brace, as in HCL 1.
+/// Parses a file. As in HCL 1, a `.json` suffix or a leading brace selects JSON.
 pub(super) fn read(path: &Path, text: &str) -> Result<Body, String> {
     let is_json = path.extension().is_some_and(|extension| extension == "json") || text.trim_start().starts_with('{');
     if !is_json {
@@ -44,16 +44,16 @@ pub(super) fn read(path: &Path, text: &str) -> Result<Body, String> {
     let json: serde_json::Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
     match from_json(json, 0)? {
         Value::Body(body) => Ok(body),
-        _ => Err("it is no JSON object".to_owned()),
+        _ => Err("expected a JSON object".to_owned()),
     }
 }
 
-/// Objects deeper than this are refused, before the stack is.
+/// The nesting limit, which prevents a stack overflow.
 const DEPTH: usize = 64;
 
 fn from_json(json: serde_json::Value, depth: usize) -> Result<Value, String> {
     if depth == DEPTH {
-        return Err("it is nested too deeply".to_owned());
+        return Err("the configuration is nested too deeply".to_owned());
     }
     Ok(match json {
         serde_json::Value::Null => Value::Null,
@@ -105,49 +105,37 @@ impl Body {
             .flat_map(|item| item.value.bodies().into_iter().map(|body| (item.keys[0].as_str(), body)))
     }
 
-    /// Text with a name.
-    ///
-    /// # Errors
-    /// It is something else.
+    /// Reads an optional string.
     pub(super) fn text(&self, name: &str) -> Result<Option<&str>, String> {
         match self.value(name) {
             None => Ok(None),
             Some(Value::Text(text)) => Ok(Some(text)),
-            Some(_) => Err(format!("\"{name}\" must be text")),
+            Some(_) => Err(format!("\"{name}\" must be a string")),
         }
     }
 
-    /// A whole number with a name.
-    ///
-    /// # Errors
-    /// It is something else.
+    /// Reads an optional integer.
     pub(super) fn number(&self, name: &str) -> Result<Option<u32>, String> {
         let number = match self.value(name) {
             None => return Ok(None),
             Some(Value::Number(number) | Value::Text(number)) => number.parse().ok(),
             Some(_) => None,
         };
-        number.map(Some).ok_or_else(|| format!("\"{name}\" must be a whole number"))
+        number.map(Some).ok_or_else(|| format!("\"{name}\" must be an integer"))
     }
 
-    /// Texts with a name; none when it is not there.
-    ///
-    /// # Errors
-    /// It is something else than a list of texts.
+    /// Reads a list of strings, which is empty by default.
     pub(super) fn texts(&self, name: &str) -> Result<Vec<&str>, String> {
         let values = match self.value(name) {
             None => return Ok(Vec::new()),
             Some(Value::List(values)) => values,
-            Some(_) => return Err(format!("\"{name}\" must be a list of texts")),
+            Some(_) => return Err(format!("\"{name}\" must be a list of strings")),
         };
         let texts: Option<Vec<_>> = values.iter().map(Value::as_text).collect();
-        texts.ok_or_else(|| format!("\"{name}\" must be a list of texts"))
+        texts.ok_or_else(|| format!("\"{name}\" must be a list of strings"))
     }
 
-    /// Whether something is on. Off when it is not there.
-    ///
-    /// # Errors
-    /// It is neither true nor false.
+    /// Reads a boolean, which is false by default.
     pub(super) fn flag(&self, name: &str) -> Result<bool, String> {
         match self.value(name) {
             None => Ok(false),
@@ -165,7 +153,7 @@ impl Value {
         }
     }
 
-    /// The blocks that this is: one, or in JSON a list.
+    /// Interprets the value as one block or, in JSON, a list of blocks.
     pub(super) fn bodies(&self) -> Vec<&Body> {
         match self {
             Self::Body(body) => vec![body],
@@ -215,7 +203,7 @@ mod tests {
     #[test]
     fn json_that_is_nested_too_deeply_is_told() {
         let deep = "[".repeat(100) + &"]".repeat(100);
-        assert_eq!(read(Path::new("x.json"), &deep).unwrap_err(), "it is nested too deeply");
+        assert_eq!(read(Path::new("x.json"), &deep).unwrap_err(), "the configuration is nested too deeply");
         let deeper = "[".repeat(100_000);
         assert!(read(Path::new("x.json"), &deeper).is_err());
     }

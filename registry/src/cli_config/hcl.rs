@@ -1,7 +1,6 @@
-//! The syntax of Terraform's CLI configuration: HCL 1.
+//! A parser for HCL 1, the syntax of Terraform's CLI configuration.
 //!
-//! HCL 2, which is what today's HCL libraries read, knows no quoted names within blocks, and `dev_overrides` is made of
-//! them: `dev_overrides { "hashicorp/random" = "/path" }`.
+//! HCL 2 libraries reject the quoted keys of `dev_overrides { "hashicorp/random" = "/path" }`.
 //!
 //! ```text
 //! body  = { key { key } [ "=" ] value [ "," ] }
@@ -11,13 +10,10 @@
 
 use super::document::{Body, Item, Value};
 
-/// Values nested deeper than this are refused, before the stack is.
+/// The nesting limit, which prevents a stack overflow.
 const DEPTH: usize = 64;
 
-/// Reads a file's text.
-///
-/// # Errors
-/// Where it does not follow the syntax, with the line.
+/// Parses a file. Syntax errors include the line number.
 pub(super) fn parse(text: &str) -> Result<Body, String> {
     let mut parser = Parser { rest: text, line: 1, depth: 0 };
     let body = parser.body(None)?;
@@ -50,7 +46,7 @@ impl<'t> Parser<'t> {
         is_next
     }
 
-    /// Skips blanks, line ends and comments.
+    /// Skips whitespace and comments.
     fn skip(&mut self) -> Result<(), String> {
         loop {
             let blank =
@@ -61,7 +57,7 @@ impl<'t> Parser<'t> {
             } else if self.rest.starts_with("/*") {
                 match self.rest.find("*/") {
                     Some(end) => self.take(end + 2),
-                    None => return self.fault("a comment does not end"),
+                    None => return self.fault("unterminated comment"),
                 };
             } else {
                 return Ok(());
@@ -71,7 +67,7 @@ impl<'t> Parser<'t> {
 
     fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T, String>) -> Result<T, String> {
         if self.depth == DEPTH {
-            return self.fault("it is nested too deeply");
+            return self.fault("the configuration is nested too deeply");
         }
         self.depth += 1;
         let value = read(self);
@@ -79,7 +75,7 @@ impl<'t> Parser<'t> {
         value
     }
 
-    /// Items up to a sign, or to the end of the file.
+    /// Parses items up to the closing delimiter or the end of the file.
     fn body(&mut self, end: Option<&str>) -> Result<Body, String> {
         let mut items = Vec::new();
         loop {
@@ -87,7 +83,7 @@ impl<'t> Parser<'t> {
             match end {
                 Some(end) if self.accept(end) => return Ok(Body { items }),
                 None if self.rest.is_empty() => return Ok(Body { items }),
-                Some(_) if self.rest.is_empty() => return self.fault("a block does not end"),
+                Some(_) if self.rest.is_empty() => return self.fault("unclosed block"),
                 _ => items.push(self.item()?),
             }
             self.skip()?;
@@ -110,7 +106,7 @@ impl<'t> Parser<'t> {
             keys.push(self.key()?);
         }
         if keys.is_empty() {
-            return self.fault("a name is missing before \"=\"");
+            return self.fault("expected a name before \"=\"");
         }
         Ok(Item { keys, line, value: self.value()? })
     }
@@ -130,8 +126,8 @@ impl<'t> Parser<'t> {
 
     fn unexpected<T>(&self, wanted: &str) -> Result<T, String> {
         match self.rest.chars().next() {
-            Some(found) => self.fault(&format!("{found:?} where {wanted} should be")),
-            None => self.fault(&format!("the file ends where {wanted} should be")),
+            Some(found) => self.fault(&format!("expected {wanted}, found {found:?}")),
+            None => self.fault(&format!("expected {wanted}, found the end of the file")),
         }
     }
 
@@ -155,7 +151,7 @@ impl<'t> Parser<'t> {
             number if number.starts_with(|c: char| c.is_ascii_digit() || c == '-') => {
                 Ok(Value::Number(number.to_owned()))
             }
-            word => self.fault(&format!("{word:?} is no value; text needs quotes")),
+            word => self.fault(&format!("invalid value {word:?}; strings must be quoted")),
         }
     }
 
@@ -184,14 +180,14 @@ impl<'t> Parser<'t> {
                 return Ok(text);
             }
             if !self.accept("\\") {
-                return self.fault("a text does not end on its line");
+                return self.fault("unterminated string");
             }
             text.push(self.escaped()?);
         }
     }
 
     fn escaped(&mut self) -> Result<char, String> {
-        let Some(sign) = self.rest.chars().next() else { return self.fault("a text does not end on its line") };
+        let Some(sign) = self.rest.chars().next() else { return self.fault("unterminated string") };
         self.take(sign.len_utf8());
         let digits = match sign {
             'n' => return Ok('\n'),
@@ -201,7 +197,7 @@ impl<'t> Parser<'t> {
             'x' => 2,
             'u' => 4,
             'U' => 8,
-            _ => return self.fault(&format!("\\{sign} has no meaning in a text")),
+            _ => return self.fault(&format!("invalid escape sequence \\{sign}")),
         };
         let code = self.rest.get(..digits).and_then(|digits| u32::from_str_radix(digits, 16).ok());
         match code.and_then(char::from_u32) {
@@ -209,20 +205,20 @@ impl<'t> Parser<'t> {
                 self.take(digits);
                 Ok(letter)
             }
-            None => self.fault(&format!("\\{sign} needs {digits} hexadecimal digits")),
+            None => self.fault(&format!("\\{sign} requires {digits} hexadecimal digits")),
         }
     }
 
-    /// Lines up to one with the end mark. With `<<-`, the indentation that all of them have is left out.
+    /// Parses a heredoc. `<<-` removes the common indentation.
     fn heredoc(&mut self) -> Result<String, String> {
         self.take(2);
         let is_indented = self.accept("-");
-        let Some(end_of_line) = self.rest.find('\n') else { return self.fault("a text does not end") };
+        let Some(end_of_line) = self.rest.find('\n') else { return self.fault("unterminated heredoc") };
         let mark = self.take(end_of_line + 1).trim();
         let mut lines = Vec::new();
         loop {
             if self.rest.is_empty() {
-                return self.fault(&format!("a text does not end: {mark:?} is missing"));
+                return self.fault(&format!("unterminated heredoc: expected {mark:?}"));
             }
             let line = self.take(self.rest.find('\n').map_or(self.rest.len(), |at| at + 1));
             if line.trim() == mark {
@@ -270,21 +266,21 @@ mod tests {
     #[test]
     fn what_is_against_the_syntax_is_told_with_its_line() {
         for (text, told) in [
-            ("a = ", "line 1: the file ends where a value should be"),
-            ("\n= 1", "line 2: a name is missing before \"=\""),
-            ("a {\n b = 1\n", "line 3: a block does not end"),
-            ("a = \"b\n\"", "line 1: a text does not end on its line"),
-            ("a = b", "line 1: \"b\" is no value; text needs quotes"),
-            ("a = [1 2]", "line 1: '2' where \",\" or \"]\" should be"),
-            ("a = \"\\q\"", "line 1: \\q has no meaning in a text"),
-            ("a = \"\\u12\"", "line 1: \\u needs 4 hexadecimal digits"),
-            ("/* a", "line 1: a comment does not end"),
-            ("a = <<E\nb\n", "line 3: a text does not end: \"E\" is missing"),
-            ("}", "line 1: '}' where a name should be"),
+            ("a = ", "line 1: expected a value, found the end of the file"),
+            ("\n= 1", "line 2: expected a name before \"=\""),
+            ("a {\n b = 1\n", "line 3: unclosed block"),
+            ("a = \"b\n\"", "line 1: unterminated string"),
+            ("a = b", "line 1: invalid value \"b\"; strings must be quoted"),
+            ("a = [1 2]", "line 1: expected \",\" or \"]\", found '2'"),
+            ("a = \"\\q\"", "line 1: invalid escape sequence \\q"),
+            ("a = \"\\u12\"", "line 1: \\u requires 4 hexadecimal digits"),
+            ("/* a", "line 1: unterminated comment"),
+            ("a = <<E\nb\n", "line 3: unterminated heredoc: expected \"E\""),
+            ("}", "line 1: expected a name, found '}'"),
         ] {
             assert_eq!(parse(text).unwrap_err(), told, "{text}");
         }
         let deep = "a = ".to_owned() + &"[".repeat(100_000);
-        assert_eq!(parse(&deep).unwrap_err(), "line 1: it is nested too deeply");
+        assert_eq!(parse(&deep).unwrap_err(), "line 1: the configuration is nested too deeply");
     }
 }

@@ -1,6 +1,6 @@
-//! `credentials_helper`: a program of the user's that knows tokens.
+//! Runs the program configured by `credentials_helper`.
 //!
-//! `terraform-credentials-NAME ARGUMENTS… get HOST` prints `{"token": "…"}`, or `{}` for a host that it knows nothing of:
+//! `terraform-credentials-NAME ARGUMENTS… get HOST` prints `{"token": "…"}`, or `{}` for an unknown host:
 //! <https://developer.hashicorp.com/terraform/internals/credentials-helpers>
 
 use std::collections::BTreeMap;
@@ -19,26 +19,25 @@ use super::locate::helper_folders;
 use crate::environment::Environment;
 use crate::limits::REQUEST_TIMEOUT;
 
-/// How the name of every helper's program begins.
 const PREFIX: &str = "terraform-credentials-";
 
 /// How much of a helper's error is shown, in characters.
 const SHOWN: usize = 500;
 
-/// A helper, and what it has said.
+/// A credentials helper and its cached responses.
 #[derive(Clone, Debug)]
 pub(super) struct Helper {
     name: String,
     program: PathBuf,
     arguments: Vec<String>,
-    /// The configuration file that names it.
+    /// The file that configures the helper.
     file: String,
-    /// By host. It is asked once for each, one host at a time: it may ask the user.
+    /// Responses by host. Requests are serialized because the helper may prompt the user.
     said: Arc<Mutex<BTreeMap<String, Option<Token>>>>,
 }
 
 impl Helper {
-    /// Looks for the program of a helper; without one, says so, and there are no tokens from it, as in Terraform.
+    /// Finds the helper's executable. As in Terraform, a missing helper is only a warning.
     pub(super) fn find(
         name: &str,
         arguments: Vec<&str>,
@@ -51,8 +50,8 @@ impl Helper {
         let Some(program) = program else {
             let folders: Vec<_> = folders.iter().map(|folder| folder.display().to_string()).collect();
             return Err(format!(
-                "the credentials_helper {name:?} in {file} is not run: there is no {program_name} in {}",
-                folders.join(" nor in ")
+                "ignoring the credentials_helper {name:?} in {file}: {program_name} was not found in {}",
+                folders.join(" or ")
             ));
         };
         let arguments = arguments.into_iter().map(str::to_owned).collect();
@@ -67,36 +66,36 @@ impl Helper {
         }
         let token = self.ask(host, limit).await.map_err(|reason| {
             let place = format!("the credentials_helper {:?} in {}", self.name, self.file);
-            ConfigurationError::new(place, format!("asked for {host}, {} {reason}", self.program.display()))
+            ConfigurationError::new(place, format!("{} {reason} (requested host: {host})", self.program.display()))
         })?;
         said.insert(host.to_owned(), token.clone());
         Ok(token)
     }
 
-    /// What it says; an error never quotes what it has printed, which may be a token.
+    /// Runs the helper. Errors never quote its stdout, which may contain a token.
     async fn ask(&self, host: &str, limit: Duration) -> Result<Option<Token>, String> {
         let ascii = idna::domain_to_ascii(host).unwrap_or_else(|_| host.to_owned());
         let mut command = Command::new(&self.program);
         command.args(&self.arguments).args(["get", &ascii]);
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
-        let output = tokio::time::timeout(limit, command.output()).await.map_err(|_| {
-            format!("did not answer within {} s, which is what {REQUEST_TIMEOUT} allows", limit.as_secs_f32())
-        })?;
-        let output = output.map_err(|error| format!("cannot be run: {error}"))?;
+        let output = tokio::time::timeout(limit, command.output())
+            .await
+            .map_err(|_| format!("timed out after {}s (limit set by {REQUEST_TIMEOUT})", limit.as_secs_f32()))?;
+        let output = output.map_err(|error| format!("failed to start: {error}"))?;
         if !output.status.success() {
             let complaint = String::from_utf8_lossy(&output.stderr);
             let complaint: String = complaint.trim().chars().take(SHOWN).collect();
-            return Err(format!("ended with {}: {complaint}", output.status));
+            return Err(format!("failed with {}: {complaint}", output.status));
         }
-        let answer: Map<String, Value> = serde_json::from_slice(&output.stdout)
-            .map_err(|_| "printed something that is no JSON object".to_owned())?;
+        let answer: Map<String, Value> =
+            serde_json::from_slice(&output.stdout).map_err(|_| "did not print a JSON object".to_owned())?;
         match answer.get("token") {
             None | Some(Value::Null) => Ok(None),
             Some(Value::String(token)) if token.is_empty() => Ok(None),
             Some(Value::String(token)) => {
                 Ok(Some(Token::new(token.as_str(), format!("the credentials_helper {:?}", self.name))))
             }
-            Some(_) => Err("printed a token that is no text".to_owned()),
+            Some(_) => Err("returned a token that is not a string".to_owned()),
         }
     }
 }
@@ -146,10 +145,10 @@ mod tests {
             told.push('\n');
         }
         insta::assert_snapshot!(told, @r#"
-        the credentials_helper "vault" in FILE cannot be used: asked for a.example, HOME/.terraform.d/plugins/terraform-credentials-vault ended with exit status: 3: no such user
-        the credentials_helper "vault" in FILE cannot be used: asked for a.example, HOME/.terraform.d/plugins/terraform-credentials-vault printed something that is no JSON object
-        the credentials_helper "vault" in FILE cannot be used: asked for a.example, HOME/.terraform.d/plugins/terraform-credentials-vault printed a token that is no text
-        the credentials_helper "vault" in FILE cannot be used: asked for a.example, HOME/.terraform.d/plugins/terraform-credentials-vault did not answer within 0.2 s, which is what TF_REGISTRY_CLIENT_TIMEOUT allows
+        failed to use the credentials_helper "vault" in FILE: HOME/.terraform.d/plugins/terraform-credentials-vault failed with exit status: 3: no such user (requested host: a.example)
+        failed to use the credentials_helper "vault" in FILE: HOME/.terraform.d/plugins/terraform-credentials-vault did not print a JSON object (requested host: a.example)
+        failed to use the credentials_helper "vault" in FILE: HOME/.terraform.d/plugins/terraform-credentials-vault returned a token that is not a string (requested host: a.example)
+        failed to use the credentials_helper "vault" in FILE: HOME/.terraform.d/plugins/terraform-credentials-vault timed out after 0.2s (limit set by TF_REGISTRY_CLIENT_TIMEOUT) (requested host: a.example)
         "#);
     }
 }

@@ -1,4 +1,4 @@
-//! `provider_installation`: where which provider comes from.
+//! The `provider_installation` block of the CLI configuration.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -10,16 +10,16 @@ use super::document::{Body, Item, Value};
 use crate::address::{DEFAULT_HOST, ProviderAddress, normal_hostname, normal_part};
 use crate::environment::Environment;
 
-/// What a `provider_installation` block says.
+/// A parsed `provider_installation` block.
 #[derive(Clone, Debug)]
 pub(crate) struct Installation {
-    /// In the order of the file; the first one that has a version is taken.
+    /// In file order. The first method that has the version is used.
     pub(crate) methods: Vec<Method>,
     /// The file, for messages.
     pub(crate) file: String,
 }
 
-/// A place, and which providers may come from it.
+/// An installation method and the providers that it applies to.
 #[derive(Clone, Debug)]
 pub(crate) struct Method {
     pub(crate) place: Place,
@@ -27,31 +27,31 @@ pub(crate) struct Method {
     exclude: Vec<Pattern>,
 }
 
-/// A place that providers come from.
+/// A source of providers.
 #[derive(Clone, Debug)]
 pub(crate) enum Place {
-    /// The registry that the address names.
+    /// The registry in the provider's address.
     Direct { download_retries: Option<u32> },
-    /// A server with copies.
+    /// A network mirror.
     NetworkMirror { url: Url, download_retries: Option<u32>, trusts_all_hashes: bool },
-    /// A folder with copies.
+    /// A filesystem mirror.
     FilesystemMirror { folder: PathBuf },
-    /// Something that this program does not know.
+    /// A method that denobridge does not support.
     Unsupported { kind: String },
 }
 
 impl Method {
-    /// Whether a provider may come from here. What is excluded is, even when it is included too.
+    /// Whether the method applies to a provider. `exclude` takes precedence over `include`.
     pub(crate) fn serves(&self, address: &ProviderAddress) -> bool {
         let any_fits = |patterns: &[Pattern]| patterns.iter().any(|pattern| pattern.fits(address));
         !any_fits(&self.exclude) && (self.include.is_empty() || any_fits(&self.include))
     }
 }
 
-/// A set of providers: `[HOSTNAME/]NAMESPACE/TYPE`, where `*` fits everything.
+/// A provider pattern: `[HOSTNAME/]NAMESPACE/TYPE`, where `*` matches any part.
 #[derive(Clone, Debug)]
 struct Pattern {
-    /// `None` fits everything.
+    /// `None` matches any value.
     hostname: Option<String>,
     namespace: Option<String>,
     provider_type: Option<String>,
@@ -59,12 +59,12 @@ struct Pattern {
 
 impl Pattern {
     fn parse(text: &str) -> Result<Self, String> {
-        let fault = |reason: String| format!("{text:?} is no pattern of providers: {reason}");
+        let fault = |reason: String| format!("invalid provider pattern {text:?}: {reason}");
         let parts: Vec<&str> = text.split('/').collect();
         let (hostname, namespace, provider_type) = match parts.as_slice() {
             [namespace, provider_type] => (DEFAULT_HOST, *namespace, *provider_type),
             [hostname, namespace, provider_type] => (*hostname, *namespace, *provider_type),
-            _ => return Err(fault("a pattern is [HOSTNAME/]NAMESPACE/TYPE".to_owned())),
+            _ => return Err(fault("expected [HOSTNAME/]NAMESPACE/TYPE".to_owned())),
         };
         let part = |given: &str, what| (given != "*").then(|| normal_part(given, what)).transpose();
         let pattern = Self {
@@ -77,7 +77,7 @@ impl Pattern {
         if is_narrowed_left_to_right {
             Ok(pattern)
         } else {
-            Err(fault("after a * there can be only further ones".to_owned()))
+            Err(fault("every part after a `*` must also be `*`".to_owned()))
         }
     }
 
@@ -89,7 +89,7 @@ impl Pattern {
     }
 }
 
-/// Folders with providers that are being developed, by address.
+/// The `dev_overrides` folders by provider address.
 pub(crate) type DevOverrides = BTreeMap<ProviderAddress, PathBuf>;
 
 /// Reads the block.
@@ -98,7 +98,7 @@ pub(super) fn read(body: &Body, file: &str, environment: &Environment) -> Result
     let mut overrides = DevOverrides::new();
     for item in &body.items {
         let place = if item.line == 0 { String::new() } else { format!("line {}: ", item.line) };
-        let fault = |reason: String| format!("{place}in the provider_installation block {reason}");
+        let fault = |reason: String| format!("{place}invalid `provider_installation` block: {reason}");
         for (kind, block) in methods(item).map_err(fault)? {
             if kind != "dev_overrides" {
                 installation.methods.push(method(kind, block, environment).map_err(fault)?);
@@ -114,17 +114,17 @@ pub(super) fn read(body: &Body, file: &str, environment: &Environment) -> Result
 
 fn methods(item: &Item) -> Result<Vec<(&str, &Body)>, String> {
     let [kind] = item.keys.as_slice() else {
-        return Err(format!("{:?} has labels, and methods have none", item.keys.join(" ")));
+        return Err(format!("the {:?} block must not have labels", item.keys.join(" ")));
     };
     if !matches!(item.value, Value::Body(_) | Value::List(_)) {
-        return Err(format!("{kind:?} is no block"));
+        return Err(format!("{kind:?} must be a block"));
     }
     Ok(item.value.bodies().into_iter().map(|body| (kind.as_str(), body)).collect())
 }
 
 fn method(kind: &str, block: &Body, environment: &Environment) -> Result<Method, String> {
     let patterns = |name| block.texts(name)?.into_iter().map(Pattern::parse).collect::<Result<Vec<_>, String>>();
-    let required = |name| block.text(name)?.ok_or_else(|| format!("{kind} needs {name:?}"));
+    let required = |name| block.text(name)?.ok_or_else(|| format!("{kind} requires {name:?}"));
     let place = match kind {
         "direct" => Place::Direct { download_retries: block.number("download_retry_count")? },
         "network_mirror" => Place::NetworkMirror {
@@ -133,21 +133,20 @@ fn method(kind: &str, block: &Body, environment: &Environment) -> Result<Method,
             trusts_all_hashes: block.flag("trust_all_hashes")?,
         },
         "filesystem_mirror" => Place::FilesystemMirror { folder: environment.resolve(required("path")?) },
-        // OpenTofu's; told when a provider would come from there, since others may not.
+        // An error only when a requested provider matches this method.
         "oci_mirror" => Place::Unsupported { kind: kind.to_owned() },
-        _ => return Err(format!("{kind:?} is no method of installation")),
+        _ => return Err(format!("unknown installation method {kind:?}")),
     };
     Ok(Method { place, include: patterns("include")?, exclude: patterns("exclude")? })
 }
 
-/// Tokens may go to a mirror, so that it must be protected by TLS. Addresses of its documents are relative to it, so that
-/// it must end as a folder.
+/// Requires TLS, because a mirror may receive tokens, and adds the trailing slash that relative URLs need.
 fn mirror_url(text: &str) -> Result<Url, String> {
-    let invalid = |reason: &str| format!("the url {:?} of a network_mirror {reason}", redact_url(text));
+    let invalid = |reason: &str| format!("the network_mirror URL {:?} {reason}", redact_url(text));
     let mut url = match Url::parse(text) {
         Ok(url) if url.scheme() == "https" => url,
         Err(error) if text.starts_with("https://") => return Err(invalid(&format!("is invalid: {error}"))),
-        _ => return Err(invalid("does not begin with https://")),
+        _ => return Err(invalid("must start with https://")),
     };
     if !url.path().ends_with('/') {
         let folder = format!("{}/", url.path());
@@ -162,7 +161,7 @@ fn dev_overrides(block: &Body, environment: &Environment) -> Result<DevOverrides
             let address = ProviderAddress::parse(address).map_err(|error| error.to_string())?;
             Ok((address, environment.resolve(folder)))
         }
-        _ => Err(format!("{:?} is no folder for a provider", item.keys.join(" "))),
+        _ => Err(format!("the override {:?} must map a provider address to a directory", item.keys.join(" "))),
     };
     block.items.iter().map(entry).collect()
 }
@@ -236,33 +235,27 @@ mod tests {
     #[test]
     fn what_cannot_be_meant_is_told() {
         for (methods, told) in [
-            (
-                "network_mirror { url = \"http://m/\" }",
-                "the url \"http://m/\" of a network_mirror does not begin with https://",
-            ),
-            ("filesystem_mirror {}", "filesystem_mirror needs \"path\""),
-            ("direct { include = \"a/*\" }", "\"include\" must be a list of texts"),
+            ("network_mirror { url = \"http://m/\" }", "the network_mirror URL \"http://m/\" must start with https://"),
+            ("filesystem_mirror {}", "filesystem_mirror requires \"path\""),
+            ("direct { include = \"a/*\" }", "\"include\" must be a list of strings"),
             (
                 "direct { include = [\"*/b\"] }",
-                "\"*/b\" is no pattern of providers: after a * there can be only further ones",
+                "invalid provider pattern \"*/b\": every part after a `*` must also be `*`",
             ),
             (
                 "direct { include = [\"*/a/b\"] }",
-                "\"*/a/b\" is no pattern of providers: after a * there can be only further ones",
+                "invalid provider pattern \"*/a/b\": every part after a `*` must also be `*`",
             ),
-            (
-                "direct { include = [\"a\"] }",
-                "\"a\" is no pattern of providers: a pattern is [HOSTNAME/]NAMESPACE/TYPE",
-            ),
-            ("directly {}", "\"directly\" is no method of installation"),
+            ("direct { include = [\"a\"] }", "invalid provider pattern \"a\": expected [HOSTNAME/]NAMESPACE/TYPE"),
+            ("directly {}", "unknown installation method \"directly\""),
             ("direct {}\ndev_overrides {}", "dev_overrides must come before all other methods"),
-            ("direct \"a\" {}", "\"direct a\" has labels, and methods have none"),
-            ("direct = 1", "\"direct\" is no block"),
-            ("dev_overrides { \"a/b\" = 1 }", "\"a/b\" is no folder for a provider"),
+            ("direct \"a\" {}", "the \"direct a\" block must not have labels"),
+            ("direct = 1", "\"direct\" must be a block"),
+            ("dev_overrides { \"a/b\" = 1 }", "the override \"a/b\" must map a provider address to a directory"),
         ] {
             let error = installation(&format!("provider_installation {{\n{methods}\n}}")).unwrap_err();
             let line = 1 + 1 + methods.matches('\n').count();
-            assert_eq!(error, format!("line {line}: in the provider_installation block {told}"));
+            assert_eq!(error, format!("line {line}: invalid `provider_installation` block: {told}"));
         }
     }
 }

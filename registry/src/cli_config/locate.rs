@@ -1,4 +1,4 @@
-//! Where the CLI configuration lies, by OpenTofu's rules: its own files first, then Terraform's.
+//! Finds the CLI configuration as OpenTofu does: its own files first, then Terraform's.
 
 use std::path::PathBuf;
 
@@ -8,7 +8,7 @@ use crate::platform::Platform;
 /// Files to read.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Locations {
-    /// The file that a variable names. Then it is the only one, and should exist.
+    /// The explicitly specified file, which replaces all others and is expected to exist.
     pub(super) named: Option<PathBuf>,
     /// The user's file.
     pub(super) file: Option<PathBuf>,
@@ -42,8 +42,7 @@ fn on_unix(environment: &Environment) -> (Option<PathBuf>, Option<PathBuf>) {
     (file, Some(folder))
 }
 
-/// Folders that are mirrors without being configured, when no `provider_installation` is: what Terraform calls implied
-/// local mirrors.
+/// Terraform's implied local mirrors, used when there is no `provider_installation` block.
 pub(crate) fn implied_mirrors(environment: &Environment) -> Vec<PathBuf> {
     let mut folders = vec![environment.resolve("terraform.d/plugins")];
     let home = environment.home();
@@ -69,7 +68,7 @@ pub(crate) fn implied_mirrors(environment: &Environment) -> Vec<PathBuf> {
     folders
 }
 
-/// Folders that may have the program of a credentials helper. Terraform looks into those of plugins.
+/// The plugin folders that Terraform searches for credentials helpers.
 pub(super) fn helper_folders(environment: &Environment) -> Vec<PathBuf> {
     let roots = if cfg!(windows) {
         vec![environment.folder("APPDATA").map(|data| data.join("terraform.d"))]

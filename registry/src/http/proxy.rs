@@ -1,18 +1,17 @@
-//! Proxies, by the variables that Go programs read: `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`, or in small letters. And
-//! `ALL_PROXY`, which is where other programs look for a SOCKS proxy.
+//! Reads `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` as Go does, and `ALL_PROXY`, each in upper or lower case.
 
 use std::borrow::Cow;
 
+use denobridge_download::causes;
 use reqwest::{NoProxy, Proxy};
 
-use super::error::causes;
 use crate::cli_config::ConfigurationError;
 use crate::environment::Environment;
 
-/// Go never asks a proxy for these.
-const OURSELVES: &str = "localhost,127.0.0.0/8,::1";
+/// Go never uses a proxy for these hosts.
+const LOOPBACK: &str = "localhost,127.0.0.0/8,::1";
 
-/// What is good for any address that has no proxy of its own.
+/// The fallback for schemes without their own variable.
 const FOR_ALL: &str = "ALL_PROXY";
 
 pub(super) fn from(environment: &Environment) -> Result<Vec<Proxy>, ConfigurationError> {
@@ -21,11 +20,11 @@ pub(super) fn from(environment: &Environment) -> Result<Vec<Proxy>, Configuratio
         environment.variable(name).or_else(|| environment.variable(&small))
     };
     let exceptions = match variable("NO_PROXY") {
-        Some(more) => format!("{OURSELVES},{more}"),
-        None => OURSELVES.to_owned(),
+        Some(more) => format!("{LOOPBACK},{more}"),
+        None => LOOPBACK.to_owned(),
     };
     let mut proxies = Vec::new();
-    // The first that knows an address leads there.
+    // The first matching proxy is used.
     for name in ["HTTPS_PROXY", "HTTP_PROXY", FOR_ALL] {
         let Some(address) = variable(name) else { continue };
         let address = understood(address).map_err(|reason| ConfigurationError::variable(name, reason))?;
@@ -40,13 +39,12 @@ pub(super) fn from(environment: &Environment) -> Result<Vec<Proxy>, Configuratio
     Ok(proxies)
 }
 
-/// The address of a proxy of a kind that there is. One of SOCKS is asked for names under either scheme, as Go does it: whoever
-/// needs a proxy to get out may have nobody else to ask for them.
+/// Validates a proxy URL. As in Go, a SOCKS proxy always resolves hostnames, because local DNS may be unavailable.
 fn understood(address: &str) -> Result<Cow<'_, str>, String> {
     let Some((scheme, rest)) = address.split_once("://") else { return Ok(Cow::Borrowed(address)) };
     match scheme.to_ascii_lowercase().as_str() {
         "http" | "https" | "socks5h" => Ok(Cow::Borrowed(address)),
         "socks5" => Ok(Cow::Owned(format!("socks5h://{rest}"))),
-        _ => Err(format!("{scheme:?} is no kind of proxy; there are http, https, socks5 and socks5h")),
+        _ => Err(format!("unsupported proxy scheme {scheme:?}: expected http, https, socks5 or socks5h")),
     }
 }

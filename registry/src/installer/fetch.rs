@@ -1,4 +1,4 @@
-//! Getting a package: download, compare, unpack, put in place.
+//! Downloads, verifies, unpacks and installs one package.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -30,7 +30,7 @@ pub(super) fn from_entry(
 }
 
 impl Installer {
-    /// Gets a package from where it is.
+    /// Installs a package from its source.
     pub(super) async fn fetch(
         &self,
         requirement: &Requirement,
@@ -41,14 +41,14 @@ impl Installer {
         }
         let entry = self.cache.entry(&requirement.address, &package.version);
         let lock = entry.lock(&self.configuration.limits).await?;
-        // Whoever had the lock before may have installed it.
+        // The previous lock holder may have installed this version.
         if let Kept::Good(installed) = self.kept(requirement, &package.version).await? {
             return Ok(InstalledProvider { warnings: package.warnings, ..installed });
         }
-        let aside = entry.aside(&lock)?;
+        let staging = entry.staging(&lock)?;
         let archive = match &package.content {
             Content::Download { url, access, retries } => {
-                let path = aside.path().join("archive.zip");
+                let path = staging.path().join("archive.zip");
                 self.http()?.download(url, access, *retries, &path).await?;
                 path
             }
@@ -61,11 +61,11 @@ impl Installer {
             archive,
             limits: self.configuration.limits.clone(),
         };
-        // The folder and the lock go with the work, which is not stopped by whoever stops waiting for it.
-        blocking(move || work.run(aside.path(), &lock)).await
+        // The task owns the folder and the lock, because it continues if the caller is cancelled.
+        blocking(move || work.run(staging.path(), &lock)).await
     }
 
-    /// A folder that is not ours: used where it is, since whoever fills it may change it.
+    /// Uses an external folder in place, because its owner may change it.
     pub(super) async fn foreign_folder(
         &self,
         requirement: &Requirement,
@@ -83,7 +83,7 @@ impl Installer {
     }
 }
 
-/// What remains to be done with an archive on this machine.
+/// A local archive that still has to be verified and unpacked.
 struct Unpacking {
     requirement: Requirement,
     package: Package,
@@ -93,26 +93,26 @@ struct Unpacking {
 }
 
 impl Unpacking {
-    fn run(self, aside: &Path, lock: &Lock) -> Result<InstalledProvider, InstallError> {
+    fn run(self, staging: &Path, lock: &Lock) -> Result<InstalledProvider, InstallError> {
         let Requirement { address, .. } = &self.requirement;
         let Package { version, warnings, .. } = &self.package;
         let place = self.package.content.place();
-        // Opened once, so that what is compared is what is unpacked.
+        // Open the archive once, so that the verified file is the one unpacked.
         let mut archive = File::open(&self.archive).map_err(InstallError::io(&self.archive))?;
         let sum = PackageHash::Archive(sum_of(&mut archive).map_err(InstallError::io(&self.archive))?);
         self.check_archive(sum, &place)?;
         let limits = &self.limits;
-        let mut record = self.entry.unpack(&mut archive, aside, &place, limits, &address.provider_type)?;
+        let mut record = self.entry.unpack(&mut archive, staging, &place, limits, &address.provider_type)?;
         record.archive = Some(sum);
         record.hashes = self.package.hashes.clone();
         self.check_content(&record, &place)?;
-        executable::required(&unpacked(aside), &address.provider_type, &place)?;
-        self.entry.put(aside, &record, lock)?;
+        executable::required(&unpacked(staging), &address.provider_type, &place)?;
+        self.entry.put(staging, &record, lock)?;
         let installed = from_entry(address, version, &self.entry, &record)?;
         Ok(InstalledProvider { warnings: warnings.clone(), ..installed })
     }
 
-    /// Before anything is unpacked, where that can be said: a place that announces hashes of archives means the archive.
+    /// Verifies the archive before unpacking it, if the source publishes archive hashes.
     fn check_archive(&self, sum: PackageHash, place: &str) -> Result<(), InstallError> {
         let are_all_archives = |hashes: &[PackageHash]| {
             !hashes.is_empty() && hashes.iter().all(|hash| matches!(hash, PackageHash::Archive(_)))

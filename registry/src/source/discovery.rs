@@ -1,4 +1,4 @@
-//! Where on a host its registry is: `https://HOST/.well-known/terraform.json`.
+//! Service discovery through `https://HOST/.well-known/terraform.json`.
 //!
 //! <https://developer.hashicorp.com/terraform/internals/remote-service-discovery>
 
@@ -13,7 +13,7 @@ use crate::cli_config::{CliConfiguration, Token};
 use crate::error::InstallError;
 use crate::http::{Access, Http};
 
-/// The service that hosts with providers have.
+/// The service ID of provider registries.
 pub(crate) const PROVIDERS_SERVICE: &str = "providers.v1";
 
 /// A host's registry.
@@ -21,11 +21,11 @@ pub(crate) const PROVIDERS_SERVICE: &str = "providers.v1";
 pub(super) struct Service {
     /// Ends with a slash.
     pub(super) url: Url,
-    /// The host's token may go to the host, and to where the host itself says that its registry is.
+    /// Grants the host's token to the host and to the registry URL that the host itself declares.
     pub(super) access: Access,
 }
 
-/// Asks a host, unless the configuration says where its registry is.
+/// Discovers the registry URL, unless a `host` block configures it.
 pub(super) async fn discover(
     http: &Http,
     configuration: &CliConfiguration,
@@ -50,14 +50,14 @@ pub(super) async fn discover(
     let services: BTreeMap<String, Value> = parse(&document)?;
     let Some(Value::String(service)) = services.get(PROVIDERS_SERVICE) else { return Err(no_registry(&document.url)) };
     let url = service_url(&document.url, service)?;
-    // Whoever the host redirects to is not the host: its word does not decide where the host's token goes.
+    // A redirect target must not decide who receives the host's token.
     let says_it_itself = document.url.origin() == asked.origin();
     let token = if says_it_itself { token } else { token_of(&url, configuration).await? };
     access.grant(&url, token.as_ref());
     Ok(Service { url, access })
 }
 
-/// The token that the user has for the host of an address.
+/// The configured token for a URL's host.
 pub(super) async fn token_of(url: &Url, configuration: &CliConfiguration) -> Result<Option<Token>, InstallError> {
     let host = url.host_str().unwrap_or_default();
     let host = url.port().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"));
@@ -69,7 +69,7 @@ pub(super) async fn token_of(url: &Url, configuration: &CliConfiguration) -> Res
 
 fn service_url(base: &Url, service: &str) -> Result<Url, InstallError> {
     let url = base.join(service).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-    let mut url = url.ok_or_else(|| answer(base, format!("{:?} is no address of a service", redact_url(service))))?;
+    let mut url = url.ok_or_else(|| answer(base, format!("invalid service URL {:?}", redact_url(service))))?;
     if !url.path().ends_with('/') {
         let folder = format!("{}/", url.path());
         url.set_path(&folder);

@@ -1,4 +1,4 @@
-//! Folders with copies of providers, in either layout that Terraform knows.
+//! Filesystem mirrors, in both of Terraform's layouts.
 //!
 //! ```text
 //! FOLDER/HOST/NAMESPACE/TYPE/VERSION/SYSTEM_ARCHITECTURE/                              unpacked
@@ -16,15 +16,15 @@ use crate::address::ProviderAddress;
 use crate::error::InstallError;
 use crate::platform::Platform;
 
-/// A folder with copies. Who fills one vouches for what is in it.
+/// A filesystem mirror. Its content is trusted.
 pub(crate) struct FilesystemMirror {
     folder: PathBuf,
     must_exist: bool,
 }
 
-/// Where a provider is in a folder, below which versions are.
+/// The folder that contains a provider's versions.
 pub(crate) fn provider_folder(folder: &Path, address: &ProviderAddress) -> PathBuf {
-    // A colon in a name is something else on Windows. Terraform has the port in the name everywhere.
+    // Terraform includes the port in the folder name on every platform, although Windows reserves the colon.
     folder.join(&address.hostname).join(&address.namespace).join(&address.provider_type)
 }
 
@@ -36,12 +36,12 @@ struct Found {
 }
 
 impl FilesystemMirror {
-    /// A folder that the user has configured, and which must therefore be there.
+    /// An explicitly configured mirror, which must exist.
     pub(crate) fn configured(folder: PathBuf) -> Self {
         Self { folder, must_exist: true }
     }
 
-    /// A folder that counts when it is there.
+    /// An implied mirror, which may be absent.
     pub(crate) fn implied(folder: PathBuf) -> Self {
         Self { folder, must_exist: false }
     }
@@ -70,7 +70,7 @@ impl FilesystemMirror {
         Ok((!listed.is_empty()).then(|| Versions { listed, warnings: Vec::new() }))
     }
 
-    /// The versions of a provider, from a folder that need not be readable.
+    /// Lists a provider's versions, ignoring read errors.
     pub(crate) fn versions_here(&self, address: &ProviderAddress) -> Option<Vec<Version>> {
         Some(self.found(address).ok()?.into_iter().map(|found| found.version).collect())
     }
@@ -92,10 +92,10 @@ impl FilesystemMirror {
         }))
     }
 
-    /// Everything of a provider, packed before unpacked: archives can be compared with what registries sign.
+    /// Lists a provider's packages, archives first, because they can be checked against signed checksums.
     fn found(&self, address: &ProviderAddress) -> Result<Vec<Found>, InstallError> {
         if self.must_exist && !self.folder.is_dir() {
-            let missing = io::Error::new(io::ErrorKind::NotFound, "this filesystem_mirror is no folder");
+            let missing = io::Error::new(io::ErrorKind::NotFound, "the `filesystem_mirror` path is not a directory");
             return Err(InstallError::io(&self.folder)(missing));
         }
         let mut archives = Vec::new();
@@ -112,7 +112,7 @@ impl FilesystemMirror {
     }
 }
 
-/// What is in a folder, in the order of names. A folder that is not there is empty.
+/// Lists a folder in name order. A missing folder is empty.
 fn entries(folder: &Path) -> Result<Vec<PathBuf>, InstallError> {
     let entries = match fs::read_dir(folder) {
         Ok(entries) => entries,
@@ -188,6 +188,6 @@ mod tests {
         let address = ProviderAddress::parse("a/b").unwrap();
         assert!(FilesystemMirror::implied("/none".into()).versions(&address).unwrap().is_none());
         let error = FilesystemMirror::configured("/none".into()).versions(&address).unwrap_err();
-        assert_eq!(error.to_string(), "/none: this filesystem_mirror is no folder");
+        assert_eq!(error.to_string(), "/none: the `filesystem_mirror` path is not a directory");
     }
 }

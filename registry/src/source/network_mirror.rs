@@ -20,7 +20,7 @@ use crate::hashes::known;
 use crate::http::{Access, Document, Http};
 use crate::platform::Platform;
 
-/// A server with copies. Who configures one trusts it: its word is verified by nothing but TLS.
+/// A network mirror. It is trusted, and authenticated only by TLS.
 pub(crate) struct NetworkMirror {
     url: Url,
     http: Http,
@@ -93,12 +93,11 @@ impl NetworkMirror {
         let archives: Archives = parse(&document)?;
         let Some(archive) = archives.archives.get(&platform.to_string()) else { return Ok(None) };
         let url = document.url.join(&archive.url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-        let url = url.ok_or_else(|| {
-            answer(&document.url, format!("{:?} is no address of an archive", redact_url(&archive.url)))
-        })?;
+        let url =
+            url.ok_or_else(|| answer(&document.url, format!("invalid archive URL {:?}", redact_url(&archive.url))))?;
         let required = known(archive.hashes.iter().flatten());
         if required.is_empty() && archive.hashes.as_ref().is_some_and(|hashes| !hashes.is_empty()) {
-            return Err(answer(&document.url, "its hashes are in none of the known schemes zh: and h1:"));
+            return Err(answer(&document.url, "the package has no supported hash; expected zh: or h1:"));
         }
         let hashes = match self.trusts_all_hashes {
             true => known(archives.archives.values().flat_map(|archive| archive.hashes.iter().flatten())),

@@ -101,7 +101,7 @@ impl Registry {
         self.service.get_or_try_init(|| discover(&self.http, &self.configuration, &self.host)).await
     }
 
-    /// A document below the registry's address. `None`: there is none.
+    /// Fetches a path relative to the registry URL. Returns `None` for 404.
     async fn ask(&self, path: &str) -> Result<Option<Document>, InstallError> {
         let service = self.service().await?;
         let url = service.url.join(path).map_err(|error| answer(&service.url, error.to_string()))?;
@@ -118,7 +118,7 @@ impl Registry {
         let listed = |entry: VersionEntry| {
             let platforms = entry.platforms.unwrap_or_default().into_iter();
             Some(Listed {
-                // One odd version among many is no reason to have none.
+                // Skip invalid versions instead of failing.
                 version: Version::parse(&entry.version).ok()?,
                 protocols: entry.protocols.unwrap_or_default(),
                 platforms: platforms.map(|PlatformEntry { os, arch }| format!("{os}_{arch}")).collect(),
@@ -140,14 +140,14 @@ impl Registry {
         let Some(document) = self.ask(&path).await? else { return Ok(None) };
         let metadata: Metadata = parse(&document)?;
         if metadata.os != *system || metadata.arch != *architecture {
-            let reason = format!("asked for {platform}, and got {}_{}", metadata.os, metadata.arch);
+            let reason = format!("expected platform {platform}, found {}_{}", metadata.os, metadata.arch);
             return Err(answer(&document.url, reason));
         }
         self.check_protocol(address, version, &metadata).await?;
         self.verified(address, version, platform, &metadata, &document.url).await.map(Some)
     }
 
-    /// At least one of 5 and 6, when the registry says anything.
+    /// Requires protocol 5 or 6, if the registry lists protocols.
     async fn check_protocol(
         &self,
         address: &ProviderAddress,
@@ -155,16 +155,16 @@ impl Registry {
         metadata: &Metadata,
     ) -> Result<(), InstallError> {
         let protocols = metadata.protocols.clone().unwrap_or_default();
-        if protocols.is_empty() || protocols.iter().any(|protocol| is_spoken(protocol)) {
+        if protocols.is_empty() || protocols.iter().any(|protocol| is_supported(protocol)) {
             return Ok(());
         }
         let listed = self.versions(address).await?.unwrap_or_default().listed;
-        let fits = listed.iter().filter(|listed| listed.protocols.iter().any(|protocol| is_spoken(protocol)));
+        let fits = listed.iter().filter(|listed| listed.protocols.iter().any(|protocol| is_supported(protocol)));
         let closest = fits.map(|listed| listed.version.clone()).max();
         Err(InstallError::Protocol { address: address.clone(), version: version.clone(), protocols, closest })
     }
 
-    /// The package, after what the registry says about it was verified.
+    /// Verifies the registry's metadata and returns the package.
     async fn verified(
         &self,
         address: &ProviderAddress,
@@ -177,12 +177,12 @@ impl Registry {
         let url = |given: &str, name| {
             let url = asked.join(given).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
             url.filter(|_| !given.is_empty())
-                .ok_or_else(|| answer(asked, format!("its {name} {:?} is no address", redact_url(given))))
+                .ok_or_else(|| answer(asked, format!("`{name}` is not a valid URL: {:?}", redact_url(given))))
         };
         let archive = url(&metadata.download_url, "download_url")?;
         let checksum = Sum::parse(&metadata.shasum);
-        let checksum =
-            checksum.ok_or_else(|| answer(asked, format!("its shasum {:?} is no SHA-256", metadata.shasum)))?;
+        let checksum = checksum
+            .ok_or_else(|| answer(asked, format!("`shasum` is not a SHA-256 checksum: {:?}", metadata.shasum)))?;
         let keys = metadata.signing_keys.gpg_public_keys.iter().flatten();
         let keys: Vec<String> = keys.map(|key| key.ascii_armor.clone()).collect();
         let list = self.http.document(&url(&metadata.shasums_url, "shasums_url")?, access).await?.body;
@@ -206,7 +206,7 @@ impl Registry {
         for (name, package) in metadata.packages.iter().flatten() {
             let announced = known(package.hashes.iter().flatten());
             if *name == platform.to_string() && !announced.is_empty() && !announced.contains(&required[0]) {
-                return Err(answer(asked, format!("its hashes for {platform} are not those of its shasum {checksum}")));
+                return Err(answer(asked, format!("the hashes for {platform} do not include the `shasum` {checksum}")));
             }
             hashes.extend(announced);
         }
@@ -216,7 +216,7 @@ impl Registry {
     }
 }
 
-/// Whether a version of the plugin protocol is one of those that this program speaks.
-fn is_spoken(protocol: &str) -> bool {
+/// Whether a plugin protocol version is supported.
+fn is_supported(protocol: &str) -> bool {
     matches!(protocol.split('.').next(), Some("5" | "6"))
 }

@@ -52,10 +52,10 @@ async fn what_was_tampered_with_is_installed_again_and_told() {
         assert_eq!(fs::read(&again.path).unwrap(), good);
         assert_eq!(registry.downloads(), number + 2);
     }
-    insta::assert_snapshot!(texts.join("\n"), @r"
-    a byte: HOST/acme/random 1.0.0 was installed again, since it was not as it had been installed: terraform-provider-random_v1.0.0 has the SHA-256 SUM, and SUM was recorded
-    a file more: HOST/acme/random 1.0.0 was installed again, since it was not as it had been installed: terraform-provider-random was added
-    a file less: HOST/acme/random 1.0.0 was installed again, since it was not as it had been installed: docs/README.md is gone
+    insta::assert_snapshot!(texts.join("\n"), @"
+    a byte: reinstalled HOST/acme/random 1.0.0 because the cached copy was modified: terraform-provider-random_v1.0.0 has SHA-256 SUM, expected SUM
+    a file more: reinstalled HOST/acme/random 1.0.0 because the cached copy was modified: terraform-provider-random was added
+    a file less: reinstalled HOST/acme/random 1.0.0 because the cached copy was modified: docs/README.md is missing
     ");
 }
 
@@ -102,9 +102,11 @@ async fn what_was_recorded_elsewhere_is_what_is_installed_here() {
         let error = machine.install_recorded(&address, "1.0.0", recorded).await.unwrap_err();
         texts.push(machine.tidy(&error.report()));
     }
-    insta::assert_snapshot!(texts.join("\n"), @r"
-    HOST/acme/random 1.0.0 from https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip is not the one that was recorded: it is zh:SUM, h1:SUM, recorded are zh:SUM, h1:SUM. If the provider was replaced on purpose, record it anew by adding the package again (`pulumi package add`). If it was not, do not use it: somebody may have tampered with it. An unpacked folder can be compared only with what was recorded on the same platform; use the packed archive instead.
-    HOST/acme/random 1.0.0 from https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip is not the one that was recorded: it is zh:SUM, recorded are zh:SUM. If the provider was replaced on purpose, record it anew by adding the package again (`pulumi package add`). If it was not, do not use it: somebody may have tampered with it. An unpacked folder can be compared only with what was recorded on the same platform; use the packed archive instead.
+    insta::assert_snapshot!(texts.join("\n"), @"
+    HOST/acme/random 1.0.0 from https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip does not match the recorded checksums: found zh:SUM, h1:SUM, expected one of zh:SUM, h1:SUM
+    hint: the package may have been tampered with. If the change is intentional, run `pulumi package add` again to record the new checksums. An unpacked directory matches only checksums recorded on the same platform; use the packed archive instead.
+    HOST/acme/random 1.0.0 from https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip does not match the recorded checksums: found zh:SUM, expected one of zh:SUM
+    hint: the package may have been tampered with. If the change is intentional, run `pulumi package add` again to record the new checksums. An unpacked directory matches only checksums recorded on the same platform; use the packed archive instead.
     ");
     let unrecorded = machine.install(&address, "1.0.0").await.unwrap();
     assert!(machine.install_recorded(&address, "1.0.0", &recorded).await.is_err(), "{unrecorded:?}");

@@ -40,9 +40,11 @@ async fn a_network_mirror_is_asked_instead_of_the_registry_with_its_own_token() 
         machine.told("unreachable.example/acme/none", "").await,
         machine.told("unreachable.example/acme/random", "2.0.0").await,
     ];
-    insta::assert_snapshot!(texts.join("\n"), @r"
-    there is no provider unreachable.example/acme/none in the mirror https://HOST/mirror/. Check the spelling of the namespace and the type. A private registry may also hide what a token does not allow.
-    there is no unreachable.example/acme/random 2.0.0: the newest in the mirror https://HOST/mirror/ is 1.0.0. Ask for another version, or leave it out for the newest.
+    insta::assert_snapshot!(texts.join("\n"), @"
+    provider unreachable.example/acme/none was not found in the mirror https://HOST/mirror/
+    hint: check the spelling of the namespace and type. A private registry may hide providers that your token cannot read.
+    could not find unreachable.example/acme/random 2.0.0: the latest version in the mirror https://HOST/mirror/ is 1.0.0
+    hint: select another version, or omit the version to use the latest
     ");
 }
 
@@ -61,7 +63,10 @@ async fn a_filesystem_mirror_has_providers_in_both_layouts() {
     assert_eq!(unpacked.hashes.len(), 1);
     unpack(&machine, "mirror", "unreachable.example/acme/other", "2.0.0", "another");
     let replaced = machine.install_recorded("unreachable.example/acme/other", "2.0.0", &unpacked.hashes).await;
-    insta::assert_snapshot!(machine.tidy(&replaced.unwrap_err().report()), @"unreachable.example/acme/other 2.0.0 from HOME/mirror/unreachable.example/acme/other/2.0.0/PLATFORM is not the one that was recorded: it is h1:SUM, recorded are h1:SUM. If the provider was replaced on purpose, record it anew by adding the package again (`pulumi package add`). If it was not, do not use it: somebody may have tampered with it. An unpacked folder can be compared only with what was recorded on the same platform; use the packed archive instead.");
+    insta::assert_snapshot!(machine.tidy(&replaced.unwrap_err().report()), @"
+    unreachable.example/acme/other 2.0.0 from HOME/mirror/unreachable.example/acme/other/2.0.0/PLATFORM does not match the recorded checksums: found h1:SUM, expected one of h1:SUM
+    hint: the package may have been tampered with. If the change is intentional, run `pulumi package add` again to record the new checksums. An unpacked directory matches only checksums recorded on the same platform; use the packed archive instead.
+    ");
 }
 
 #[tokio::test]
@@ -80,10 +85,11 @@ async fn include_and_exclude_lead_providers_to_places_and_the_order_counts() {
         async move { machine.told(&format!("{host}/{name}"), "").await }
     };
     let texts = [version("acme/random").await, version("other/thing").await, version("no/where").await];
-    insta::assert_snapshot!(texts.join("\n"), @r"
+    insta::assert_snapshot!(texts.join("\n"), @"
     installed 1.0.0; 
     installed 1.0.0; 
-    the provider_installation block in HOME/.terraformrc says nowhere to get HOST/no/where from. Add an installation method whose `include` fits the provider.
+    no `provider_installation` method in HOME/.terraformrc matches HOST/no/where
+    hint: add an installation method whose `include` matches the provider
     ");
     machine.configure("provider_installation { filesystem_mirror { path = \"mirror\" }\n direct {} }");
     assert_eq!(machine.install(&format!("{host}/acme/random"), "").await.unwrap().version.to_string(), "2.0.0");
@@ -128,8 +134,9 @@ async fn a_provider_that_is_being_developed_comes_before_everything() {
     fs::write(machine.path("bin/terraform-provider-random"), "").unwrap();
     let found = machine.told(&address, "~> 7").await;
     insta::assert_snapshot!(format!("{missing}\n{found}"), @r#"
-    HOME/bin (dev_overrides) has no file whose name begins with "terraform-provider-random". If the folder is yours, put the provider there. If it was downloaded, tell its author.
-    installed 0.0.0; HOST/acme/random is the one in HOME/bin, since dev_overrides in Terraform's CLI configuration says so; versions and hashes are not looked at
+    no provider executable starting with "terraform-provider-random" was found in HOME/bin (dev_overrides)
+    hint: add the executable to the directory, or report the incomplete package to its author
+    installed 0.0.0; using HOST/acme/random from HOME/bin because of `dev_overrides` in the CLI configuration; versions and checksums are not verified
     "#);
     assert_eq!(registry.server.asked(), []);
 }
@@ -143,7 +150,7 @@ async fn a_credentials_helper_is_asked_for_tokens() {
     machine.configure("credentials_helper \"vault\" { args = [\"--quietly\"] }");
     let address = format!("{}/acme/random", registry.host());
     let missing = machine.told(&address, "1.0.0").await;
-    insta::assert_snapshot!(missing.replace(&platform(), "PLATFORM"), @r#"installed 1.0.0; the credentials_helper "vault" in HOME/.terraformrc is not run: there is no terraform-credentials-vault in HOME/.terraform.d/plugins/PLATFORM nor in HOME/.terraform.d/plugins"#);
+    insta::assert_snapshot!(missing.replace(&platform(), "PLATFORM"), @r#"installed 1.0.0; ignoring the credentials_helper "vault" in HOME/.terraformrc: terraform-credentials-vault was not found in HOME/.terraform.d/plugins/PLATFORM or HOME/.terraform.d/plugins"#);
     assert!(registry.server.asked().iter().all(|request| request.authorization.is_none()));
     fs::remove_dir_all(machine.path(".pulumi")).unwrap();
     let program = machine.path(".terraform.d/plugins/terraform-credentials-vault");
@@ -182,10 +189,12 @@ async fn what_cannot_be_used_is_told_when_it_would_be() {
     machine.set("DENOBRIDGE_PROVIDER_MAX_BYTES", "lots");
     let setting = machine.told("a/b", "").await;
     insta::assert_snapshot!([unsupported, missing, syntax, setting].join("\n"), @r#"
-    registry.opentofu.org/a/b would come from an oci_mirror, as the provider_installation block in HOME/.terraformrc says, which is not supported. Use direct, network_mirror or filesystem_mirror for this provider.
-    /none: this filesystem_mirror is no folder.
-    HOME/.terraformrc cannot be used: line 1: a block does not end. Correct the file, or have TF_CLI_CONFIG_FILE name another one.
-    DENOBRIDGE_PROVIDER_MAX_BYTES is "lots", and must be a whole number above 0.
+    cannot install registry.opentofu.org/a/b: the `oci_mirror` method in HOME/.terraformrc is not supported
+    hint: use `direct`, `network_mirror` or `filesystem_mirror` for this provider
+    /none: the `filesystem_mirror` path is not a directory
+    failed to use HOME/.terraformrc: line 1: unclosed block
+    hint: correct the file, or set TF_CLI_CONFIG_FILE to another one
+    invalid value "lots" for DENOBRIDGE_PROVIDER_MAX_BYTES: expected a positive integer
     "#);
     drop(registry);
 }

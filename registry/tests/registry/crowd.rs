@@ -40,7 +40,7 @@ async fn sixteen_processes_download_once_and_survive_the_death_of_the_first() {
     let content: Vec<u8> = (0..SIZE).map(|index| u8::try_from(index * 7 % 251).unwrap()).collect();
     registry.publish(&Package::new("acme/random", "1.0.0").executable(&content), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
-    registry.server.fault(".zip", Fault::Slow(Duration::from_millis(1500)));
+    registry.server.fault(".zip", Fault::Slow(Duration::from_secs(3600)));
     let mut first = start(&machine, &address);
     while registry.downloads() == 0 {
         tokio::time::sleep(Duration::from_millis(10)).await;
@@ -48,6 +48,7 @@ async fn sixteen_processes_download_once_and_survive_the_death_of_the_first() {
     let mut others: Vec<Child> = (0..16).map(|_| start(&machine, &address)).collect();
     let left = machine.names(&machine.cached(&address, "1.0.0"));
     assert!(left.iter().any(|name| name.starts_with(".PLATFORM-")), "it is in the middle: {left:?}");
+    registry.server.recover();
     first.kill().unwrap();
     first.wait().unwrap();
     for other in &mut others {
@@ -75,5 +76,8 @@ async fn who_waits_too_long_is_told_for_what() {
         std::fs::File::create(folder.join(format!("{}.denobridge.lock", denobridge_registry_testing::platform())));
     held.as_ref().unwrap().lock().unwrap();
     machine.set("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "1");
-    insta::assert_snapshot!(machine.told(&address, "1.0.0").await, @"another process has been installing the same provider for 1 s, which is what DENOBRIDGE_PROVIDER_LOCK_TIMEOUT allows: it holds HOME/.pulumi/dynamic_tf_plugins/HOST/acme/random/1.0.0/PLATFORM.denobridge.lock. End that process, or wait longer.");
+    insta::assert_snapshot!(machine.told(&address, "1.0.0").await, @"
+    timed out after 1s waiting for another process to release HOME/.pulumi/dynamic_tf_plugins/HOST/acme/random/1.0.0/PLATFORM.denobridge.lock
+    hint: stop the other process, or increase DENOBRIDGE_PROVIDER_LOCK_TIMEOUT
+    ");
 }

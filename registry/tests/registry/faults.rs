@@ -53,23 +53,39 @@ async fn what_the_user_is_told_when_a_host_fails() {
     registry.server.recover();
     machine.install(&address, "").await.unwrap();
     insta::assert_snapshot!(texts.join("\n"), @r#"
-    no discovery document: HOST is no registry of providers: https://HOST/.well-known/terraform.json names no service "providers.v1". Check the host at the beginning of the address. If HOST cannot be reached from here, configure a network_mirror or filesystem_mirror in the provider_installation block of Terraform's CLI configuration.
-    no registry: HOST is no registry of providers: https://HOST/.well-known/terraform.json names no service "providers.v1". Check the host at the beginning of the address. If HOST cannot be reached from here, configure a network_mirror or filesystem_mirror in the provider_installation block of Terraform's CLI configuration.
-    a page: HOST answered "" instead of application/json (asked for https://HOST/.well-known/terraform.json). Check the host: something else than a registry may be answering in its place.
-    unknown: there is no provider HOST/acme/random in the registry HOST. Check the spelling of the namespace and the type. A private registry may also hide what a token does not allow.
-    needs a token: HOST answered 401: who are you? (asked for https://HOST/v1/providers/acme/random/versions). No token is configured for HOST: add a block `credentials "HOST"` to Terraform's CLI configuration.
-    forbidden archive: HOST answered 403 (asked for https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip). No token is configured for HOST: add a block `credentials "HOST"` to Terraform's CLI configuration.
-    too many requests: HOST answered 429 (asked for https://HOST/v1/providers/acme/random/versions). Too many requests came from here. Try again in 3600 s, or use a mirror.
-    broken: HOST answered 500 (asked for https://HOST/v1/providers/acme/random/versions). The host has a problem of its own. Try again later, or use a mirror.
-    garbled: https://HOST/v1/providers/acme/random/versions answered something that cannot be used: EOF while parsing an object at line 1 column 1.
-    half an answer: HOST broke off after 49 of 98 bytes: error reading a body from connection: end of file before message length reached (asked for https://HOST/v1/providers/acme/random/versions). Check the network. Behind a proxy, set HTTPS_PROXY; behind a firewall, configure a network_mirror or filesystem_mirror in Terraform's CLI configuration (TF_CLI_CONFIG_FILE). A provider that was installed once is kept, and needs no network when its exact version is asked for.
-    half an archive: HOST broke off after 92 of 185 bytes: error reading a body from connection: end of file before message length reached (asked for https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip). Check the network. Behind a proxy, set HTTPS_PROXY; behind a firewall, configure a network_mirror or filesystem_mirror in Terraform's CLI configuration (TF_CLI_CONFIG_FILE). A provider that was installed once is kept, and needs no network when its exact version is asked for.
-    another archive: HOST/acme/random 1.0.0 from https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip cannot be trusted: its archive has the hash zh:SUM, and zh:SUM is announced. The download may be damaged: try again. If that does not help, do not use it: somebody may have replaced it on its way.
-    no archive: HOST answered 404 (asked for https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip). What leads there is wrong: tell whoever runs the registry, or ask for another version.
-    in a circle: HOST redirects in a circle (asked for https://HOST/v1/providers/acme/random/versions). What leads there is wrong: tell whoever runs the registry, or ask for another version.
-    without TLS: HOST redirects to http://127.0.0.1:1/, which is not protected by TLS (asked for https://HOST/v1/providers/acme/random/versions). What leads there is wrong: tell whoever runs the registry, or ask for another version.
-    slow: HOST did not answer within 1 s, which is what TF_REGISTRY_CLIENT_TIMEOUT allows (asked for https://HOST/v1/providers/acme/random/versions). Check the network. Behind a proxy, set HTTPS_PROXY; behind a firewall, configure a network_mirror or filesystem_mirror in Terraform's CLI configuration (TF_CLI_CONFIG_FILE). A provider that was installed once is kept, and needs no network when its exact version is asked for.
-    slow archive: HOST did not answer within 1 s, which is what DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT allows (asked for https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip). Check the network. Behind a proxy, set HTTPS_PROXY; behind a firewall, configure a network_mirror or filesystem_mirror in Terraform's CLI configuration (TF_CLI_CONFIG_FILE). A provider that was installed once is kept, and needs no network when its exact version is asked for.
+    no discovery document: HOST is not a provider registry: https://HOST/.well-known/terraform.json does not list the "providers.v1" service
+    hint: check the hostname in the address. If HOST is unreachable, configure a `network_mirror` or `filesystem_mirror` in the Terraform CLI configuration.
+    no registry: HOST is not a provider registry: https://HOST/.well-known/terraform.json does not list the "providers.v1" service
+    hint: check the hostname in the address. If HOST is unreachable, configure a `network_mirror` or `filesystem_mirror` in the Terraform CLI configuration.
+    a page: failed to fetch https://HOST/.well-known/terraform.json: expected content type application/json, found ""
+    hint: check the hostname; a proxy or captive portal may have intercepted the request
+    unknown: provider HOST/acme/random was not found in the registry HOST
+    hint: check the spelling of the namespace and type. A private registry may hide providers that your token cannot read.
+    needs a token: failed to fetch https://HOST/v1/providers/acme/random/versions: the server returned 401 Unauthorized: who are you?
+    hint: no token is configured for HOST; add a `credentials "HOST"` block to the Terraform CLI configuration
+    forbidden archive: failed to fetch https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip: the server returned 403 Forbidden
+    hint: no token is configured for HOST; add a `credentials "HOST"` block to the Terraform CLI configuration
+    too many requests: failed to fetch https://HOST/v1/providers/acme/random/versions: the server returned 429 Too Many Requests
+    hint: the rate limit was exceeded; retry in 3600s, or use a mirror
+    broken: failed to fetch https://HOST/v1/providers/acme/random/versions: the server returned 500 Internal Server Error
+    hint: retry later, or use a mirror
+    garbled: invalid response from https://HOST/v1/providers/acme/random/versions: EOF while parsing an object at line 1 column 1
+    half an answer: failed to fetch https://HOST/v1/providers/acme/random/versions: the connection closed after 49 of 98 bytes: error reading a body from connection: end of file before message length reached
+    hint: check your network connection, set HTTPS_PROXY, or configure a `network_mirror` or `filesystem_mirror` in the Terraform CLI configuration (TF_CLI_CONFIG_FILE). A cached provider works offline if you specify its exact version.
+    half an archive: failed to fetch https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip: the connection closed after 92 of 185 bytes: error reading a body from connection: end of file before message length reached
+    hint: check your network connection, set HTTPS_PROXY, or configure a `network_mirror` or `filesystem_mirror` in the Terraform CLI configuration (TF_CLI_CONFIG_FILE). A cached provider works offline if you specify its exact version.
+    another archive: failed to verify HOST/acme/random 1.0.0 from https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip: checksum mismatch: expected zh:SUM, found zh:SUM
+    hint: retry the download; if the mismatch persists, the package may have been tampered with
+    no archive: failed to fetch https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip: the server returned 404 Not Found
+    hint: report the broken link to the registry's operator, or select another version
+    in a circle: failed to fetch https://HOST/v1/providers/acme/random/versions: too many redirects
+    hint: report the broken link to the registry's operator, or select another version
+    without TLS: failed to fetch https://HOST/v1/providers/acme/random/versions: refusing a redirect from HTTPS to http://127.0.0.1:1/
+    hint: report the broken link to the registry's operator, or select another version
+    slow: failed to fetch https://HOST/v1/providers/acme/random/versions: timed out after 1s (limit set by TF_REGISTRY_CLIENT_TIMEOUT)
+    hint: check your network connection, set HTTPS_PROXY, or configure a `network_mirror` or `filesystem_mirror` in the Terraform CLI configuration (TF_CLI_CONFIG_FILE). A cached provider works offline if you specify its exact version.
+    slow archive: failed to fetch https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip: timed out after 1s (limit set by DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT)
+    hint: check your network connection, set HTTPS_PROXY, or configure a `network_mirror` or `filesystem_mirror` in the Terraform CLI configuration (TF_CLI_CONFIG_FILE). A cached provider works offline if you specify its exact version.
     "#);
 }
 
@@ -116,10 +132,13 @@ async fn what_the_user_is_told_about_tokens() {
     let unusable = machine.told(&address, "").await;
     let texts = [wrong, not_sent, unusable].join("\n");
     assert!(!texts.contains("hunter") && !texts.contains("s3cret"));
-    insta::assert_snapshot!(texts, @r"
-    HOST answered 401 (asked for https://HOST/v1/providers/acme/random/versions). The token from the credentials block in HOME/.terraformrc was sent: check that it is valid and allows reading this provider.
-    HOST answered 403 (asked for https://HOST/x). The token from the credentials block in HOME/.terraformrc is for localhost, and was not sent to HOST. The registry has to serve this without one, or from its own host.
-    HOST cannot be sent the token from the credentials block in HOME/.terraformrc, which has a character that tokens do not have (asked for https://HOST/.well-known/terraform.json). Correct the token.
+    insta::assert_snapshot!(texts, @"
+    failed to fetch https://HOST/v1/providers/acme/random/versions: the server returned 401 Unauthorized
+    hint: check that the token from the credentials block in HOME/.terraformrc is valid and can read this provider
+    failed to fetch https://HOST/x: the server returned 403 Forbidden
+    hint: the token from the credentials block in HOME/.terraformrc is for localhost and was not sent to HOST; the registry must serve this file without authentication or from its own host
+    failed to fetch https://HOST/.well-known/terraform.json: the token from the credentials block in HOME/.terraformrc contains an invalid character
+    hint: remove line breaks and control characters from the token
     ");
 }
 
@@ -138,7 +157,10 @@ async fn a_host_that_redirects_discovery_does_not_give_its_token_away() {
 async fn certificates_of_strangers_are_refused_with_the_way_out() {
     let (_authority, registry, mut machine, address) = published().await;
     machine.set("SSL_CERT_FILE", "");
-    insta::assert_snapshot!(machine.told(&address, "").await, @"HOST cannot be reached: client error (Connect): invalid peer certificate: UnknownIssuer (asked for https://HOST/.well-known/terraform.json). If the certificate is from an authority of your own, have SSL_CERT_FILE name a file with the authority's certificate.");
+    insta::assert_snapshot!(machine.told(&address, "").await, @"
+    failed to fetch https://HOST/.well-known/terraform.json: client error (Connect): invalid peer certificate: UnknownIssuer
+    hint: to trust a private certificate authority, set SSL_CERT_FILE to its certificate
+    ");
     machine.set("SSL_CERT_DIR", machine.path("certificates").to_str().unwrap());
     std::fs::create_dir(machine.path("certificates")).unwrap();
     std::fs::rename(machine.path("ca.pem"), machine.path("certificates/ca.pem")).unwrap();
@@ -158,7 +180,7 @@ async fn a_proxy_is_asked_for_everything_but_ourselves_and_exceptions() {
     assert_eq!(proxy.asked().len(), asked);
     machine.set("NO_PROXY", ".example").set("TF_REGISTRY_CLIENT_TIMEOUT", "1");
     let told = machine.told("registry.example/acme/random", "9.0.0").await;
-    assert!(told.starts_with("registry.example cannot be reached") || told.contains("did not answer"), "{told}");
+    assert!(told.starts_with("failed to fetch https://registry.example/") || told.contains("did not answer"), "{told}");
     assert_eq!(proxy.asked().len(), asked);
 }
 
@@ -188,8 +210,10 @@ async fn what_is_no_proxy_is_told_without_its_password() {
     }
     assert!(!told.concat().contains("hunter2"), "{told:?}");
     insta::assert_snapshot!(told.join("\n"), @r#"
-    ALL_PROXY cannot be used: "socks9" is no kind of proxy; there are http, https, socks5 and socks5h. Correct the variable.
-    ALL_PROXY cannot be used: builder error: empty host. Correct the variable.
+    failed to use ALL_PROXY: unsupported proxy scheme "socks9": expected http, https, socks5 or socks5h
+    hint: correct or unset the variable
+    failed to use ALL_PROXY: builder error: empty host
+    hint: correct or unset the variable
     "#);
 }
 
@@ -222,11 +246,16 @@ async fn archives_that_would_do_harm_are_not_unpacked() {
         texts.push(format!("{name}: {}", machine.told(&format!("{}/acme/{name}", registry.host()), "").await));
     }
     insta::assert_snapshot!(texts.join("\n"), @r#"
-    escape: the archive from https://HOST/files/terraform-provider-escape_1.0.0_PLATFORM.zip cannot be unpacked: "../../evil" is no name of a file. The package is damaged at its source. Ask for another version, or tell its author.
-    absolute: the archive from https://HOST/files/terraform-provider-absolute_1.0.0_PLATFORM.zip cannot be unpacked: "/evil" is no name of a file. The package is damaged at its source. Ask for another version, or tell its author.
-    bomb: the archive from https://HOST/files/terraform-provider-bomb_1.0.0_PLATFORM.zip unpacks to more than 1048576 bytes, which is what DENOBRIDGE_PROVIDER_MAX_BYTES allows. If the provider really is that large, set DENOBRIDGE_PROVIDER_MAX_BYTES higher.
-    empty: https://HOST/files/terraform-provider-empty_1.0.0_PLATFORM.zip has no file whose name begins with "terraform-provider-empty". If the folder is yours, put the provider there. If it was downloaded, tell its author.
-    page: the archive from https://HOST/files/terraform-provider-page_1.0.0_PLATFORM.zip cannot be unpacked: invalid Zip archive: Could not find EOCD. The package is damaged at its source. Ask for another version, or tell its author.
+    escape: failed to unpack https://HOST/files/terraform-provider-escape_1.0.0_PLATFORM.zip: invalid file name "../../evil"
+    hint: select another version, or report the corrupt package to its author
+    absolute: failed to unpack https://HOST/files/terraform-provider-absolute_1.0.0_PLATFORM.zip: invalid file name "/evil"
+    hint: select another version, or report the corrupt package to its author
+    bomb: the archive from https://HOST/files/terraform-provider-bomb_1.0.0_PLATFORM.zip unpacks to more than 1048576 bytes
+    hint: if this size is expected, increase DENOBRIDGE_PROVIDER_MAX_BYTES
+    empty: no provider executable starting with "terraform-provider-empty" was found in https://HOST/files/terraform-provider-empty_1.0.0_PLATFORM.zip
+    hint: add the executable to the directory, or report the incomplete package to its author
+    page: failed to unpack https://HOST/files/terraform-provider-page_1.0.0_PLATFORM.zip: invalid Zip archive: Could not find EOCD
+    hint: select another version, or report the corrupt package to its author
     "#);
 }
 
@@ -267,7 +296,7 @@ async fn a_full_disk_is_told_and_leaves_nothing() {
     assert!(output.status.success(), "{text}{}", String::from_utf8_lossy(&output.stderr));
     let told = text.lines().find_map(|line| line.split_once("told: ")).unwrap().1;
     let told = regex::Regex::new(r"-\w{6}/").unwrap().replace(told, "-RANDOM/").into_owned();
-    insta::assert_snapshot!(machine.tidy(&told), @"HOME/small/HOST/acme/random/1.0.0/.PLATFORM-RANDOM/unpacked/noise: No space left on device (os error 28). The disk is full: make room on it, or have PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR name a folder on another one. Nothing half is left behind.");
+    insta::assert_snapshot!(machine.tidy(&told), @"HOME/small/HOST/acme/random/1.0.0/.PLATFORM-RANDOM/unpacked/noise: No space left on device (os error 28)");
 }
 
 #[tokio::test]

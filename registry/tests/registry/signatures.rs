@@ -48,16 +48,25 @@ async fn what_is_not_signed_as_it_should_be_is_not_installed() {
         let left = machine.names(&folder);
         assert!(left.iter().all(|name| name.ends_with(".lock")), "{left:?}");
     }
-    insta::assert_snapshot!(texts.join("\n"), @r"
-    stranger: HOST/acme/stranger 1.0.0 from the registry HOST cannot be trusted: its list of checksums is signed by none of the keys that the registry announces (KEY). Do not use it: somebody may have replaced it. Tell whoever runs the registry, or ask for another version.
-    unsigned: HOST/acme/unsigned 1.0.0 from the registry HOST cannot be trusted: the registry announces no key that it is signed with. Only registry.opentofu.org may serve providers without keys, and only unless OPENTOFU_ENFORCE_GPG_VALIDATION is true. Ask whoever runs the registry to announce the author's key, or install the provider from a filesystem_mirror that you filled yourself.
-    revoked: HOST/acme/revoked 1.0.0 from the registry HOST cannot be trusted: it is signed with the key KEY, which was revoked. Do not use it: somebody may have replaced it. Tell whoever runs the registry, or ask for another version.
-    certifier: HOST/acme/certifier 1.0.0 from the registry HOST cannot be trusted: it is signed with the key KEY, which is not for signing. Do not use it: somebody may have replaced it. Tell whoever runs the registry, or ask for another version.
-    sha1: HOST/acme/sha1 1.0.0 from the registry HOST cannot be trusted: it is signed by way of SHA1, which can be forged. Do not use it: somebody may have replaced it. Tell whoever runs the registry, or ask for another version.
-    garbled: HOST/acme/garbled 1.0.0 from the registry HOST cannot be trusted: the signature of its list of checksums cannot be read: not enough bytes in buffer: armor header. Do not use it: somebody may have replaced it. Tell whoever runs the registry, or ask for another version.
-    forged: HOST/acme/forged 1.0.0 from the registry HOST cannot be trusted: the list of checksums has SUM for terraform-provider-forged_1.0.0_PLATFORM.zip, and the registry announces SUM. Do not use it: somebody may have replaced it. Tell whoever runs the registry, or ask for another version.
-    unlisted: HOST/acme/unlisted 1.0.0 from the registry HOST cannot be trusted: the list of checksums has none for terraform-provider-unlisted_1.0.0_PLATFORM.zip. Do not use it: somebody may have replaced it. Tell whoever runs the registry, or ask for another version.
-    replaced: HOST/acme/replaced 1.0.0 from https://HOST/files/terraform-provider-replaced_1.0.0_PLATFORM.zip cannot be trusted: its archive has the hash zh:SUM, and zh:SUM is announced. The download may be damaged: try again. If that does not help, do not use it: somebody may have replaced it on its way.
+    insta::assert_snapshot!(texts.join("\n"), @"
+    stranger: failed to verify HOST/acme/stranger 1.0.0 from the registry HOST: the checksum file is not signed by any of the registry's keys (KEY)
+    hint: the package may have been tampered with; contact the registry's operator, or select another version
+    unsigned: failed to verify HOST/acme/unsigned 1.0.0 from the registry HOST: the registry did not provide a signing key
+    hint: ask the registry's operator to publish the signing key, or install the provider from a `filesystem_mirror`. Only registry.opentofu.org may serve unsigned providers, and only if OPENTOFU_ENFORCE_GPG_VALIDATION is not true.
+    revoked: failed to verify HOST/acme/revoked 1.0.0 from the registry HOST: the signing key KEY was revoked
+    hint: the package may have been tampered with; contact the registry's operator, or select another version
+    certifier: failed to verify HOST/acme/certifier 1.0.0 from the registry HOST: the signing key KEY is not authorized for signing
+    hint: the package may have been tampered with; contact the registry's operator, or select another version
+    sha1: failed to verify HOST/acme/sha1 1.0.0 from the registry HOST: the signature uses the insecure hash algorithm SHA1
+    hint: the package may have been tampered with; contact the registry's operator, or select another version
+    garbled: failed to verify HOST/acme/garbled 1.0.0 from the registry HOST: failed to parse the signature of the checksum file: not enough bytes in buffer: armor header
+    hint: the package may have been tampered with; contact the registry's operator, or select another version
+    forged: failed to verify HOST/acme/forged 1.0.0 from the registry HOST: the checksum file lists SUM for terraform-provider-forged_1.0.0_PLATFORM.zip, but the registry reports SUM
+    hint: the package may have been tampered with; contact the registry's operator, or select another version
+    unlisted: failed to verify HOST/acme/unlisted 1.0.0 from the registry HOST: the checksum file does not list terraform-provider-unlisted_1.0.0_PLATFORM.zip
+    hint: the package may have been tampered with; contact the registry's operator, or select another version
+    replaced: failed to verify HOST/acme/replaced 1.0.0 from https://HOST/files/terraform-provider-replaced_1.0.0_PLATFORM.zip: checksum mismatch: expected zh:SUM, found zh:SUM
+    hint: retry the download; if the mismatch persists, the package may have been tampered with
     ");
 }
 
@@ -73,7 +82,10 @@ async fn a_list_that_was_changed_after_it_was_signed_is_noticed() {
     // The same entry, in other words: the list still has the archive.
     let list = format!("{sum} *{}\n", package.archive_name(&platform()));
     registry.replace("terraform-provider-random_1.0.0_SHA256SUMS", list.as_bytes());
-    insta::assert_snapshot!(machine.told(&format!("{}/acme/random", registry.host()), "").await, @"HOST/acme/random 1.0.0 from the registry HOST cannot be trusted: the signature by the key KEY does not fit its list of checksums. Do not use it: somebody may have replaced it. Tell whoever runs the registry, or ask for another version.");
+    insta::assert_snapshot!(machine.told(&format!("{}/acme/random", registry.host()), "").await, @"
+    failed to verify HOST/acme/random 1.0.0 from the registry HOST: the signature from key KEY does not match the checksum file
+    hint: the package may have been tampered with; contact the registry's operator, or select another version
+    ");
 }
 
 #[tokio::test]
@@ -85,9 +97,11 @@ async fn an_expired_key_is_a_warning_unless_that_is_enforced() {
     let enforced = machine.told(&address, "").await;
     machine.set("OPENTOFU_ENFORCE_GPG_EXPIRATION", "");
     let tolerated = machine.told(&address, "").await;
-    insta::assert_snapshot!(format!("{enforced}\n{tolerated}"), @r"
-    HOST/acme/random 1.0.0 from the registry HOST cannot be trusted: the key KEY has expired, and OPENTOFU_ENFORCE_GPG_EXPIRATION is true. Ask the author for a new key, or unset OPENTOFU_ENFORCE_GPG_EXPIRATION to take it with a warning.
-    installed 1.0.0; HOST/acme/random was signed, but the key KEY has expired; OPENTOFU_ENFORCE_GPG_EXPIRATION=true would make that an error
+    insta::assert_snapshot!(format!("{enforced}\n{tolerated}"), @"
+    failed to verify HOST/acme/random 1.0.0 from the registry HOST: the key KEY has expired, and OPENTOFU_ENFORCE_GPG_EXPIRATION is true
+    hint: ask the author for a new key, or unset OPENTOFU_ENFORCE_GPG_EXPIRATION to continue with a warning
+    installed 1.0.0; HOST/acme/random is signed, but the key KEY has expired
+    hint: set OPENTOFU_ENFORCE_GPG_EXPIRATION=true to make this an error
     ");
 }
 

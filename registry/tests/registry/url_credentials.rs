@@ -24,7 +24,7 @@ async fn address_and_proxy_errors_omit_credentials() {
     let (_authority, registry, mut machine) = world().await;
     let host = registry.host();
     let error = machine.told(&format!("reader:hunter2@{host}/acme/none"), "").await;
-    assert!(error.contains("contains credentials") && !error.contains("hunter2"), "{error}");
+    assert!(error.contains("must not contain credentials") && !error.contains("hunter2"), "{error}");
 
     for proxy in [format!("ftp://reader:hunter2@{host}"), format!("http://reader:hunter2@{host}x")] {
         let error = machine.set("HTTPS_PROXY", &proxy).told(&format!("{host}/acme/none"), "").await;

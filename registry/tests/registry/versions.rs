@@ -40,10 +40,11 @@ async fn without_the_network_the_newest_on_this_machine_is_had_with_a_warning() 
     let unreachable = machine.install(&address, "~> 1.0").await.unwrap();
     let texts =
         [offline.warnings[0].clone(), unreachable.warnings[0].clone(), not_here].map(|text| machine.tidy(&text));
-    insta::assert_snapshot!(texts.join("\n"), @r"
-    HOST/acme/random 1.0.0 is the newest that is on this machine; whether there is a newer one is not known: the network is not to be used
-    HOST/acme/random 1.0.0 is the newest that is on this machine; whether there is a newer one is not known: HOST cannot be reached: client error (Connect): tcp connect error: Connection refused (os error 111) (asked for https://HOST/.well-known/terraform.json)
-    HOST/acme/random 2.0.0 is not on this machine, and the network is not to be used. Run once with the network, or put the provider into a filesystem_mirror.
+    insta::assert_snapshot!(texts.join("\n"), @"
+    using HOST/acme/random 1.0.0, the latest installed version; could not check for a newer one: network access is disabled
+    using HOST/acme/random 1.0.0, the latest installed version; could not check for a newer one: failed to fetch https://HOST/.well-known/terraform.json: client error (Connect): tcp connect error: Connection refused (os error 111)
+    could not find HOST/acme/random 2.0.0 locally, and network access is disabled
+    hint: install the provider once with network access, or add it to a `filesystem_mirror`
     ");
 }
 
@@ -73,14 +74,23 @@ async fn what_is_not_there_is_told_with_what_is() {
         texts.push(format!("{name} {version}: {}", machine.told(&format!("{host}/{name}"), version).await));
     }
     insta::assert_snapshot!(texts.join("\n"), @r#"
-    acme/none : there is no provider HOST/acme/none in the registry HOST. Check the spelling of the namespace and the type. A private registry may also hide what a token does not allow.
-    acme/none 1.0.0: there is no provider HOST/acme/none in the registry HOST. Check the spelling of the namespace and the type. A private registry may also hide what a token does not allow.
-    acme/random 2.0.0: there is no HOST/acme/random 2.0.0: the newest in the registry HOST is 1.0.0. Ask for another version, or leave it out for the newest.
-    acme/random ~> 3: there is no version of HOST/acme/random that is ~> 3: the newest in the registry HOST is 1.0.0. Ask for another version, or leave it out for the newest.
-    acme/early : there is no released version of HOST/acme/early: the registry HOST has pre-releases only, the newest is 0.1.0-alpha. A pre-release is taken only when it is named: ask for 0.1.0-alpha.
-    acme/other : HOST/acme/other 1.0.0 is not available for PLATFORM in the registry HOST. It is available for plan9_mips, linux_riscv64. Ask for another version, or its author for this platform.
-    acme/old : HOST/acme/old 1.2.0 speaks versions 4.0 of the plugin protocol, and 5 and 6 are understood. Ask for version 1.1.0.
-    a b/c : "HOST/a b/c" is not the address of a provider: the namespace "a b" may have only letters, digits and dashes. Write [HOSTNAME/][NAMESPACE/]TYPE, for example hashicorp/random.
-    acme/random v1: "v1" is not a version constraint: a "v" prefix should not be used when specifying versions. Write for example 1.2.3, ">= 1.2, < 2.0" or "~> 1.2".
+    acme/none : provider HOST/acme/none was not found in the registry HOST
+    hint: check the spelling of the namespace and type. A private registry may hide providers that your token cannot read.
+    acme/none 1.0.0: provider HOST/acme/none was not found in the registry HOST
+    hint: check the spelling of the namespace and type. A private registry may hide providers that your token cannot read.
+    acme/random 2.0.0: could not find HOST/acme/random 2.0.0: the latest version in the registry HOST is 1.0.0
+    hint: select another version, or omit the version to use the latest
+    acme/random ~> 3: could not find a version of HOST/acme/random matching ~> 3: the latest version in the registry HOST is 1.0.0
+    hint: select another version, or omit the version to use the latest
+    acme/early : could not find a stable version of HOST/acme/early: only pre-releases are available in the registry HOST; the latest is 0.1.0-alpha
+    hint: to use a pre-release, specify its exact version: 0.1.0-alpha
+    acme/other : HOST/acme/other 1.0.0 is not available for PLATFORM in the registry HOST
+    hint: select another version; this one supports plan9_mips, linux_riscv64
+    acme/old : HOST/acme/old 1.2.0 requires plugin protocol 4.0, but only 5 and 6 are supported
+    hint: use version 1.1.0
+    a b/c : invalid provider address "HOST/a b/c": the namespace "a b" must contain only letters, digits and dashes
+    hint: use [HOSTNAME/][NAMESPACE/]TYPE, for example hashicorp/random
+    acme/random v1: invalid version constraint "v1": a "v" prefix should not be used when specifying versions
+    hint: use a constraint such as 1.2.3, ">= 1.2, < 2.0" or "~> 1.2"
     "#);
 }

@@ -1,0 +1,122 @@
+//! Bearer tokens and the origins that may receive them.
+
+use std::fmt;
+
+use reqwest::Url;
+
+/// A bearer token. `Debug` does not print the secret.
+#[derive(Clone)]
+pub struct Token {
+    secret: String,
+    /// Where the token is configured, for messages.
+    pub found_in: String,
+}
+
+impl Token {
+    /// Creates a token.
+    pub fn new(secret: impl Into<String>, found_in: impl Into<String>) -> Self {
+        Self { secret: secret.into(), found_in: found_in.into() }
+    }
+
+    /// The token in plaintext.
+    #[must_use]
+    pub fn secret(&self) -> &str {
+        &self.secret
+    }
+}
+
+impl fmt::Debug for Token {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Token from {}", self.found_in)
+    }
+}
+
+/// The credentials that a failed request carried.
+#[derive(Debug)]
+pub enum Credentials {
+    /// No token is configured.
+    None,
+    /// The token from this source was sent.
+    Sent(String),
+    /// A token is configured for a different host.
+    Withheld {
+        /// The host that the token is for.
+        host: String,
+        /// Where the token is configured.
+        from: String,
+    },
+}
+
+/// The token for each origin. Redirects do not carry a token to any other origin.
+#[derive(Clone, Default)]
+pub struct Access {
+    grants: Vec<(Url, Token)>,
+}
+
+/// Omits the URLs, which may contain passwords.
+impl fmt::Debug for Access {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.grants.iter().map(|(_, token)| token)).finish()
+    }
+}
+
+impl Access {
+    /// Grants a token to the origin of a trusted URL, with or without TLS.
+    #[must_use]
+    pub fn trusting(url: &Url, token: Token) -> Self {
+        Self { grants: vec![(url.clone(), token)] }
+    }
+
+    /// Grants a token to the origin of `url`, if it uses TLS.
+    pub fn grant(&mut self, url: &Url, token: Option<&Token>) {
+        if let (Some(token), "https") = (token, url.scheme()) {
+            self.grants.push((url.clone(), token.clone()));
+        }
+    }
+
+    pub(crate) fn token(&self, url: &Url) -> Option<&Token> {
+        self.grants.iter().find(|(granted, _)| granted.origin() == url.origin()).map(|(_, token)| token)
+    }
+
+    pub(crate) fn credentials(&self, url: &Url) -> Credentials {
+        match (self.token(url), self.grants.first()) {
+            (Some(token), _) => Credentials::Sent(token.found_in.clone()),
+            (None, Some((granted, token))) => Credentials::Withheld {
+                host: granted.host_str().unwrap_or_default().to_owned(),
+                from: token.found_in.clone(),
+            },
+            (None, None) => Credentials::None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn url(text: &str) -> Url {
+        Url::parse(text).unwrap()
+    }
+
+    #[test]
+    fn a_token_goes_to_its_own_origin_only_and_never_in_clear() {
+        let token = Token::new("hunter2", "a test");
+        let mut access = Access::default();
+        access.grant(&url("https://registry.example/v1/"), Some(&token));
+        access.grant(&url("http://plain.example/"), Some(&token));
+        access.grant(&url("https://other.example/"), None);
+        for (asked, goes) in [
+            ("https://registry.example/any/path?q", true),
+            ("https://registry.example:443/", true),
+            ("https://registry.example:8443/", false),
+            ("http://registry.example/", false),
+            ("https://sub.registry.example/", false),
+            ("https://registry.example.evil.example/", false),
+            ("https://other.example/", false),
+            ("http://plain.example/", false),
+        ] {
+            assert_eq!(access.token(&url(asked)).is_some(), goes, "{asked}");
+        }
+        assert!(!format!("{access:?}").contains("hunter2"));
+    }
+}

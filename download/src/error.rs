@@ -1,0 +1,119 @@
+//! Why a download failed.
+
+use std::error::Error;
+use std::time::Duration;
+
+use denobridge_core::url::{redact_url, redact_urls};
+use reqwest::{StatusCode, Url};
+
+use crate::{Access, Credentials};
+
+/// A failed request.
+#[derive(Debug, thiserror::Error)]
+#[error("failed to fetch {url}: {failure}")]
+pub struct FetchError {
+    url: String,
+    /// The host and any non-default port of the last request.
+    pub host: String,
+    /// The credentials that the last request carried.
+    pub credentials: Box<Credentials>,
+    /// The cause.
+    pub failure: Failure,
+}
+
+/// The cause of a [`FetchError`].
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+#[expect(missing_docs, reason = "the messages describe the variants")]
+pub enum Failure {
+    #[error("{0}")]
+    Connection(String),
+    #[error("{0}")]
+    Certificate(String),
+    #[error("timed out after {limit:?}{}", limit_source(*setting))]
+    TimedOut { limit: Duration, setting: Option<&'static str> },
+    #[error("the server returned {status}{}", message.as_ref().map(|text| format!(": {text}")).unwrap_or_default())]
+    Status { status: StatusCode, message: Option<String>, retry_after: Option<Duration>, rate_limited: bool },
+    #[error("the connection closed after {received}{} bytes: {reason}", expected.map(|size| format!(" of {size}")).unwrap_or_default())]
+    Interrupted { received: u64, expected: Option<u64>, reason: String },
+    #[error("the response exceeds {limit} bytes{}", limit_source(*setting))]
+    TooLarge { limit: u64, setting: Option<&'static str> },
+    #[error("expected content type application/json, found {0:?}")]
+    NotJson(String),
+    #[error("too many redirects")]
+    TooManyRedirects,
+    #[error("the redirect has no valid Location header")]
+    InvalidRedirect,
+    #[error("refusing a redirect from HTTPS to {0}")]
+    InsecureRedirect(String),
+    #[error("the token from {0} contains an invalid character")]
+    InvalidToken(String),
+    #[error(transparent)]
+    Write(#[from] std::io::Error),
+}
+
+fn limit_source(setting: Option<&str>) -> String {
+    setting.map(|name| format!(" (limit set by {name})")).unwrap_or_default()
+}
+
+impl Failure {
+    pub(crate) fn connection(error: reqwest::Error) -> Self {
+        let reason = causes(&error.without_url());
+        if reason.contains("invalid peer certificate") { Self::Certificate(reason) } else { Self::Connection(reason) }
+    }
+}
+
+impl FetchError {
+    /// The error of a request for `url`.
+    #[must_use]
+    pub fn new(url: &Url, access: &Access, failure: Failure) -> Self {
+        let host = url.host_str().unwrap_or_default();
+        let host = url.port().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"));
+        Self { url: redact_url(url.as_str()), host, credentials: Box::new(access.credentials(url)), failure }
+    }
+
+    /// The HTTP status code, if the server returned an error status.
+    #[must_use]
+    pub fn status(&self) -> Option<u16> {
+        match &self.failure {
+            Failure::Status { status, .. } => Some(status.as_u16()),
+            _ => None,
+        }
+    }
+
+    /// Whether the same request might succeed later.
+    #[must_use]
+    pub fn is_transient(&self) -> bool {
+        matches!(self.failure, Failure::Connection(_) | Failure::Interrupted { .. } | Failure::TimedOut { .. })
+            || matches!(self.status(), Some(429 | 500 | 502..=504))
+    }
+}
+
+/// Prefixes of reqwest messages that add nothing to their cause.
+const GENERIC_MESSAGES: [&str; 2] = ["error sending request", "error decoding response body"];
+
+/// Formats an error and its sources on one line, outermost first, with URLs redacted.
+#[must_use]
+pub fn causes(error: &dyn Error) -> String {
+    let mut messages: Vec<String> = Vec::new();
+    for cause in std::iter::successors(Some(error), |&cause| cause.source()) {
+        let message = cause.to_string();
+        let is_generic = cause.source().is_some() && GENERIC_MESSAGES.iter().any(|prefix| message.starts_with(prefix));
+        if !is_generic && !messages.iter().any(|earlier| earlier.contains(&message)) {
+            messages.push(message);
+        }
+    }
+    redact_urls(&messages.join(": "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn credentials_in_a_url_are_not_shown() {
+        let url = Url::parse("https://user:hunter2@host/path?signature=hunter2#x").unwrap();
+        let error = FetchError::new(&url, &Access::default(), Failure::TooManyRedirects);
+        assert_eq!(error.to_string(), "failed to fetch https://host/path: too many redirects");
+    }
+}

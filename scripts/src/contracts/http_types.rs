@@ -1,151 +1,151 @@
-//! The types of the contract over HTTP: what the paths take and answer. As with [`super::types`], only their shapes count.
+//! Request and response types of the HTTP contract. Like [`super::types`], they only generate schemas.
 
 use schemars::JsonSchema;
 use serde_json::Value;
 
 use super::types::{Members, OrNull, PlanType, Severity};
 
-/// What a script may say of itself.
+/// The script's capabilities.
 #[derive(JsonSchema)]
 pub struct Health {
-    /// It serves requests while others are still running.
+    /// Whether the script handles concurrent requests.
     pub concurrent: Option<bool>,
-    /// It wants `/configure` before any other request.
+    /// Whether to send `/configure` before any other request.
     pub configure: Option<bool>,
 }
 
-/// An object to make.
+/// A request to create an object.
 #[derive(JsonSchema)]
 pub struct Create {
-    /// What it is to be like; `null` when the user gives none.
+    /// The desired props, or `null` if none are configured.
     pub props: Value,
 }
 
-/// An object that was made.
+/// The result of creating an object.
 #[derive(JsonSchema)]
 pub struct Created {
-    /// Its name from now on.
+    /// The ID that identifies the object in later requests.
     #[schemars(length(min = 1), extend("type" = ["string", "number"]))]
     pub id: String,
-    /// What users may know about it beside its props.
+    /// The object's outputs.
     pub state: Option<OrNull<Members>>,
 }
 
-/// An object to look at.
+/// A request to read an object or a data source.
 #[derive(JsonSchema)]
 pub struct Read {
-    /// Its name. Left out for a data source.
+    /// The object's ID. Omitted for a data source.
     pub id: Option<String>,
-    /// As last known; `null` after an import that gives none.
+    /// The stored props, or `null` after an import without props.
     pub props: Value,
 }
 
-/// An object to change.
+/// A request to update an object.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Update {
-    /// Its name.
+    /// The object's ID.
     pub id: String,
-    /// What it is to be like.
+    /// The desired props.
     pub next_props: Value,
-    /// What it is like, as last known.
+    /// The stored props.
     pub current_props: Value,
-    /// Its state as last known; `null` when there is none.
+    /// The stored state, or `null` if there is none.
     pub current_state: Value,
 }
 
-/// An object that was changed.
+/// The result of updating an object.
 #[derive(JsonSchema)]
 pub struct Updated {
-    /// Its whole new state.
+    /// The complete new state.
     pub state: Option<OrNull<Members>>,
 }
 
-/// An object to remove, as last known.
+/// A request to delete an object, with its stored values.
 #[derive(JsonSchema)]
 pub struct Delete {
-    /// Its name.
+    /// The object's ID.
     pub id: String,
-    /// Its props.
+    /// The object's props.
     pub props: Value,
-    /// Its state; `null` when there is none.
+    /// The stored state, or `null` if there is none.
     pub state: Value,
 }
 
-/// A change to look at. Nothing may be changed.
+/// A request to review a planned change. It must have no side effects.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct ModifyPlan {
-    /// The object's name; empty for a create.
+    /// The object's ID. Empty for a create.
     pub id: String,
-    /// What is to be done.
+    /// The planned operation.
     pub plan_type: PlanType,
-    /// What it is to be like; left out for a delete.
+    /// The desired props. Omitted for a delete.
     pub next_props: Option<Value>,
-    /// What it is like; left out for a create.
+    /// The stored props. Omitted for a create.
     pub current_props: Option<Value>,
-    /// Its state; left out for a create.
+    /// The stored state. Omitted for a create.
     pub current_state: Option<Value>,
 }
 
-/// What there is to say of a change.
+/// Modifications to the plan.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct PlanChanges {
     /// The current props, to suppress a change, or the configured props with defaults added.
     pub modified_props: Option<Value>,
-    /// The object has to be removed and made anew.
+    /// Whether the change requires replacing the object.
     pub requires_replacement: Option<bool>,
-    /// Whatever there is to say.
+    /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// Something to tell the user.
+/// An error or warning to show to the user.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Diagnostic {
-    /// An error makes the operation fail.
+    /// The severity. An error fails the operation.
     pub severity: Severity,
-    /// One line.
+    /// A one-line summary.
     pub summary: String,
-    /// What is wrong and what to do about it.
+    /// An explanation of the problem and how to fix it.
     pub detail: String,
-    /// The property that it is about.
+    /// The name of the affected prop.
     pub prop_name: Option<String>,
 }
 
-/// What was opened.
+/// The result of opening an ephemeral resource.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Opened {
-    /// What users get.
+    /// The values to return to the user.
     pub result: Value,
-    /// When to renew it, in seconds since 1970.
+    /// The renewal time, as a Unix timestamp in seconds.
     pub renew_at: Option<f64>,
-    /// What `/renew` and `/close` get as their whole body.
+    /// Private data, sent as the request body of `/renew` and `/close`.
     pub private: Option<Value>,
 }
 
-/// What was renewed.
+/// The result of renewing an ephemeral resource.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Renewed {
-    /// When to renew it again, in seconds since 1970.
+    /// The next renewal time, as a Unix timestamp in seconds.
     pub renew_at: Option<f64>,
-    /// What `/renew` and `/close` get from now on.
+    /// New private data for later `/renew` and `/close` requests.
     pub private: Option<Value>,
 }
 
-/// How far an action is; one line each.
+/// A progress event of an action. Each event is one line.
 #[derive(JsonSchema)]
 pub struct Progress {
-    /// For people.
+    /// A human-readable message.
     pub message: String,
 }
 
-/// Why it failed.
+/// An error response.
 #[derive(JsonSchema)]
 pub struct Failure {
-    /// For people.
+    /// A human-readable message.
     pub error: String,
 }

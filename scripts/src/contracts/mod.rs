@@ -1,10 +1,8 @@
-//! The two contracts with scripts, as documents: OpenRPC for scripts on standard input and output, one for each kind of
-//! script, and OpenAPI for those that answer HTTP requests. They are for people who write scripts without the authoring
-//! library, and for tools.
+//! Machine-readable script contracts, for tools and for authors who do not use the script SDK: one OpenRPC document for
+//! each kind of stdio script, and one OpenAPI document for HTTP scripts.
 //!
-//! What is in them comes from the types of [`types`] and their comments; `denobridge contract` prints them, and
-//! `docs/reference` has them as files. Recorded traffic of the end-to-end cases is held against them, so that they say what
-//! is really sent.
+//! The documents are generated from [`types`] and its doc comments. `denobridge contract` prints them, and
+//! `docs/reference` holds a copy. The end-to-end tests validate recorded traffic against them.
 
 pub mod http_types;
 mod openapi;
@@ -14,25 +12,25 @@ pub mod types;
 
 use serde_json::Value;
 
-/// A kind of script, and the contract that it fulfils.
+/// The contract for one kind of script.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Contract {
-    /// Objects with a life of their own.
+    /// Managed resources.
     Resource,
-    /// Looking something up.
+    /// Data sources.
     Datasource,
-    /// What lasts as long as a run.
+    /// Ephemeral resources.
     Ephemeral,
-    /// What is done and leaves nothing to keep.
+    /// Actions.
     Action,
-    /// Results that follow from their arguments alone.
+    /// Provider-defined functions.
     Function,
-    /// Scripts of any kind that answer HTTP requests.
+    /// Scripts of any kind that use the HTTP transport.
     Http,
 }
 
 impl Contract {
-    /// All of them.
+    /// All contracts.
     pub const ALL: [Self; 6] =
         [Self::Resource, Self::Datasource, Self::Ephemeral, Self::Action, Self::Function, Self::Http];
 
@@ -58,17 +56,22 @@ impl Contract {
         }
     }
 
-    /// The document as text, with a line end.
+    /// The document as formatted JSON with a trailing newline.
     #[must_use]
     pub fn text(self) -> String {
         format!("{:#}\n", self.document())
     }
 }
 
+fn generator() -> schemars::SchemaGenerator {
+    let mut settings = schemars::generate::SchemaSettings::draft2020_12();
+    settings.definitions_path = "/components/schemas".into();
+    settings.meta_schema = None;
+    settings.into_generator()
+}
+
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
 
     #[test]
@@ -81,7 +84,7 @@ mod tests {
                 std::fs::write(&file, &text).unwrap();
             }
             let committed = std::fs::read_to_string(&file).unwrap_or_default();
-            assert!(committed == text, "{} is not what the types say: set UPDATE_EXPECT=1", file.display());
+            assert!(committed == text, "{} is out of date: set UPDATE_EXPECT=1", file.display());
         }
     }
 

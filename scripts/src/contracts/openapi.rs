@@ -1,6 +1,5 @@
-//! The older contract, of scripts that answer HTTP requests, as an OpenAPI document.
+//! Generates the OpenAPI document for the older HTTP contract.
 
-use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Map, Value, json};
 
@@ -11,67 +10,74 @@ use super::package_types::{EvaluateParams, Evaluated, MigrateStateParams, Migrat
 use super::types::{ConfigureParams, Nothing, PropsParams};
 use crate::typed::Description;
 
-/// The document.
 pub fn document() -> Value {
     let mut paths = Paths::new();
     paths.health();
     paths.add::<ConfigureParams>(
         "/configure",
-        "Tells a script that asks for it what the provider's configuration says",
-        |answers| {
-            answers.nothing("204", "It will do");
+        "Sends the provider configuration to a script that requested it",
+        |responses| {
+            responses.nothing("204", "The configuration was accepted");
         },
     );
-    paths.add::<Nothing>("/schema", "Says what the script is, for typed packages", |answers| {
-        answers.json::<Description>("200", "This is what it is");
-        answers.nothing("404", "It does not say");
+    paths.add::<Nothing>("/schema", "Returns the script's schema, for typed packages", |responses| {
+        responses.json::<Description>("200", "The script's schema");
+        responses.nothing("404", "The script does not declare a schema");
     });
-    paths.add::<Create>("/create", "Makes an object", |answers| {
-        answers.json::<Created>("200", "It was made");
+    paths.add::<Create>("/create", "Creates an object", |responses| {
+        responses.json::<Created>("200", "The object was created");
     });
-    paths.add::<Read>("/read", "Looks at an object, or something up", |answers| {
-        answers.json::<Value>(
+    paths.add::<Read>("/read", "Reads an object or a data source", |responses| {
+        responses.json::<Value>(
             "200",
-            "An object as it is, as `props` and `state`, or `exists: false`; for a data source the result itself",
+            "For a resource, the current `props` and `state`, or `exists: false`. For a data source, the result",
         );
     });
-    paths.add::<Update>("/update", "Changes an object", |answers| {
-        answers.json::<Updated>("200", "It was changed");
-        answers.nothing("204", "It was changed, and its state was not");
-        answers.json::<Failure>("422", "It has to be replaced");
+    paths.add::<Update>("/update", "Updates an object", |responses| {
+        responses.json::<Updated>("200", "The object was updated");
+        responses.nothing("204", "The object was updated and its state is unchanged");
+        responses.json::<Failure>("422", "The change requires replacing the object");
     });
-    paths.add::<Delete>("/delete", "Removes an object", |answers| answers.nothing("204", "It is gone"));
-    paths.add::<ModifyPlan>("/modify-plan", "Looks at a change before it is made", |answers| {
-        answers.json::<PlanChanges>("200", "Something is to be said of it");
-        answers.nothing("204", "Nothing is");
-        answers.nothing("404", "The script does not look at changes");
+    paths.add::<Delete>("/delete", "Deletes an object", |responses| responses.nothing("204", "The object was deleted"));
+    paths.add::<ModifyPlan>("/modify-plan", "Reviews a planned change", |responses| {
+        responses.json::<PlanChanges>("200", "Modifications to the plan");
+        responses.nothing("204", "The plan is unchanged");
+        responses.nothing("404", "The script does not implement plan modification");
     });
-    paths.add::<MigrateStateParams>("/migrate-state", "Migrates stored state to the current schema", |answers| {
-        answers.json::<Migrated>("200", "The migrated attributes");
-        answers.nothing("404", "The script has no migration");
+    paths.add::<MigrateStateParams>("/migrate-state", "Migrates stored state to the current schema", |responses| {
+        responses.json::<Migrated>("200", "The migrated attributes");
+        responses.nothing("404", "The script has no migration");
     });
-    paths.add::<EvaluateParams>("/evaluate", "Calls functions that the schema names", |answers| {
-        answers.json::<Evaluated>("200", "The results");
+    paths.add::<EvaluateParams>(
+        "/evaluate",
+        "Calls the default and equality functions declared in the schema",
+        |responses| {
+            responses.json::<Evaluated>("200", "The results");
+        },
+    );
+    paths.add::<PropsParams>("/open", "Opens an ephemeral resource", |responses| {
+        responses.json::<Opened>("200", "The ephemeral resource was opened");
     });
-    paths.add::<PropsParams>("/open", "Opens what lasts as long as a run", |answers| {
-        answers.json::<Opened>("200", "It is open");
+    paths.add::<Value>("/renew", "Renews an ephemeral resource", |responses| {
+        responses.json::<Renewed>("200", "The ephemeral resource was renewed");
+        responses.nothing("404", "The script does not support renewal");
     });
-    paths.add::<Value>("/renew", "Keeps it open for longer", |answers| {
-        answers.json::<Renewed>("200", "It is open for longer");
-        answers.nothing("404", "It cannot be renewed");
+    paths.add::<Value>("/close", "Closes an ephemeral resource", |responses| {
+        responses.nothing("204", "The ephemeral resource was closed");
+        responses.nothing("404", "The script does not implement `/close`");
     });
-    paths.add::<Value>("/close", "Called when nobody needs it any more", |answers| {
-        answers.nothing("204", "It is closed");
-        answers.nothing("404", "It needs no closing");
+    paths.add::<PropsParams>("/invoke", "Invokes an action", |responses| {
+        responses.content::<Progress>(
+            "200",
+            "A stream of progress events that ends when the action completes",
+            "application/jsonl",
+        );
     });
-    paths.add::<PropsParams>("/invoke", "Does something", |answers| {
-        answers.content::<Progress>("200", "It is done when the body ends", "application/jsonl");
-    });
-    let description = "Served by a script's default export with the method `fetch`, as for `deno serve`.";
+    let description = "The script's default export must have a `fetch` method, as required by `deno serve`.";
     json!({
         "openapi": "3.1.0",
         "info": {
-            "title": "Contract of a script over HTTP",
+            "title": "Script contract: HTTP",
             "version": env!("CARGO_PKG_VERSION"),
             "description": description,
         },
@@ -85,57 +91,53 @@ struct Paths {
     paths: Map<String, Value>,
 }
 
-struct Answers<'p> {
+struct Responses<'p> {
     generator: &'p mut SchemaGenerator,
-    answers: Map<String, Value>,
+    responses: Map<String, Value>,
 }
 
 impl Paths {
     fn new() -> Self {
-        let settings = SchemaSettings::draft2020_12().with(|settings| {
-            settings.definitions_path = "/components/schemas".into();
-            settings.meta_schema = None;
-        });
-        Self { generator: settings.into_generator(), paths: Map::new() }
+        Self { generator: super::generator(), paths: Map::new() }
     }
 
     fn health(&mut self) {
         let schema = self.generator.subschema_for::<Health>();
         let content = json!({ "application/json": { "schema": schema } });
-        let ready = json!({ "description": "The script is ready, and says more of itself", "content": content });
-        let answers = json!({ "200": ready, "204": { "description": "The script is ready" } });
-        let get = json!({ "get": { "summary": "Asked until the script is ready", "responses": answers } });
+        let ready = json!({ "description": "The script is ready and reports its capabilities", "content": content });
+        let responses = json!({ "200": ready, "204": { "description": "The script is ready" } });
+        let get = json!({ "get": { "summary": "Polled until the script is ready", "responses": responses } });
         self.paths.insert("/health".to_owned(), get);
     }
 
-    /// A path, with its body and what it may answer.
-    fn add<B: JsonSchema>(&mut self, path: &str, summary: &str, answer: impl FnOnce(&mut Answers<'_>)) {
+    /// Adds a path with its request body and responses.
+    fn add<B: JsonSchema>(&mut self, path: &str, summary: &str, response: impl FnOnce(&mut Responses<'_>)) {
         let body = self.generator.subschema_for::<B>();
-        let mut answers = Answers { generator: &mut self.generator, answers: Map::new() };
-        answer(&mut answers);
-        answers.json::<Failure>("4XX", "The request cannot be done");
-        answers.json::<Failure>("5XX", "It has failed");
+        let mut responses = Responses { generator: &mut self.generator, responses: Map::new() };
+        response(&mut responses);
+        responses.json::<Failure>("4XX", "The request is invalid");
+        responses.json::<Failure>("5XX", "The operation failed");
         let post = json!({ "post": {
             "summary": summary,
             "requestBody": { "required": true, "content": { "application/json": { "schema": body } } },
-            "responses": answers.answers,
+            "responses": responses.responses,
         } });
         self.paths.insert(path.to_owned(), post);
     }
 }
 
-impl Answers<'_> {
+impl Responses<'_> {
     fn json<T: JsonSchema>(&mut self, status: &str, description: &str) {
         self.content::<T>(status, description, "application/json");
     }
 
     fn content<T: JsonSchema>(&mut self, status: &str, description: &str, media_type: &str) {
         let schema = self.generator.subschema_for::<T>();
-        let answer = json!({ "description": description, "content": { media_type: { "schema": schema } } });
-        self.answers.insert(status.to_owned(), answer);
+        let response = json!({ "description": description, "content": { media_type: { "schema": schema } } });
+        self.responses.insert(status.to_owned(), response);
     }
 
     fn nothing(&mut self, status: &str, description: &str) {
-        self.answers.insert(status.to_owned(), json!({ "description": description }));
+        self.responses.insert(status.to_owned(), json!({ "description": description }));
     }
 }

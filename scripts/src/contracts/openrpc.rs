@@ -1,6 +1,5 @@
-//! The contract of scripts on standard input and output, as OpenRPC documents.
+//! Generates the OpenRPC documents for stdio scripts.
 
-use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Map, Value, json};
 
@@ -12,45 +11,50 @@ use crate::typed::Description;
 /// The methods of a kind of script.
 pub fn document(contract: Contract) -> Value {
     let mut methods = Methods::new();
-    methods.call::<HealthParams, Health>("health", "Called first in every process.");
+    methods.call::<HealthParams, Health>("health", "Checks that the script is ready. Called first in every process.");
     methods.optional::<ConfigureParams, Ignored>(
         "configure",
-        "Called once in a process whose `health` answered `configure: true`, before any other method.",
+        "Sends the provider configuration. Called once per process, before other methods, if `health` returned \
+         `configure: true`.",
     );
     methods.optional::<Nothing, Description>(
         "schema",
-        "Says what the script is, for typed packages. Called without `configure`, in a process without permissions.",
+        "Returns the script's schema, for typed packages. Called without `configure`, in a process that has no \
+         permissions.",
     );
     match contract {
         Contract::Resource => resource(&mut methods),
-        Contract::Datasource => methods.call::<PropsParams, Data>("read", "Looks something up."),
+        Contract::Datasource => methods.call::<PropsParams, Data>("read", "Reads the data source."),
         Contract::Ephemeral => {
-            methods.call::<PropsParams, Opened>("open", "Opens what lasts as long as a run.");
-            methods.optional::<PrivateParams, OrNull<Renewed>>("renew", "Keeps it open for longer.");
-            methods.optional::<PrivateParams, OrNull<Done>>("close", "Called when nobody needs it any more.");
+            methods.call::<PropsParams, Opened>("open", "Opens the ephemeral resource.");
+            methods.optional::<PrivateParams, OrNull<Renewed>>("renew", "Renews the ephemeral resource.");
+            methods.optional::<PrivateParams, OrNull<Done>>("close", "Closes the ephemeral resource.");
         }
-        Contract::Action => methods.call::<PropsParams, OrNull<Done>>("invoke", "Does it."),
+        Contract::Action => methods.call::<PropsParams, OrNull<Done>>("invoke", "Invokes the action."),
         Contract::Function => methods.call::<CallParams, Data>("call", "Calls one of the script's functions."),
         Contract::Http => {}
     }
     if matches!(contract, Contract::Resource | Contract::Datasource | Contract::Ephemeral) {
-        methods.optional::<EvaluateParams, Evaluated>("evaluate", "Calls functions that the schema names.");
+        methods.optional::<EvaluateParams, Evaluated>(
+            "evaluate",
+            "Calls the default and equality functions declared in the schema.",
+        );
     }
     methods.notification::<CancelParams>(
         "$/cancelRequest",
-        "Nobody waits for a call any more. Only sent to a script whose `health` answered `cancel: true`.",
+        "Cancels a pending request. Only sent if `health` returned `cancel: true`.",
         "bridge to script",
     );
-    methods.notification::<ProgressParams>("invokeProgress", "How far a call is.", "script to bridge");
-    methods.call::<Nothing, Ignored>("shutdown", "Called last: the process is to end.");
-    let title = format!("Contract of a script: {}", name(contract));
+    methods.notification::<ProgressParams>("invokeProgress", "Reports the progress of a request.", "script to bridge");
+    methods.call::<Nothing, Ignored>("shutdown", "Requests that the process exit. Always the last call.");
+    let title = format!("Script contract: {}", name(contract));
     json!({
         "openrpc": "1.3.2",
         "info": {
             "title": title,
             "version": env!("CARGO_PKG_VERSION"),
-            "description": "JSON-RPC 2.0 over standard input and output, one message a line. A member of an answer that is \
-                            `null` counts as left out. Unknown members of an answer are passed over.",
+            "description": "JSON-RPC 2.0 over stdin and stdout, with one message per line. In responses, `null` fields are \
+             treated as omitted and unknown fields are ignored.",
         },
         "methods": methods.methods,
         "components": { "schemas": methods.generator.take_definitions(true) },
@@ -69,18 +73,18 @@ fn name(contract: Contract) -> &'static str {
 }
 
 fn resource(methods: &mut Methods) {
-    methods.call::<CreateParams, Created>("create", "Makes an object.");
+    methods.call::<CreateParams, Created>("create", "Creates an object.");
     methods.notification::<ReportIdParams>(
         "reportId",
         "Reports the ID during `create`, so that the object is stored even if the call fails.",
         "script to bridge",
     );
-    methods.call::<ReadParams, Found>("read", "Looks at an object as it really is.");
-    methods.call::<UpdateParams, Updated>("update", "Changes an object.");
-    methods.call::<DeleteParams, OrNull<Done>>("delete", "Removes an object.");
-    methods.optional::<ModifyPlanParams, OrNull<PlanChanges>>("modifyPlan", "Looks at a change before it is made.");
+    methods.call::<ReadParams, Found>("read", "Reads the current props and state of an object.");
+    methods.call::<UpdateParams, Updated>("update", "Updates an object.");
+    methods.call::<DeleteParams, OrNull<Done>>("delete", "Deletes an object.");
+    methods.optional::<ModifyPlanParams, OrNull<PlanChanges>>("modifyPlan", "Reviews a planned change.");
     methods.optional::<MigrateStateParams, Migrated>("migrateState", "Migrates stored state to the current schema.");
-    methods.optional::<ListParams, Page>("list", "Finds objects that exist.");
+    methods.optional::<ListParams, Page>("list", "Lists existing objects.");
 }
 
 struct Methods {
@@ -90,35 +94,31 @@ struct Methods {
 
 impl Methods {
     fn new() -> Self {
-        let settings = SchemaSettings::draft2020_12().with(|settings| {
-            settings.definitions_path = "/components/schemas".into();
-            settings.meta_schema = None;
-        });
-        Self { generator: settings.into_generator(), methods: Vec::new() }
+        Self { generator: super::generator(), methods: Vec::new() }
     }
 
-    /// A method that every script of the kind has.
+    /// Adds a required method.
     fn call<P: JsonSchema, R: JsonSchema>(&mut self, name: &str, summary: &str) {
         let result = self.generator.subschema_for::<R>();
         let result = json!({ "name": format!("{name}Result"), "schema": result });
         self.add::<P>(name, summary, [("result", result)]);
     }
 
-    /// A method that a script may leave out, by answering that there is none.
+    /// Adds a method for which a script may return "Method not found".
     fn optional<P: JsonSchema, R: JsonSchema>(&mut self, name: &str, summary: &str) {
-        self.call::<P, R>(name, &format!("{summary} May be left out."));
+        self.call::<P, R>(name, &format!("{summary} This method is optional."));
         if let Some(Value::Object(method)) = self.methods.last_mut() {
             method.insert("errors".to_owned(), json!([{ "code": -32601, "message": "Method not found" }]));
         }
     }
 
-    /// A message without an answer.
+    /// Adds a message that has no response.
     fn notification<P: JsonSchema>(&mut self, name: &str, summary: &str, direction: &str) {
         self.add::<P>(name, summary, [("x-direction", json!(direction))]);
     }
 
     fn add<P: JsonSchema>(&mut self, name: &str, summary: &str, more: [(&str, Value); 1]) {
-        // The members of the params are the params by name, so they are no schema of their own.
+        // OpenRPC lists each field as a named parameter, so the struct gets no schema of its own.
         let params = P::json_schema(&mut self.generator).to_value();
         let required = params["required"].as_array().cloned().unwrap_or_default();
         let members = params["properties"].as_object().cloned().unwrap_or_default();

@@ -1,11 +1,11 @@
-//! What is said between the bridge and a script, as types. Nothing is read or written by means of them: values of users go
-//! through by themselves, member by member.
+//! Request and response types of the JSON-RPC contract. They only generate schemas: at run time, user values are
+//! converted field by field.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::Value;
 use std::borrow::Cow;
 
-/// An object of the user's or the script's own shape.
+/// A free-form object.
 pub struct Members;
 
 impl JsonSchema for Members {
@@ -22,7 +22,7 @@ impl JsonSchema for Members {
     }
 }
 
-/// A member that is always there, and `null` when there is nothing to say.
+/// A field that is always present but may be `null`.
 pub struct OrNull<T>(pub T);
 
 impl<T: JsonSchema> JsonSchema for OrNull<T> {
@@ -39,96 +39,95 @@ impl<T: JsonSchema> JsonSchema for OrNull<T> {
     }
 }
 
-/// Something to tell the user.
+/// An error or warning to show to the user.
 #[derive(JsonSchema)]
 pub struct Diagnostic {
-    /// An error makes the operation fail.
+    /// The severity. An error fails the operation.
     pub severity: Severity,
-    /// One line.
+    /// A one-line summary.
     pub summary: String,
-    /// What is wrong and what to do about it.
+    /// An explanation of the problem and how to fix it.
     pub detail: Option<String>,
-    /// Where: the name of an attribute such as `props`, then names of members and positions in lists.
+    /// The path of the affected value: an attribute such as `props`, followed by field names and array indexes.
     #[schemars(rename = "propPath")]
     pub prop_path: Option<Vec<Step>>,
 }
 
-/// How bad it is.
+/// The severity of a diagnostic.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "lowercase")]
 pub enum Severity {
-    /// The operation has failed.
+    /// The operation failed.
     Error,
-    /// It has not.
+    /// The operation continues.
     Warning,
 }
 
-/// A step of a path: a member's name or a position in a list.
+/// A path segment: a field name or an array index.
 #[derive(JsonSchema)]
 #[schemars(untagged)]
 pub enum Step {
-    /// A name, or a position as text.
+    /// A field name, or an index as a string.
     Name(String),
-    /// A position, from 0.
+    /// A zero-based index.
     Position(u64),
 }
 
-/// Nothing.
+/// An empty object.
 #[derive(JsonSchema)]
 pub struct Nothing {}
 
-/// Anything; it is not looked at.
+/// Any value. denobridge ignores it.
 #[derive(JsonSchema)]
 #[schemars(transparent)]
 pub struct Ignored(pub Value);
 
-/// What the host can do.
+/// The host's capabilities.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct HealthParams {
-    /// Lines on standard error may start with their level: `<3>` for an error, `<4>` a warning, `<6>` information, `<7>` for
-    /// debugging.
+    /// Whether stderr lines may start with a log level: `<3>` (error), `<4>` (warning), `<6>` (info) or `<7>` (debug).
     pub log_levels: Option<bool>,
 }
 
-/// The answer to `health`.
+/// The response to `health`.
 #[derive(JsonSchema)]
 pub struct Health {
     /// Must be `true`.
     #[schemars(extend("const" = true))]
     pub ok: bool,
-    /// The script serves several calls at a time.
+    /// Whether the script handles concurrent requests.
     pub concurrent: Option<bool>,
-    /// The script wants to be called with `configure`.
+    /// Whether to call `configure`.
     pub configure: Option<bool>,
-    /// The script wants to be notified of calls that nobody waits for any more.
+    /// Whether to send cancellation notifications.
     pub cancel: Option<bool>,
 }
 
-/// The provider's own configuration for scripts.
+/// The provider configuration for scripts.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct ConfigureParams {
-    /// `config`, of any shape.
+    /// The provider's free-form `config`.
     pub config: Value,
-    /// `sensitive_config`, of any shape.
+    /// The provider's free-form `sensitive_config`.
     pub sensitive_config: Value,
 }
 
-/// A call that nobody waits for any more.
+/// A notification that a request was cancelled.
 #[derive(JsonSchema)]
 pub struct CancelParams {
-    /// The id of its request.
+    /// The ID of the cancelled request.
     pub id: u64,
 }
 
-/// An object to make.
+/// A request to create an object.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct CreateParams {
-    /// What it is to be like.
+    /// The desired props.
     pub props: Value,
-    /// Further props, which are stored nowhere; only there if the user gives some.
+    /// Additional props that are never stored. Omitted if none are configured.
     pub write_only_props: Option<Value>,
 }
 
@@ -143,266 +142,266 @@ pub struct ReportIdParams {
     pub request_id: Option<u64>,
 }
 
-/// An object that was made.
+/// The result of creating an object.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Created {
     /// The object's ID. A number is stored as a string. May be omitted after `reportId` or with an error diagnostic.
     #[schemars(length(min = 1), extend("type" = ["string", "number", "null"]))]
     pub id: Option<String>,
-    /// What users may know about it beside its props.
+    /// The object's outputs.
     pub state: Option<Value>,
-    /// The secret part of its state.
+    /// The object's sensitive outputs.
     pub sensitive_state: Option<Value>,
-    /// Whatever there is to say.
+    /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// An object to look at, as last known.
+/// A request to read an object, with its stored values.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct ReadParams {
-    /// Its name.
+    /// The object's ID.
     pub id: String,
-    /// `null` after an import that gives none.
+    /// The stored props, or `null` after an import without props.
     pub props: Value,
-    /// `null` when there is none.
+    /// The stored state, or `null` if there is none.
     pub state: Value,
-    /// `null` when there is none.
+    /// The stored sensitive state, or `null` if there is none.
     pub sensitive_state: Value,
 }
 
-/// An object as it is.
+/// The result of reading an object.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Found {
-    /// `false` when it is gone; nothing else counts then.
+    /// `false` if the object no longer exists. Its props and state are then ignored.
     pub exists: Option<bool>,
-    /// All of its props as they are.
+    /// The complete current props.
     pub props: Option<Value>,
-    /// Its state as it is.
+    /// The current state.
     pub state: Option<Value>,
-    /// The secret part of its state.
+    /// The object's sensitive outputs.
     pub sensitive_state: Option<Value>,
-    /// Whatever there is to say.
+    /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// An object to change.
+/// A request to update an object.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct UpdateParams {
-    /// Its name.
+    /// The object's ID.
     pub id: String,
-    /// What it is to be like.
+    /// The desired props.
     pub next_props: Value,
-    /// Further props, which are stored nowhere; only there if the user gives some.
+    /// Additional props that are never stored. Omitted if none are configured.
     pub next_write_only_props: Option<Value>,
-    /// What it is like, as last known.
+    /// The stored props.
     pub current_props: Value,
-    /// Its state as last known; `null` when there is none.
+    /// The stored state, or `null` if there is none.
     pub current_state: Value,
-    /// The secret part of its state; `null` when there is none.
+    /// The stored sensitive state, or `null` if there is none.
     pub current_sensitive_state: Value,
 }
 
-/// An object that was changed.
+/// The result of updating an object.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Updated {
-    /// Its whole new state.
+    /// The complete new state.
     pub state: Option<Value>,
-    /// The secret part of its new state.
+    /// The new sensitive state.
     pub sensitive_state: Option<Value>,
-    /// Whatever there is to say.
+    /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// An object to remove, as last known.
+/// A request to delete an object, with its stored values.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct DeleteParams {
-    /// Its name.
+    /// The object's ID.
     pub id: String,
-    /// Its props.
+    /// The object's props.
     pub props: Value,
-    /// Its state; `null` when there is none.
+    /// The stored state, or `null` if there is none.
     pub state: Value,
-    /// The secret part of its state; `null` when there is none.
+    /// The stored sensitive state, or `null` if there is none.
     pub sensitive_state: Value,
 }
 
-/// Something that was done.
+/// The result of an operation that returns no data.
 #[derive(JsonSchema)]
 pub struct Done {
-    /// `false` is an error; it may be left out.
+    /// Whether the operation completed. Optional; `false` is an error.
     pub done: Option<bool>,
-    /// Whatever there is to say.
+    /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// What is to be done with an object.
+/// The operation that is planned for an object.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "lowercase")]
 pub enum PlanType {
-    /// It will be made.
+    /// The object will be created.
     Create,
-    /// It will be changed.
+    /// The object will be updated.
     Update,
-    /// It will be removed.
+    /// The object will be deleted.
     Delete,
 }
 
-/// A change to look at. Nothing may be changed.
+/// A request to review a planned change. It must have no side effects.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct ModifyPlanParams {
-    /// The object's name; `null` for a create.
+    /// The object's ID, or `null` for a create.
     pub id: OrNull<String>,
-    /// What is to be done.
+    /// The planned operation.
     pub plan_type: PlanType,
-    /// What it is to be like; `null` for a delete.
+    /// The desired props, or `null` for a delete.
     pub next_props: Value,
-    /// What it is like; `null` for a create.
+    /// The stored props, or `null` for a create.
     pub current_props: Value,
-    /// Its state; `null` for a create and when there is none.
+    /// The stored state, or `null` for a create or if there is none.
     pub current_state: Value,
-    /// The secret part of its state; `null` for a create and when there is none.
+    /// The stored sensitive state, or `null` for a create or if there is none.
     pub current_sensitive_state: Value,
-    /// What in `nextProps` is not known yet and therefore `null`: each path begins with `nextProps`.
+    /// The paths of unknown values, which are `null` in `nextProps`. Each path starts with `nextProps`.
     pub unknown_paths: Option<Vec<Vec<Step>>>,
 }
 
-/// What there is to say of a change. The first member that is there counts, diagnostics always.
+/// Modifications to the plan. `noChanges`, then `requiresReplacement`, take precedence. Diagnostics always apply.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct PlanChanges {
-    /// Nothing.
+    /// Whether to leave the plan unmodified.
     pub no_changes: Option<bool>,
-    /// The object has to be removed and made anew.
+    /// Whether the change requires replacing the object.
     pub requires_replacement: Option<bool>,
     /// The current props, to suppress a change, or the configured props with defaults added.
     pub modified_props: Option<Value>,
     /// The state after the change. May be partial in typed resources and in updates.
     pub planned_state: Option<Value>,
-    /// Whatever there is to say.
+    /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// Objects to find.
+/// A request to list objects.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct ListParams {
-    /// Which ones, in a form of the script's own.
+    /// The search criteria, in a format that the script defines.
     pub props: Value,
-    /// Whether their props and states are wanted too.
+    /// Whether to include each object's props and state.
     pub include_object: bool,
-    /// How many are wanted at most; `null` for all.
+    /// The maximum number of objects to return, or `null` for no limit.
     pub limit: OrNull<u64>,
-    /// What the page before answered; `null` for the first.
+    /// The cursor from the previous page, or `null` for the first page.
     pub cursor: Value,
 }
 
-/// Objects that were found.
+/// One page of list results.
 #[derive(JsonSchema)]
 pub struct Page {
-    /// Some of them.
+    /// The objects on this page.
     pub objects: Vec<Listed>,
-    /// Where the others begin; left out when there are none.
+    /// The cursor for the next page. Omitted on the last page.
     pub cursor: Option<Value>,
-    /// Whatever there is to say.
+    /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// An object that was found.
+/// An object returned by `list`.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Listed {
-    /// Its name.
+    /// The object's ID.
     #[schemars(length(min = 1), extend("type" = ["string", "number"]))]
     pub id: String,
-    /// What people call it.
+    /// A human-readable name.
     pub display_name: Option<String>,
-    /// Its props.
+    /// The object's props.
     pub props: Option<Value>,
-    /// Its state.
+    /// The object's outputs.
     pub state: Option<Value>,
-    /// The secret part of its state.
+    /// The object's sensitive outputs.
     pub sensitive_state: Option<Value>,
-    /// Whatever there is to say.
+    /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// Something to look up, open or do.
+/// A request to read a data source, open an ephemeral resource or invoke an action.
 #[derive(JsonSchema)]
 pub struct PropsParams {
-    /// What the user gives.
+    /// The configured props.
     pub props: Value,
 }
 
-/// What was looked up.
+/// The result of a data source or function.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Data {
-    /// What users may see.
+    /// The non-sensitive result.
     pub result: Option<Value>,
-    /// What is secret.
+    /// The sensitive result.
     pub sensitive_result: Option<Value>,
-    /// Whatever there is to say.
+    /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// What was opened.
+/// The result of opening an ephemeral resource.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Opened {
-    /// What users may see.
+    /// The non-sensitive result.
     pub result: Option<Value>,
-    /// What is secret.
+    /// The sensitive result.
     pub sensitive_result: Option<Value>,
-    /// When to renew it, in seconds since 1970.
+    /// The renewal time, as a Unix timestamp in seconds.
     pub renew_at: Option<f64>,
-    /// What `renew` and `close` get.
+    /// Private data to pass to `renew` and `close`.
     pub private_data: Option<Value>,
-    /// Whatever there is to say.
+    /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// Something that was opened.
+/// A request to renew or close an ephemeral resource.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct PrivateParams {
-    /// What `open` or the last `renew` answered; left out when there is none.
+    /// The private data from `open` or the latest `renew`. Omitted if there is none.
     pub private_data: Option<Value>,
 }
 
-/// What was renewed.
+/// The result of renewing an ephemeral resource.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Renewed {
-    /// When to renew it again, in seconds since 1970.
+    /// The next renewal time, as a Unix timestamp in seconds.
     pub renew_at: Option<f64>,
-    /// What `renew` and `close` get from now on.
+    /// New private data for later `renew` and `close` calls.
     pub private_data: Option<Value>,
-    /// Whatever there is to say.
+    /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// A function to call.
+/// A request to call a function.
 #[derive(JsonSchema)]
 pub struct CallParams {
-    /// Which one.
+    /// The function's name.
     pub function: String,
-    /// What it is given.
+    /// The function's arguments.
     pub arguments: Vec<Value>,
 }
 
-/// How far a call is.
+/// A progress notification.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct ProgressParams {
-    /// For people.
+    /// A human-readable message.
     pub message: String,
-    /// The id of the call's request; needed when several calls are running.
+    /// The ID of the request. Required when several requests are in progress.
     pub request_id: Option<u64>,
 }

@@ -1,4 +1,4 @@
-//! `denobridge_action`: something that a script does and that leaves no object to keep.
+//! `denobridge_action`: runs a script operation that stores no state.
 
 use std::sync::Arc;
 
@@ -11,10 +11,10 @@ use denobridge_framework::erased::{ErasedAction, Progress};
 use serde_json::json;
 
 use super::call::{ScriptCall, props_json};
-use super::messages::Operation;
+use super::messages::ScriptMethod;
 use super::schema;
 
-/// The action; all it needs is in the provider's data.
+/// The generic action.
 pub(crate) struct ScriptAction;
 
 #[async_trait]
@@ -34,10 +34,10 @@ impl ErasedAction for ScriptAction {
 
 async fn invoke(context: &Context, config: Value, progress: &Progress) -> Result<Diagnostics, Diagnostic> {
     let progress = progress.clone();
-    // Some scripts end their messages for a terminal; whoever shows them breaks lines by itself.
+    // Some scripts add a trailing newline, but hosts add their own.
     let told = Arc::new(move |message: String| progress.report(message.trim_end()));
-    let call = ScriptCall::new(context, Operation::Invoke, &config, &[])?.with_progress(told);
-    let (answer, mut diagnostics) = call.ask(&json!({ "props": props_json(&config) })).await?;
-    call.check_done(&answer, &mut diagnostics)?;
+    let call = ScriptCall::new(context, ScriptMethod::Invoke, &config, &[])?.with_progress(told);
+    let (response, mut diagnostics) = call.request(&json!({ "props": props_json(&config) })).await?;
+    call.check_done(&response, &mut diagnostics)?;
     Ok(diagnostics)
 }

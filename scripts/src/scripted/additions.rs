@@ -26,7 +26,7 @@ impl Additions {
             return self.0.extend((!full.is_null()).then(|| (path.to_vec(), full.clone())));
         };
         let children: Vec<(String, &Json)> = match (base.kind(), full) {
-            _ if !base.is_known() || values::says_the_same(base, full) => return,
+            _ if !base.is_known() || values::equals_json(base, full) => return,
             (ValueKind::Map(..) | ValueKind::Object(_), Json::Object(fields)) => {
                 fields.iter().map(|(name, field)| (name.clone(), field)).collect()
             }
@@ -71,8 +71,7 @@ impl Additions {
         for (path, value) in &self.0 {
             let Some((name, parents)) = path.split_last() else { continue };
             let (own, found) = (find(base, path), find(full, path));
-            if own.is_some_and(|own| !own.is_null()) || !found.is_some_and(|found| values::says_the_same(found, value))
-            {
+            if own.is_some_and(|own| !own.is_null()) || !found.is_some_and(|found| values::equals_json(found, value)) {
                 continue;
             }
             let parent = parents.iter().try_fold(&mut json, |json, step| match json {

@@ -1,4 +1,4 @@
-//! One call of a script on behalf of a component, from its attributes to what came of it.
+//! Calls a script on behalf of a component and converts the response.
 
 use std::sync::{Arc, LazyLock};
 
@@ -9,17 +9,17 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::Context;
 use serde_json::{Value as Json, json};
 
-use super::answer::{Answer, WrongAnswer};
-use super::messages::{Operation, Reports};
+use super::messages::{Reports, ScriptMethod};
+use super::response::{InvalidResponse, Response};
 use super::runtime::{Scripts, permissions};
 use super::values;
 use denobridge_deno::object_id::ReportedId;
 use denobridge_deno::{CallOptions, ProgressSink, ScriptError, ScriptErrorKind, ScriptSpec, Transport};
 
-/// The attributes that say how a script is run; a change of them reaches it as a change of props does.
+/// The attributes that control how a script runs. Changing one calls the script, like a change of props.
 pub(super) const SCRIPT_ATTRIBUTES: [&str; 4] = ["path", "config_file", "permissions", "transport"];
 
-/// What is worth a word about a configuration before any script is called.
+/// Validates a configuration without calling the script.
 pub(super) fn validate(config: &Value) -> Diagnostics {
     let (path, transport) = (attribute(config, "path"), attribute(config, "transport"));
     let no_path = (path.as_str() == Some("")).then_some(("path", ScriptErrorKind::NoPath));
@@ -27,7 +27,7 @@ pub(super) fn validate(config: &Value) -> Diagnostics {
     let unknown_transport = unknown_transport.map(|error| ("transport", ScriptErrorKind::UnknownTransport(error)));
     let errors = no_path.into_iter().chain(unknown_transport).map(|(name, kind)| {
         let error = ScriptError { script: String::new(), method: None, kind };
-        let advice = error.advice().map(|advice| format!("\n\n{advice}")).unwrap_or_default();
+        let advice = error.advice().map(|advice| format!("\n\nhint: {advice}")).unwrap_or_default();
         let detail = format!("{}{advice}", error.detail());
         Diagnostic::error(error.summary(), detail).at(Path::root().attribute(name))
     });
@@ -43,16 +43,17 @@ fn permissions_that_amount_to_all(config: &Value) -> Option<Diagnostic> {
     let permissions = permissions(config);
     let entry = permissions.amounts_to_all()?;
     let detail = if entry == "all" {
-        "The entry \"all\" permits everything. Write `all = true` if that is meant, or name what the script needs."
+        "The entry \"all\" grants every permission.\n\n\
+         hint: list the permissions that the script needs, or set `all = true` to grant full access"
             .to_owned()
     } else {
         format!(
-            "The permission {entry:?} without a list lets the script get round all that is not permitted.\n\nName what it \
-             is for, such as \"{entry}=…\", or write `all = true` if everything is meant."
+            "The unrestricted {entry:?} permission allows the script to bypass all other restrictions.\n\n\
+             hint: restrict it with \"{entry}=…\", or set `all = true` to grant full access"
         )
     };
     let path = Path::root().attribute("permissions").attribute("allow");
-    Some(Diagnostic::warning("Permissions that amount to all", detail).at(path))
+    Some(Diagnostic::warning("Permission grants full access", detail).at(path))
 }
 
 /// One call of a script.
@@ -60,24 +61,22 @@ pub(super) struct ScriptCall<'c> {
     context: &'c Context,
     /// The scripts of the configured provider.
     pub scripts: Arc<Scripts>,
-    /// How the script is run.
     pub spec: ScriptSpec,
-    /// What it is asked to do.
-    pub operation: Operation,
-    /// What the user wrote of the object, for paths in diagnostics.
+    pub operation: ScriptMethod,
+    /// The component's attributes, for resolving paths in diagnostics.
     object: Value,
     secrets: Secrets,
     progress: Option<ProgressSink>,
     reported_id: Option<ReportedId>,
-    /// The members of the params for which the user has given nothing.
+    /// The params that the configuration omits.
     left_out: Vec<&'static str>,
 }
 
 impl<'c> ScriptCall<'c> {
-    /// `object` says which script; `others` are further values of the call, whose secrets must not be shown.
+    /// `object` identifies the script. Secrets in `object` and `others` are redacted.
     pub fn new(
         context: &'c Context,
-        operation: Operation,
+        operation: ScriptMethod,
         object: &Value,
         others: &[&Value],
     ) -> Result<Self, Diagnostic> {
@@ -89,11 +88,11 @@ impl<'c> ScriptCall<'c> {
         })
     }
 
-    /// The same for scripts that are not those of the configured provider.
+    /// Like [`Self::new`], but without a configured provider.
     pub fn of(
         context: &'c Context,
         scripts: Arc<Scripts>,
-        operation: Operation,
+        operation: ScriptMethod,
         object: &Value,
         others: &[&Value],
     ) -> Result<Self, ScriptError> {
@@ -118,7 +117,7 @@ impl<'c> ScriptCall<'c> {
         })
     }
 
-    /// Says what the object was like before a change.
+    /// Records whether the prior object had props.
     pub fn with_prior(mut self, prior: &Value) -> Self {
         if attribute(prior, "props").is_null() {
             self.left_out.push("currentProps");
@@ -126,7 +125,7 @@ impl<'c> ScriptCall<'c> {
         self
     }
 
-    /// Hands the call's progress to `progress` instead of to whoever watches the operation.
+    /// Sends progress to `progress` instead of the operation's progress sink.
     pub fn with_progress(mut self, progress: ProgressSink) -> Self {
         self.progress = Some(progress);
         self
@@ -143,13 +142,13 @@ impl<'c> ScriptCall<'c> {
         self.scripts.needs_unknown_settings(self.context, &self.spec).await
     }
 
-    /// Keeps further texts out of logs and messages.
+    /// Adds secrets to redact from logs and messages.
     pub fn with_secrets(mut self, secrets: &Secrets) -> Self {
         self.secrets.extend(secrets);
         self
     }
 
-    /// Sends, and nothing else.
+    /// Sends the request and returns the raw response.
     pub async fn send(&self, params: &Json) -> Result<Json, ScriptError> {
         let options = CallOptions {
             secrets: self.secrets.clone(),
@@ -162,26 +161,26 @@ impl<'c> ScriptCall<'c> {
             .await
     }
 
-    /// Sends and takes the answer apart.
-    pub async fn ask(&self, params: &Json) -> Result<(Answer, Diagnostics), Diagnostic> {
+    /// Sends the request and parses the response.
+    pub async fn request(&self, params: &Json) -> Result<(Response, Diagnostics), Diagnostic> {
         let json = self.send(params).await.map_err(|error| self.call_failed(&error))?;
-        self.answer(json, &[])
+        self.parse(json, &[])
     }
 
-    /// Takes an answer apart. `unknown` is what the script could not know.
-    pub fn answer(&self, json: Json, unknown: &[Vec<Json>]) -> Result<(Answer, Diagnostics), Diagnostic> {
-        let mut answer = Answer::read(json).map_err(|wrong| self.wrong(&wrong))?;
+    /// Parses a response. `unknown` lists the paths of unknown values in the request.
+    pub fn parse(&self, json: Json, unknown: &[Vec<Json>]) -> Result<(Response, Diagnostics), Diagnostic> {
+        let mut response = Response::read(json).map_err(|wrong| self.wrong(&wrong))?;
         if let Some((open, secret)) = self.operation.results() {
-            answer.repair(open, secret);
+            response.repair(open, secret);
         }
-        let diagnostics = self.diagnostics(&answer, unknown);
-        Ok((answer, diagnostics))
+        let diagnostics = self.diagnostics(&response, unknown);
+        Ok((response, diagnostics))
     }
 
-    /// What an answer, or a part of one, has to say to the user.
-    pub fn diagnostics(&self, answer: &Answer, unknown: &[Vec<Json>]) -> Diagnostics {
-        // What cannot be shown must not keep us from the rest of the answer: it may name an object.
-        let (reported, wrong) = answer.diagnostics();
+    /// The diagnostics of a response or of a listed object.
+    pub fn diagnostics(&self, response: &Response, unknown: &[Vec<Json>]) -> Diagnostics {
+        // A malformed diagnostic must not discard the response, which may contain an object's ID.
+        let (reported, wrong) = response.diagnostics();
         let reports = Reports {
             call: self.context.call(),
             script: &self.spec.script,
@@ -195,54 +194,65 @@ impl<'c> ScriptCall<'c> {
         diagnostics
     }
 
-    /// What a script found, put into the object that asked for it.
-    pub fn with_results(&self, answer: &Answer, object: Value) -> Result<Value, Diagnostic> {
+    /// Adds the response's results to `object`.
+    pub fn with_results(&self, response: &Response, object: Value) -> Result<Value, Diagnostic> {
         let none = Value::null(Type::Dynamic);
-        let value = |member| answer.value(member, &none).map_err(|wrong| self.wrong(&wrong));
+        let value = |member| response.value(member, &none).map_err(|wrong| self.wrong(&wrong));
         let (result, sensitive) = (value("result")?, value("sensitiveResult")?);
         Ok(object.with_attribute("result", result).with_attribute("sensitive_result", sensitive))
     }
 
-    /// Says so when the script answers that it has not done what it was asked to. Nothing said about it is as good as
-    /// done, as long as nothing went wrong.
-    pub fn check_done(&self, answer: &Answer, diagnostics: &mut Diagnostics) -> Result<(), Diagnostic> {
-        let done = answer.flag("done").map_err(|wrong| self.wrong(&wrong))?;
+    /// Reports an error for `done: false`. An omitted `done` counts as success.
+    pub fn check_done(&self, response: &Response, diagnostics: &mut Diagnostics) -> Result<(), Diagnostic> {
+        let done = response.flag("done").map_err(|wrong| self.wrong(&wrong))?;
         if done == Some(false) && !diagnostics.has_errors() {
-            diagnostics.push(self.failed("did not report the operation as done: it answered `done: false`."));
+            diagnostics.push(self.failed("did not complete the operation: it returned `done: false`."));
         }
         Ok(())
     }
 
-    /// The call gave no result.
+    /// The diagnostic for a failed call.
     pub fn call_failed(&self, error: &ScriptError) -> Diagnostic {
+        // Deno decides which kinds exist, but its usage error names a flag that the user never wrote.
+        let (permissions, detail) = (&self.spec.permissions, error.detail());
+        for (list, entries) in [("allow", &permissions.allow), ("deny", &permissions.deny)] {
+            let mut kinds = entries.iter().filter_map(|entry| entry.split('=').next());
+            let is_rejected = |kind: &&str| {
+                ['=', '\''].iter().any(|end| detail.contains(&format!("unexpected argument '--{list}-{kind}{end}")))
+            };
+            if let Some(Err(problem)) = kinds.find(is_rejected).map(super::permission::check_permission) {
+                let detail = format!("Invalid entry in `permissions.{list}`: {problem}");
+                return Diagnostic::error("Unknown permission", detail).at(Path::root().attribute("permissions"));
+            }
+        }
         let advice = self.scripts.owner.as_ref().and_then(|owner| owner.advice(error));
         self.operation.call_failed(error, advice)
     }
 
-    /// The answer cannot be used.
-    pub fn wrong(&self, wrong: &WrongAnswer) -> Diagnostic {
-        self.operation.wrong_answer(&redact_urls(&self.spec.script), wrong)
+    /// The diagnostic for an invalid response.
+    pub fn wrong(&self, wrong: &InvalidResponse) -> Diagnostic {
+        self.operation.invalid_response(&redact_urls(&self.spec.script), wrong)
     }
 
-    /// The script did something that it must not; `what` goes on after its name.
+    /// The diagnostic for a contract violation. `what` follows the script's name.
     pub fn failed(&self, what: impl std::fmt::Display) -> Diagnostic {
         self.operation.failed(format!("Script {} {what}", redact_urls(&self.spec.script)))
     }
 }
 
 /// The scripts of the configured provider.
-pub(super) fn scripts(context: &Context, operation: Operation) -> Result<Arc<Scripts>, Diagnostic> {
+pub(super) fn scripts(context: &Context, operation: ScriptMethod) -> Result<Arc<Scripts>, Diagnostic> {
     context.provider_data().ok_or_else(|| operation.failed("The provider has not been configured yet."))
 }
 
-/// An attribute of an object; null where the object has none.
+/// An attribute of an object, or null if it is missing.
 pub(crate) fn attribute<'v>(object: &'v Value, name: &str) -> &'v Value {
     static NULL: LazyLock<Value> = LazyLock::new(|| Value::null(Type::Dynamic));
     object.attribute(name).unwrap_or(&NULL)
 }
 
-/// The props that a script gets: scripts expect an object, also where the user gives none. (Those of the HTTP contract
-/// expect null then; what is left out is said beside the params.)
+/// The props to send. JSON-RPC scripts expect an object even if none is configured. HTTP scripts expect null instead,
+/// so the omission is passed separately.
 pub(super) fn props_json(object: &Value) -> Json {
     match attribute(object, "props") {
         props if props.is_null() => json!({}),

@@ -1,5 +1,4 @@
-//! What the provider's configuration says to scripts: `config` and `sensitive_config`, free in form, given once to each
-//! process of a script that asks for them.
+//! The provider's free-form `config` and `sensitive_config`, sent once to each script process that requests them.
 
 use std::sync::LazyLock;
 
@@ -12,7 +11,7 @@ use super::call::attribute;
 use super::values;
 use denobridge_deno::Configuration;
 
-/// The params of `configure`. What is not known yet is null, and `unknownPaths` says where, as in `modifyPlan`.
+/// The params of `configure`. As in `modifyPlan`, unknown values are null and listed in `unknownPaths`.
 pub(super) fn for_scripts(provider: &Value) -> Configuration {
     let (open, secret) = (attribute(provider, "config"), attribute(provider, "sensitive_config"));
     let (config, mut unknown) = values::to_json_with_unknowns(open, "config");
@@ -33,7 +32,7 @@ pub(super) fn is_unknown(configuration: &Configuration) -> bool {
     configuration.params.get("unknownPaths").is_some()
 }
 
-/// Tells configurations apart without saying anything about them: the same one has another digest in another process.
+/// Identifies a configuration without revealing it. The salt differs in each process.
 pub(super) fn digest(configuration: &Configuration) -> String {
     static SALT: LazyLock<[u8; 16]> = LazyLock::new(rand::random);
     let hash = Sha256::new().chain_update(*SALT).chain_update(configuration.params.to_string()).finalize();

@@ -1,4 +1,4 @@
-//! `denobridge_datasource`: something that a script looks up.
+//! `denobridge_datasource`: reads data with a script.
 
 use async_trait::async_trait;
 use denobridge_core::cty::Value;
@@ -10,10 +10,10 @@ use denobridge_framework::erased::{DataRead, ErasedDataSource};
 use serde_json::json;
 
 use super::call::{ScriptCall, props_json};
-use super::messages::Operation;
+use super::messages::ScriptMethod;
 use super::{schema, unknown_settings};
 
-/// The data source; all it needs is in the provider's data.
+/// The generic data source.
 pub(crate) struct ScriptDataSource;
 
 #[async_trait]
@@ -32,7 +32,7 @@ impl ErasedDataSource for ScriptDataSource {
 }
 
 async fn read(context: &Context, config: Value) -> Result<DataRead, Diagnostic> {
-    let call = ScriptCall::new(context, Operation::ReadData, &config, &[])?;
+    let call = ScriptCall::new(context, ScriptMethod::ReadData, &config, &[])?;
     if call.needs_unknown_settings().await {
         // Terraform rejects unknown values in the result of a data source.
         if !context.client_capabilities().deferral_allowed {
@@ -40,10 +40,10 @@ async fn read(context: &Context, config: Value) -> Result<DataRead, Diagnostic> 
         }
         return Ok(DataRead { deferred: Some(Deferred::ProviderConfigUnknown), ..DataRead::default() });
     }
-    let (answer, diagnostics) = call.ask(&json!({ "props": props_json(&config) })).await?;
+    let (response, diagnostics) = call.request(&json!({ "props": props_json(&config) })).await?;
     if diagnostics.has_errors() {
         return Ok(DataRead::failed(diagnostics));
     }
-    let state = call.with_results(&answer, config)?;
+    let state = call.with_results(&response, config)?;
     Ok(DataRead { state: Some(state), deferred: None, diagnostics })
 }

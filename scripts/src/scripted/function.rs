@@ -1,7 +1,7 @@
-//! `provider::denobridge::call`: functions that scripts have.
+//! `provider::denobridge::call`: calls a function that a script defines.
 //!
-//! Terraform calls functions of a provider that it has not configured. So whatever calls one, its script is run the same
-//! way everywhere: with the Deno that the environment names, without permissions, and without the provider's configuration.
+//! Terraform calls functions on an unconfigured provider. Under every host, the script therefore runs with the Deno
+//! from the environment, no permissions and no provider configuration.
 
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
@@ -17,20 +17,20 @@ use denobridge_framework::erased::{ErasedFunction, argument_error};
 use serde_json::{Value as Json, json};
 
 use super::call::ScriptCall;
-use super::messages::Operation;
+use super::messages::ScriptMethod;
 use super::runtime::{Owner, Runtime, Scripts};
 use super::settings::Settings;
 use super::values;
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 
-/// The positions of the parameters, for errors about them.
+/// Parameter positions, for argument errors.
 mod argument {
     pub const PATH: usize = 0;
     pub const FUNCTION: usize = 1;
     pub const FIRST: usize = 2;
 }
 
-/// The function.
+/// The generic function.
 pub(crate) struct CallScript {
     runtime: Runtime,
     deno: Option<PathBuf>,
@@ -39,12 +39,12 @@ pub(crate) struct CallScript {
 }
 
 impl CallScript {
-    /// `deno` is used instead of the Deno that the environment names.
+    /// `deno` overrides the Deno from the environment.
     pub fn new(runtime: Runtime, deno: Option<PathBuf>) -> Self {
         Self { runtime, deno, owner: None, scripts: OnceLock::new() }
     }
 
-    /// Functions of scripts that somebody speaks for.
+    /// Lets `owner` supply the hints for script errors.
     pub fn owned_by(self, owner: Arc<dyn Owner>) -> Self {
         Self { owner: Some(owner), ..self }
     }
@@ -77,15 +77,19 @@ impl ErasedFunction for CallScript {
         };
         FunctionSignature {
             parameters: vec![
-                parameter("path", Type::String, "The script, as in `path` of a resource."),
-                parameter("function", Type::String, "Which of the script's functions."),
+                parameter(
+                    "path",
+                    Type::String,
+                    "The path or URL of the script, in the same format as a resource's `path`.",
+                ),
+                parameter("function", Type::String, "The name of the function to call."),
             ],
-            variadic: Some(parameter("arguments", Type::Dynamic, "What the function is given.")),
+            variadic: Some(parameter("arguments", Type::Dynamic, "The arguments to pass to the function.")),
             returns: Type::Dynamic,
-            summary: "Calls a function of a script".to_owned(),
+            summary: "Calls a function defined by a script".to_owned(),
             description: text(
-                "Runs a function that a Deno script has, without any permission: what it returns must follow from its \
-                 arguments alone.",
+                "Calls a function defined by a Deno script. The script runs without permissions, and the result \
+                 must depend only on the arguments.",
             ),
             deprecation: None,
         }
@@ -106,21 +110,21 @@ async fn call(context: &Context, scripts: Arc<Scripts>, object: &Value) -> Resul
     let params = json!({ "function": member("function"), "arguments": member("arguments") });
     let owner = scripts.owner.clone();
     let failed = |error| failed(&error, owner.as_deref());
-    let call = ScriptCall::of(context, scripts, Operation::CallFunction, object, &[]).map_err(failed)?;
+    let call = ScriptCall::of(context, scripts, ScriptMethod::CallFunction, object, &[]).map_err(failed)?;
     let json = call.send(&params).await.map_err(failed)?;
     let said = |diagnostic: Diagnostic| of_diagnostics(diagnostic.into());
-    let (answer, diagnostics) = call.answer(json, &[]).map_err(said)?;
+    let (response, diagnostics) = call.parse(json, &[]).map_err(said)?;
     for warning in diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
-        // A function has no other way to say something beside its result.
+        // Functions cannot return warnings.
         context.call().log(LogLevel::Warn, "script", &format!("{}: {}", warning.summary, warning.detail));
     }
     if diagnostics.has_errors() {
         return Err(of_diagnostics(diagnostics));
     }
-    answer.value("result", &Value::null(Type::Dynamic)).map_err(|wrong| said(call.wrong(&wrong)))
+    response.value("result", &Value::null(Type::Dynamic)).map_err(|wrong| said(call.wrong(&wrong)))
 }
 
-/// The call gave no result.
+/// The error for a failed call.
 fn failed(error: &ScriptError, owner: Option<&dyn Owner>) -> FunctionError {
     let advice = owner.and_then(|owner| owner.advice(error)).or_else(|| advice(error));
     let advice = advice.map(|advice| format!("\n\n{advice}")).unwrap_or_default();
@@ -129,27 +133,26 @@ fn failed(error: &ScriptError, owner: Option<&dyn Owner>) -> FunctionError {
     told(&text, about_script.then_some(argument::PATH))
 }
 
-/// What to do about it.
 fn advice(error: &ScriptError) -> Option<String> {
     match &error.kind {
         ScriptErrorKind::Deno(_) => Some(
-            "Functions run before the provider is configured, so `deno_binary_path` does not count for them. Install Deno \
-             2 so that \"deno\" is on PATH, or set the environment variable DENOBRIDGE_DENO to its path."
+            "Functions run before the provider is configured, so they ignore `deno_binary_path`.\n\n\
+             hint: install Deno 2 on PATH, or set DENOBRIDGE_DENO to the path of the executable"
                 .to_owned(),
         ),
         ScriptErrorKind::PermissionDenied { .. } => Some(
-            "Functions run before the provider is configured and have no permissions: they can only compute. To look \
-             something up, use the data source denobridge_datasource, which has `permissions`."
+            "Functions run before the provider is configured and have no permissions.\n\n\
+             hint: to read external data, use `denobridge_datasource` and set its `permissions`"
                 .to_owned(),
         ),
         ScriptErrorKind::Refused { .. } if error.is_method_not_found() => {
-            Some("A script with functions has the method \"call\".".to_owned())
+            Some("hint: implement the \"call\" method in the script".to_owned())
         }
-        _ => error.advice(),
+        _ => error.advice().map(|advice| format!("hint: {advice}")),
     }
 }
 
-/// Terraform puts the text into a sentence of its own, and ends that.
+/// Terraform embeds the text in a sentence and adds the full stop.
 fn told(text: &str, argument: Option<usize>) -> FunctionError {
     let text = text.trim_end_matches('.');
     match argument {
@@ -158,7 +161,7 @@ fn told(text: &str, argument: Option<usize>) -> FunctionError {
     }
 }
 
-/// The errors in one text, about the argument that the first of them names.
+/// Joins errors into one, attributed to the argument of the first.
 fn of_diagnostics(diagnostics: Diagnostics) -> FunctionError {
     let errors: Vec<Diagnostic> =
         diagnostics.into_iter().filter(|diagnostic| diagnostic.severity == Severity::Error).collect();

@@ -1,43 +1,42 @@
-//! The id of an import: JSON text that names the object and the script that manages it.
+//! Parses an import ID: JSON that identifies an object and the script that manages it.
 //!
 //! `{"id": …, "path": …, "props"?: {…}, "config_file"?: …, "transport"?: …, "permissions"?: {"all"?, "allow"?, "deny"?}}`.
-//! Names match in any case and unknown ones are passed over, as Go's decoder does it, but not without a warning.
+//! As in Go's decoder, field names are case-insensitive and unknown fields are ignored, here with a warning.
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::{Diagnostic, Diagnostics};
 use serde_json::{Map, Value as Json};
 
-use super::answer::Kind;
+use super::response::Kind;
 use super::values;
 use denobridge_deno::object_id;
 
 const EXAMPLE: &str = r#"{"id": "the-object", "path": "./script.ts", "permissions": {"allow": ["read"]}}"#;
 
-/// What an import id says.
+/// A parsed import ID.
 #[derive(Debug)]
 pub(super) struct Given {
-    /// The attributes that it gives; all others are null.
+    /// The attributes that the ID sets. All others are null.
     pub attributes: Vec<(&'static str, Value)>,
-    /// A warning for members that mean nothing.
+    /// Warnings about unknown fields.
     pub warnings: Diagnostics,
 }
 
-/// Reads an import id.
 pub(super) fn parse(text: &str) -> Result<Given, Diagnostic> {
     read(text).map_err(|reason| {
         Diagnostic::error(
             "Invalid Import ID Format",
-            format!("{reason}\n\nThe id of an import is JSON, such as\n  {EXAMPLE}"),
+            format!("{reason}\n\nhint: use a JSON object such as\n  {EXAMPLE}"),
         )
     })
 }
 
 fn read(text: &str) -> Result<Given, String> {
-    let json = serde_json::from_str(text).map_err(|error| format!("The id is not JSON: {error}."))?;
-    let members = members("The id", json)?;
+    let json = serde_json::from_str(text).map_err(|error| format!("The import ID is not valid JSON: {error}."))?;
+    let members = members("The import ID", json)?;
     let id = match members.get("id").and_then(object_id::parse) {
         Some(id) => id,
-        None => required(&members, "id", "what the script calls the object")?,
+        None => required(&members, "id", "the ID of the object")?,
     };
     let mut attributes = vec![
         ("id", Value::string(id)),
@@ -51,7 +50,7 @@ fn read(text: &str) -> Result<Given, String> {
     match members.get("props") {
         None | Some(Json::Null) => {}
         Some(props @ Json::Object(_)) => {
-            let props = values::from_json(props).map_err(|error| format!("\"props\" is not usable: {error}."))?;
+            let props = values::from_json(props).map_err(|error| format!("Invalid \"props\": {error}."))?;
             attributes.push(("props", props));
         }
         Some(other) => return Err(wrong("props", "an object", other)),
@@ -60,18 +59,18 @@ fn read(text: &str) -> Result<Given, String> {
         None | Some(Json::Null) => {}
         Some(permissions) => attributes.push(("permissions", permissions_value(permissions.clone())?)),
     }
-    Ok(Given { attributes, warnings: members.keys().filter_map(|name| passed_over(name)).collect() })
+    Ok(Given { attributes, warnings: members.keys().filter_map(|name| unknown_field(name)).collect() })
 }
 
-/// A slip such as "permission" would show much later, as a script that may not do what it must.
-fn passed_over(name: &str) -> Option<Diagnostic> {
+/// Without this warning, a typo such as "permission" would only surface later as a permission error.
+fn unknown_field(name: &str) -> Option<Diagnostic> {
     const KNOWN: [&str; 6] = ["id", "path", "props", "config_file", "transport", "permissions"];
     let known = KNOWN.join("\", \"");
-    let detail = format!("\"{name}\" means nothing in the id of an import and is passed over. Known are \"{known}\".");
-    (!KNOWN.contains(&name)).then(|| Diagnostic::warning("Unknown member of an import id", detail))
+    let detail = format!("Ignoring unknown field \"{name}\" in the import ID. Valid fields are \"{known}\".");
+    (!KNOWN.contains(&name)).then(|| Diagnostic::warning("Unknown field in import ID", detail))
 }
 
-/// The members of an object, with names in lower case.
+/// The fields of an object, with lowercase names.
 fn members(what: &str, json: Json) -> Result<Map<String, Json>, String> {
     match json {
         Json::Object(members) => {
@@ -83,7 +82,7 @@ fn members(what: &str, json: Json) -> Result<Map<String, Json>, String> {
 
 fn required(members: &Map<String, Json>, name: &str, meaning: &str) -> Result<String, String> {
     let text = text_member(members, name)?.filter(|text| !text.is_empty());
-    text.ok_or_else(|| format!("\"{name}\" is missing: {meaning}."))
+    text.ok_or_else(|| format!("Missing required field \"{name}\" ({meaning})."))
 }
 
 fn text_member(members: &Map<String, Json>, name: &str) -> Result<Option<String>, String> {
@@ -94,7 +93,7 @@ fn text_member(members: &Map<String, Json>, name: &str) -> Result<Option<String>
     }
 }
 
-/// Lists that are left out stay null, so that a configuration that leaves them out too has nothing to change.
+/// Omitted lists stay null, so a configuration that also omits them plans no change.
 fn permissions_value(json: Json) -> Result<Value, String> {
     let members = members("\"permissions\"", json)?;
     let all = match members.get("all") {
@@ -151,17 +150,20 @@ mod tests {
             ]
         );
         let [warning] = given.warnings.iter().collect::<Vec<_>>()[..] else { panic!("{:?}", given.warnings) };
-        assert!(warning.detail.starts_with("\"more\" means nothing"), "{}", warning.detail);
+        assert!(warning.detail.starts_with("Ignoring unknown field \"more\""), "{}", warning.detail);
         let least = parse(r#"{"id":"x","path":"a.ts"}"#).unwrap();
         assert_eq!((least.attributes.len(), least.warnings.is_empty()), (2, true));
     }
 
     #[test]
     fn what_is_missing_or_wrong_is_named() {
-        assert_eq!(reason("record.json"), "The id is not JSON: expected value at line 1 column 1.");
-        assert_eq!(reason("[]"), "The id must be an object, not an array.");
-        assert_eq!(reason(r#"{"path":"a.ts"}"#), "\"id\" is missing: what the script calls the object.");
-        assert_eq!(reason(r#"{"id":"x","path":""}"#), "\"path\" is missing: the script that manages the object.");
+        assert_eq!(reason("record.json"), "The import ID is not valid JSON: expected value at line 1 column 1.");
+        assert_eq!(reason("[]"), "The import ID must be an object, not an array.");
+        assert_eq!(reason(r#"{"path":"a.ts"}"#), "Missing required field \"id\" (the ID of the object).");
+        assert_eq!(
+            reason(r#"{"id":"x","path":""}"#),
+            "Missing required field \"path\" (the script that manages the object)."
+        );
         assert_eq!(reason(r#"{"id":true,"path":"a"}"#), "\"id\" must be a string, not a boolean.");
         assert_eq!(read(r#"{"id":7,"path":"a"}"#).unwrap().attributes[0], ("id", Value::string("7")));
         assert_eq!(reason(r#"{"id":"x","path":"a","props":[]}"#), "\"props\" must be an object, not an array.");

@@ -1,7 +1,6 @@
-//! The list resource `denobridge_resource`: finds existing objects of a script, by its method `list`.
+//! The `denobridge_resource` list resource: finds existing objects with a script's `list` method.
 //!
-//! The script answers page by page, so that nobody waits for the last object to see the first, and nothing is looked up
-//! that nobody wants.
+//! Results are paginated, so they stream to the host and unneeded pages are never requested.
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Type, Value};
@@ -12,12 +11,12 @@ use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedListResource, Found, ListQuery, Listed};
 use serde_json::{Value as Json, json};
 
-use super::answer::{Answer, Kind, WrongAnswer};
 use super::call::{ScriptCall, attribute, props_json};
-use super::messages::Operation;
+use super::messages::ScriptMethod;
+use super::response::{Response, type_mismatch};
 use super::{resource, schema};
 
-/// The list resource; all it needs is in the provider's data.
+/// The generic list resource.
 pub(crate) struct ScriptList;
 
 #[async_trait]
@@ -33,12 +32,12 @@ impl ErasedListResource for ScriptList {
 
 async fn list(context: &Context, query: ListQuery, found: &Found) -> Result<Diagnostics, Diagnostic> {
     super::call::validate_permissions(&query.config)?;
-    let call = ScriptCall::new(context, Operation::List, &query.config, &[])?;
+    let call = ScriptCall::new(context, ScriptMethod::List, &query.config, &[])?;
     let mut left = usize::try_from(query.limit).ok().filter(|limit| *limit > 0);
     let (mut said, mut cursor) = (Diagnostics::new(), Json::Null);
     loop {
-        let (answer, diagnostics) = call
-            .ask(&json!({
+        let (response, diagnostics) = call
+            .request(&json!({
                 "props": props_json(&query.config),
                 "includeObject": query.include_object,
                 "limit": left,
@@ -50,19 +49,20 @@ async fn list(context: &Context, query: ListQuery, found: &Found) -> Result<Diag
         if failed {
             return Ok(said);
         }
-        for (index, object) in objects(&call, &answer)?.into_iter().enumerate() {
+        for (index, object) in objects(&call, &response)?.into_iter().enumerate() {
             if left == Some(0) || !found.push(listed(&call, &query, index, object)?).await {
                 return Ok(said);
             }
             left = left.map(|left| left - 1);
         }
-        match answer.get("cursor") {
+        match response.get("cursor") {
             None => return Ok(said),
             Some(_) if left == Some(0) => return Ok(said),
             Some(next) if *next == cursor => {
-                return Err(
-                    call.failed("answered \"list\" with the `cursor` that it was given, which would never end.")
-                );
+                return Err(call.failed(
+                    "returned an unchanged `cursor` from \"list\", which would cause an infinite loop.\n\n\
+                     hint: omit `cursor` on the last page",
+                ));
             }
             Some(next) => cursor = next.clone(),
         }
@@ -70,25 +70,21 @@ async fn list(context: &Context, query: ListQuery, found: &Found) -> Result<Diag
 }
 
 /// The objects of a page.
-fn objects(call: &ScriptCall<'_>, answer: &Answer) -> Result<Vec<Json>, Diagnostic> {
-    match answer.get("objects") {
+fn objects(call: &ScriptCall<'_>, response: &Response) -> Result<Vec<Json>, Diagnostic> {
+    match response.get("objects") {
         Some(Json::Array(objects)) => Ok(objects.clone()),
-        Some(other) => Err(call.wrong(&wrong("objects".to_owned(), "an array", other))),
-        None => {
-            Err(call.failed("answered \"list\" without `objects`. When there are none, it must answer an empty array."))
-        }
+        Some(other) => Err(call.wrong(&type_mismatch("objects", "an array", other))),
+        None => Err(call
+            .failed("did not return `objects` from \"list\".\n\nhint: return an empty array if there are no results")),
     }
 }
 
-fn wrong(member: String, wanted: &'static str, found: &Json) -> WrongAnswer {
-    WrongAnswer::Member { member, wanted, found: Kind::of(found) }
-}
-
 fn listed(call: &ScriptCall<'_>, query: &ListQuery, index: usize, json: Json) -> Result<Listed, Diagnostic> {
-    let refused =
-        |wanted, found: &Json, member: &str| call.wrong(&wrong(format!("objects[{index}]{member}"), wanted, found));
+    let refused = |wanted, found: &Json, member: &str| {
+        call.wrong(&type_mismatch(format!("objects[{index}]{member}"), wanted, found))
+    };
     let Json::Object(_) = &json else { return Err(refused("an object", &json, "")) };
-    let item = Answer::read(json).map_err(|wrong| call.wrong(&wrong))?;
+    let item = Response::read(json).map_err(|wrong| call.wrong(&wrong))?;
     let Ok(Some(id)) = item.id() else {
         return Err(refused("a non-empty string or a number", item.get("id").unwrap_or(&Json::Null), ".id"));
     };
@@ -104,8 +100,8 @@ fn listed(call: &ScriptCall<'_>, query: &ListQuery, index: usize, json: Json) ->
     Ok(Listed { identity, display_name, object, diagnostics })
 }
 
-/// The object as a read would have it.
-fn object(call: &ScriptCall<'_>, config: &Value, item: &Answer, id: &str) -> Result<Value, Diagnostic> {
+/// The object as `read` would return it.
+fn object(call: &ScriptCall<'_>, config: &Value, item: &Response, id: &str) -> Result<Value, Diagnostic> {
     let value = |member| item.value(member, &Value::null(Type::Dynamic)).map_err(|wrong| call.wrong(&wrong));
     let parts = [
         ("id", Value::string(id)),

@@ -1,4 +1,4 @@
-//! What the user is told: failures of calls, answers that cannot be used, and diagnostics that scripts report.
+//! Builds diagnostics from failed calls, invalid responses and the diagnostics that scripts report.
 
 use std::sync::Arc;
 
@@ -9,23 +9,23 @@ use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Diagnostic, Diagnostics, Severity};
 use serde_json::Value as Json;
 
-use super::answer::{Reported, WrongAnswer};
+use super::response::{InvalidResponse, Reported};
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 
-/// What to do when the script that manages an object is not where it was.
-const MOVED: &str = "A relative path starts from the working directory. If the script has moved since the object was made, change \
-                     `path` in the configuration and apply that once without a refresh (Terraform: `-refresh=false`). If it \
-                     is gone for good, all that can be done is to take the object out of the state.";
+/// The hint for a stored object whose script is missing.
+const MOVED: &str = "Relative paths are resolved from the working directory.\n\n\
+ hint: if the script has moved, update `path` and apply once without a refresh (`-refresh=false` in Terraform). \
+ If it cannot be restored, remove the object from the state.";
 
-/// What a script is asked to do.
+/// A script method that the provider calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Operation {
+pub(super) enum ScriptMethod {
     Create,
     Read,
     Update,
     Delete,
     ModifyPlan,
-    /// Reading for a data source.
+    /// `read` of a data source.
     ReadData,
     Open,
     Renew,
@@ -37,8 +37,8 @@ pub(super) enum Operation {
     MigrateState,
 }
 
-impl Operation {
-    /// The method of the contract.
+impl ScriptMethod {
+    /// The method's name in the contract.
     pub fn method(self) -> &'static str {
         match self {
             Self::Create => "create",
@@ -57,7 +57,7 @@ impl Operation {
         }
     }
 
-    /// The title of its failure.
+    /// The diagnostic summary for a failure.
     fn summary(self) -> &'static str {
         match self {
             Self::Create => "Failed to create resource",
@@ -77,7 +77,7 @@ impl Operation {
         }
     }
 
-    /// The member of an answer that holds what the script says, and its secret part, for operations that have them.
+    /// The response fields that hold the method's plain and sensitive outputs, if it has any.
     pub fn results(self) -> Option<(&'static str, &'static str)> {
         match self {
             Self::Create | Self::Read | Self::Update => Some(("state", "sensitiveState")),
@@ -94,19 +94,19 @@ impl Operation {
         }
     }
 
-    /// A failure of this operation, in our own words.
+    /// An error diagnostic for this method.
     pub fn failed(self, detail: impl Into<String>) -> Diagnostic {
         Diagnostic::error(self.summary(), detail)
     }
 
-    /// The call gave no result. `advice` is that of whoever has the script.
+    /// The diagnostic for a failed call. `advice` from the script's owner overrides the default hint.
     pub fn call_failed(self, error: &ScriptError, advice: Option<String>) -> Diagnostic {
         let mut detail = format!("{}.\n\n{}", error.summary(), error.detail());
         let advice = match &error.kind {
             _ if advice.is_some() => advice,
-            // The state says which script it is, whatever the configuration says by now.
+            // These methods use the path in the state, not the one in the configuration.
             ScriptErrorKind::Missing { .. } if matches!(self, Self::Read | Self::Delete) => Some(MOVED.to_owned()),
-            _ => error.advice(),
+            _ => error.advice().map(|advice| format!("hint: {advice}")),
         };
         if let Some(advice) = advice {
             detail = format!("{detail}\n\n{advice}");
@@ -124,28 +124,29 @@ impl Operation {
         }
     }
 
-    /// The result cannot be used.
-    pub fn wrong_answer(self, script: &str, wrong: &WrongAnswer) -> Diagnostic {
+    /// The diagnostic for an invalid response.
+    pub fn invalid_response(self, script: &str, wrong: &InvalidResponse) -> Diagnostic {
         self.failed(format!(
-            "Script {script} answered \"{}\" with something that the contract does not allow: {wrong}.\n\nCorrect the script.",
+            "Script {script} returned an invalid response to \"{}\": {wrong}.\n\n\
+             hint: this is a bug in the script; `denobridge contract` prints the expected format",
             self.method()
         ))
     }
 }
 
-/// How a script's diagnostics become ours.
+/// Converts a script's diagnostics to provider diagnostics.
 pub(super) struct Reports<'r> {
-    /// Where messages go that are no diagnostics.
+    /// Receives messages with an unsupported severity as log lines.
     pub call: &'r Call,
-    /// The script as the user wrote it.
+    /// The script's path as configured.
     pub script: &'r str,
-    /// The resource's attributes, to tell a position from a name in paths.
+    /// The resource's attributes, to distinguish indexes from names in paths.
     pub object: &'r Value,
-    /// Texts that must not be shown, whoever writes them.
+    /// The secrets to redact.
     pub secrets: &'r Secrets,
-    /// What the script could not know; paths start with the attribute's name.
+    /// The paths of unknown values, each starting with an attribute name.
     pub unknown: &'r [Vec<Json>],
-    /// Whether paths are left as they are, for who has attributes of their own for them.
+    /// Whether to keep full paths, for typed components that map them to their own attributes.
     pub whole_paths: bool,
 }
 
@@ -160,7 +161,7 @@ impl Reports<'_> {
         let severity = match severity.to_ascii_lowercase().as_str() {
             "error" => Severity::Error,
             "warning" => Severity::Warning,
-            // The contract knows no others, and Terraform could not show them.
+            // Neither the contract nor Terraform supports other severities.
             other => {
                 let message = self.masked(format!("{}: {other}: {summary}: {detail}", redact_urls(self.script)));
                 self.call.log(LogLevel::Info, "script", &message);
@@ -183,7 +184,7 @@ impl Reports<'_> {
         self.secrets.mask(&text).into_owned()
     }
 
-    /// The path in the resource that a script means.
+    /// Converts a script's `propPath` to an attribute path.
     fn path(&self, prop_path: &[Json]) -> Path {
         let Some((first, rest)) = prop_path.split_first() else { return Path::root() };
         let name = attribute_name(first.as_str().unwrap_or_default());
@@ -196,7 +197,7 @@ impl Reports<'_> {
         if self.object.attribute(name).is_some() {
             return self.path_from(name, rest);
         }
-        // Some scripts leave the attribute out and start with the property.
+        // Some scripts omit the leading attribute name.
         let props = self.object.attribute("props").and_then(Value::as_entries);
         if props.is_some_and(|props| props.contains_key(name)) {
             return self.path_from("props", prop_path);
@@ -215,7 +216,7 @@ impl Reports<'_> {
         path
     }
 
-    /// Whether a path is at or under something that the script could not know.
+    /// Whether a path is at or inside an unknown value.
     fn is_unknown(&self, prop_path: &[Json]) -> bool {
         let segment = |json: &Json| json.as_str().map_or_else(|| json.to_string(), str::to_owned);
         let steps: Vec<String> = prop_path.iter().map(segment).collect();
@@ -228,10 +229,10 @@ impl Reports<'_> {
     }
 }
 
-/// The title of the diagnostics that the published library makes of a Zod schema's issues.
+/// The summary that the Go provider's TypeScript library uses for Zod issues.
 const ZOD_ISSUE: &str = "Zod Validation Issue";
 
-/// The attribute behind a name of the contract.
+/// The attribute that corresponds to a field of the contract.
 fn attribute_name(name: &str) -> &str {
     match name {
         "nextProps" | "currentProps" => "props",
@@ -250,7 +251,7 @@ fn field_step(segment: &Json) -> PathStep {
     }
 }
 
-/// A step of a path; what it means is told by the value that is there, and where there is none by its look.
+/// Converts a path segment, using the type of `value` or else the segment's format.
 fn step(value: Option<&Value>, segment: &Json) -> PathStep {
     let (name, index) = match segment {
         Json::String(text) => (Arc::from(text.as_str()), text.parse().ok()),
@@ -264,8 +265,8 @@ fn step(value: Option<&Value>, segment: &Json) -> PathStep {
     }
 }
 
-/// Terraform finds the line of an attribute and of an element that is directly in it, which must then be named by its key,
-/// whatever it is. Of anything deeper it finds no line at all.
+/// Truncates a path so that Terraform can show its source line. Terraform only locates an attribute and its direct
+/// elements, which must be addressed by key.
 pub(crate) fn shown_at(path: &Path) -> Path {
     let mut shown: Path = path.steps().iter().take(2).cloned().collect();
     if let [_, PathStep::Attribute(name)] = shown.steps() {
@@ -276,12 +277,18 @@ pub(crate) fn shown_at(path: &Path) -> Path {
     shown
 }
 
-/// The path where something is shown, and the text about it, which says what the path cannot.
+/// Truncates a path for display, and adds the full path to the detail.
 pub(crate) fn placed(path: Path, detail: String) -> (Path, String) {
     let shown = shown_at(&path);
     if path.steps().len() <= 2 {
         return (shown, detail);
     }
-    let place = format!("The property is {path}.");
-    (shown, if detail.is_empty() { place } else { format!("{detail}\n\n{place}") })
+    (shown, with_note(&detail, &format!("Attribute path: {path}")))
+}
+
+/// Adds a paragraph to a diagnostic's detail, keeping any hint last.
+pub(super) fn with_note(detail: &str, note: &str) -> String {
+    let (text, hint) = detail.split_at(detail.find("\nhint: ").unwrap_or(detail.len()));
+    let paragraphs = [text.trim_end(), note, hint.trim_start()];
+    paragraphs.into_iter().filter(|paragraph| !paragraph.is_empty()).collect::<Vec<_>>().join("\n\n")
 }

@@ -1,27 +1,24 @@
-//! The embedded provider: Terraform components whose work Deno scripts do.
+//! The generic provider: Terraform components that run any Deno script by its path.
 //!
 //! ```text
 //! resource, data_source, ephemeral, action, function, list ─► call ─► runtime ─► deno::Pool ─► script
 //!    │  values       cty ↔ JSON, keeping types and exact numbers
-//!    │  answer       what a script answered, member by member
-//!    │  messages     errors and diagnostics of scripts, as the user should see them
-//!    └─ write_only   noticing a changed secret without keeping it
+//!    │  response     typed access to response fields
+//!    │  messages     script errors and diagnostics, formatted for users
+//!    └─ write_only   detects changed secrets without storing them
 //! ```
 //!
-//! The contract with scripts is JSON-RPC over standard input and output. Beyond the published contract we send, and
-//! scripts may ignore:
-//! - `read` gets `state` and `sensitiveState`, as last known;
-//! - `modifyPlan` gets `unknownPaths` when something in `nextProps` is not known yet. Each path is an array that starts with
-//!   `"nextProps"` and goes on with member names (text) and positions (numbers). The value itself is null there; if all of
-//!   the props are unknown, `nextProps` is `{}` and the only path is `["nextProps"]`.
+//! Scripts use JSON-RPC over stdio. denobridge extends the Go provider's contract with optional request fields:
+//! - `read` receives the stored `state` and `sensitiveState`.
+//! - `modifyPlan` receives `unknownPaths` if `nextProps` has unknown values, which are sent as null. Each path is
+//!   `"nextProps"` followed by field names (strings) and indexes (numbers). If the props are entirely unknown,
+//!   `nextProps` is `{}` and the only path is `["nextProps"]`.
 //!
-//! and accept:
-//! - `modifyPlan` may answer `plannedState`, the state after apply, so that what depends on it can be planned too. The
-//!   answer of `create` or `update` must then be that state.
+//! `modifyPlan` may also return `plannedState`, so that dependent resources can be planned. `create` or `update` must
+//! then return that state.
 
 mod action;
 mod additions;
-mod answer;
 mod call;
 mod configuration;
 mod data_source;
@@ -30,21 +27,22 @@ mod function;
 mod import_id;
 mod list;
 mod messages;
+pub(crate) mod permission;
 mod resource;
+mod response;
 mod runtime;
 mod schema;
 mod schema_calls;
 pub(crate) mod sensitive_fields;
 mod settings;
+#[doc(hidden)]
 pub mod traffic;
-#[cfg(test)]
-pub(crate) mod transcript;
 mod unknown_settings;
 pub(crate) mod values;
 mod write_only;
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -53,10 +51,11 @@ use denobridge_core::{Diagnostics, Provider};
 use denobridge_framework::provider::Configured;
 use denobridge_framework::{BuildError, ConfigureContext, ProviderBuilder};
 
+#[doc(hidden)]
 pub use resource::ScriptResource;
-pub use runtime::{Runtime, Scripts};
+pub use runtime::{Owner, Runtime};
 
-// What typed components stand on.
+// Used by typed components.
 pub(crate) use action::ScriptAction;
 pub(crate) use additions::Additions;
 pub(crate) use call::attribute;
@@ -66,13 +65,13 @@ pub(crate) use function::CallScript;
 pub(crate) use list::ScriptList;
 pub(crate) use messages::{placed, shown_at};
 pub(crate) use resource::{PlanResponse, VERSION, is_imported, mark_imported, plan_with_script, planned_defaults};
-pub use runtime::Owner;
+pub(crate) use runtime::Scripts;
 pub(crate) use schema::{permissions as permissions_schema, provider as provider_schema};
 pub(crate) use schema_calls::{evaluate, migrate_state};
 pub(crate) use settings::Settings;
 pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, carry_over};
 
-/// The provider's name, which all its type names start with.
+/// The provider's name, which prefixes all its type names.
 pub const PROVIDER_NAME: &str = "denobridge";
 /// Terraform's name of the resource, and of the list resource that finds its objects.
 pub const RESOURCE: &str = "denobridge_resource";
@@ -85,21 +84,22 @@ pub const FUNCTION: &str = "call";
 /// Terraform's name of the action.
 pub const ACTION: &str = "denobridge_action";
 /// The provider setting that specifies an integrations file.
+#[doc(hidden)]
 pub const INTEGRATIONS_SETTING: &str = "integrations";
 
-/// What the embedded provider needs from the process that it is in.
+/// Process-level options of the generic provider.
 #[derive(Clone, Default)]
 pub struct ScriptedOptions {
-    /// Keeps the scripts; a clone of it ends them.
+    /// Owns the script processes. Keep a clone to shut them down.
     pub runtime: Runtime,
-    /// The Deno that functions run with, which know no configuration. Without it: the one that the environment names.
+    /// The Deno executable for functions, which have no provider configuration. Defaults to the environment's.
     pub deno: Option<PathBuf>,
 }
 
-/// The embedded provider.
+/// Builds the generic provider.
 ///
 /// # Errors
-/// None that depends on input: its components are fixed.
+/// Only on a bug in denobridge, because the components are fixed.
 pub fn provider(options: ScriptedOptions) -> Result<Arc<dyn Provider>, BuildError> {
     let ScriptedOptions { runtime, deno } = options;
     let functions = function::CallScript::new(runtime.clone(), deno);

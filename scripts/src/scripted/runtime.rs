@@ -1,4 +1,4 @@
-//! The scripts of a configured provider: one pool, where its log goes, and what is remembered of each script.
+//! Runs the scripts of a configured provider: the process pool, log forwarding and per-script caches.
 
 use std::collections::HashMap;
 use std::panic::RefUnwindSafe;
@@ -25,7 +25,7 @@ use denobridge_deno::{
 };
 use denobridge_process::children::Watcher;
 
-/// Keeps the pools of all providers made with it, so that whoever serves them can end their scripts in peace.
+/// Tracks the process pools of its providers, so that the server can shut their scripts down gracefully.
 #[derive(Clone, Default)]
 pub struct Runtime {
     shared: Arc<Shared>,
@@ -39,18 +39,19 @@ struct Shared {
 }
 
 impl Runtime {
-    /// A runtime with a watcher of its own; the default uses the one that all of this process share.
+    /// Creates a runtime with its own watcher instead of the process-wide one.
     #[must_use]
     pub fn with_watcher(watcher: Arc<Watcher>) -> Self {
         Self { shared: Arc::new(Shared { pools: Mutex::default(), watcher: Some(watcher) }), owner: None }
     }
 
     /// The same runtime, with `owner` supplying the hints for script errors.
+    #[doc(hidden)]
     pub fn advised_by(&self, owner: Arc<dyn Owner>) -> Self {
         Self { shared: Arc::clone(&self.shared), owner: Some(owner) }
     }
 
-    /// Asks every script to end, and kills those that do not. Scripts that are called afterwards fail.
+    /// Shuts down all scripts and kills those that do not exit. Later calls fail.
     pub async fn shutdown(&self) {
         let pools: Vec<_> = {
             let mut pools = self.shared.pools.lock().unwrap_or_else(PoisonError::into_inner);
@@ -59,7 +60,7 @@ impl Runtime {
         futures::future::join_all(pools.iter().map(|pool| pool.shutdown())).await;
     }
 
-    /// The scripts of a newly configured provider. Those of an earlier configuration end once nothing uses them.
+    /// Creates the pool for a new provider configuration. Earlier pools shut down once they are unused.
     pub(crate) fn scripts(&self, settings: Settings, log: &Arc<dyn LogSink>) -> Scripts {
         let stop_limit = settings.limits.stop;
         let config_is_unknown = configuration::is_unknown(&settings.configuration);
@@ -90,20 +91,21 @@ impl Runtime {
     }
 }
 
-/// How long after a deadline, and the time that an interrupted change has, a call is given up that nobody has cancelled.
+/// How long to wait after the deadline and `stop_timeout` if the host does not cancel the call.
 const UNATTENDED_DEADLINE: Duration = Duration::from_secs(1);
 
-/// Who has scripts of their own that users do not name by themselves: a package.
+/// Supplies hints for scripts whose path and permissions the user does not configure, such as those of a package.
+#[doc(hidden)]
 pub trait Owner: Send + Sync + RefUnwindSafe {
-    /// What to do about an error, where that is something else than for a script that the user has named.
+    /// The hint for an error, or `None` to use the generic provider's.
     fn advice(&self, error: &ScriptError) -> Option<String>;
 }
 
-/// What a configured provider runs its scripts with.
-pub struct Scripts {
+/// The script pool and settings of a configured provider.
+pub(crate) struct Scripts {
     pool: Arc<Pool>,
     stop_limit: Duration,
-    /// How scripts are run; what is the same for all of them.
+    /// The run settings that all scripts share.
     script: ScriptSpec,
     is_unknown: bool,
     config_is_unknown: bool,
@@ -111,16 +113,16 @@ pub struct Scripts {
     secrets: Secrets,
     /// The provider's setting, which a resource may override.
     pub detect_write_only_changes: Detection,
-    /// Who speaks for them, if not the generic components.
+    /// Overrides the generic provider's hints.
     pub owner: Option<Arc<dyn Owner>>,
     /// The ephemeral resources that are open.
     pub leases: Leases,
-    /// Scripts that have no `modifyPlan`, each with the version of which that was learned.
+    /// Scripts without `modifyPlan`, and the file version that was checked.
     without_modify_plan: Mutex<HashMap<ScriptSpec, Option<FileVersion>>>,
 }
 
 impl Drop for Scripts {
-    /// Scripts that nobody can call any more are asked to end, so that they can still do what they do then.
+    /// Shuts the scripts down gracefully, so that their cleanup runs.
     fn drop(&mut self) {
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
             let pool = Arc::clone(&self.pool);
@@ -129,14 +131,14 @@ impl Drop for Scripts {
     }
 }
 
-/// The methods that change something. They are not cut off at once when the host is interrupted.
+/// Methods with side effects. They get a grace period when the host is interrupted.
 const CHANGES: [&str; 7] = ["create", "update", "delete", "open", "renew", "close", "invoke"];
 
-/// Tells versions of a file apart.
+/// A file's modification time and size.
 type FileVersion = (SystemTime, u64);
 
 impl Scripts {
-    /// Whether it is not known yet which Deno will run the scripts, so that none can be asked anything.
+    /// Whether the Deno settings are unknown, so that no script can run.
     pub fn deno_is_unknown(&self) -> bool {
         self.is_unknown
     }
@@ -155,8 +157,7 @@ impl Scripts {
         context.call().cancellation().run_until_cancelled(requests).await.unwrap_or(true)
     }
 
-    /// How to run the script of a resource whose attributes are `object`: its path, configuration file and permissions,
-    /// which must be known.
+    /// The run settings for a component's script. Its path, configuration file and permissions must be known.
     pub fn spec(&self, object: &Value) -> Result<ScriptSpec, ScriptError> {
         let script = text(object, "path").unwrap_or_default();
         let failed = |kind| ScriptError { script: script.clone(), method: None, kind };
@@ -174,8 +175,7 @@ impl Scripts {
         })
     }
 
-    /// Calls a script. What the `options` leave open follows from the context: what the script writes goes to the call's log,
-    /// progress goes to whoever watches the operation, and the call ends with it.
+    /// Calls a script. Logging, cancellation and the default progress sink come from `context`.
     pub async fn call(
         &self,
         context: &Context,
@@ -221,7 +221,7 @@ impl Scripts {
         outcome
     }
 
-    /// Whether it is known that the script, as it is now, has no `modifyPlan`.
+    /// Whether the current version of the script is known to lack `modifyPlan`.
     pub fn lacks_modify_plan(&self, spec: &ScriptSpec) -> bool {
         let mut known = self.without_modify_plan.lock().unwrap_or_else(PoisonError::into_inner);
         match known.get(spec) {
@@ -234,14 +234,14 @@ impl Scripts {
         }
     }
 
-    /// Remembers that the script has no `modifyPlan`. `version` is that of before it was asked.
+    /// Records that the script lacks `modifyPlan`. `version` must be read before the call.
     pub fn remember_no_modify_plan(&self, spec: &ScriptSpec, version: Option<FileVersion>) {
         let mut known = self.without_modify_plan.lock().unwrap_or_else(PoisonError::into_inner);
         known.insert(spec.clone(), version);
     }
 }
 
-/// The present version of a script on this machine; `None` for one elsewhere, which we take not to change while we run.
+/// The current version of a local script. `None` for a remote one, which is assumed not to change during a run.
 pub(super) fn file_version(spec: &ScriptSpec) -> Option<FileVersion> {
     let location = Location::parse(&spec.script, &std::env::current_dir().ok()?).ok()?;
     let metadata = location.file().map(Path::metadata)?.ok()?;
@@ -252,7 +252,7 @@ fn text(object: &Value, name: &str) -> Option<String> {
     object.attribute(name).and_then(Value::as_str).map(str::to_owned)
 }
 
-/// The `permissions` of a component; those that are not known yet are left out.
+/// The `permissions` of a component, without unknown entries.
 pub(super) fn permissions(object: &Value) -> Permissions {
     let Some(given) = object.attribute("permissions") else { return Permissions::default() };
     let list = |name| {
@@ -266,7 +266,7 @@ pub(super) fn permissions(object: &Value) -> Permissions {
     }
 }
 
-/// Hands what scripts write to a log of ours: that of a call, or that of the provider.
+/// Forwards script output to the log of a call or of the provider.
 struct ScriptLines(Arc<dyn LogSink>);
 
 impl deno::LogSink for ScriptLines {

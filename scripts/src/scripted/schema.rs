@@ -1,5 +1,4 @@
-//! The schemas of the embedded provider. Names and types are those of the Deno bridge for Terraform, so that
-//! configurations and states fit both.
+//! The generic provider's schemas. Names and types match the Go provider, so configurations and states work with both.
 
 use std::sync::Arc;
 
@@ -26,8 +25,8 @@ fn computed(attribute: Attribute, text: &str) -> Attribute {
     Attribute { computed: true, ..described(attribute, text) }
 }
 
-/// A value of the script's own shape: dynamic to Terraform, and to Pulumi a map of anything, since the contract makes it an
-/// object. Programs in Pulumi YAML may look into a map, not into a value of which nothing is known.
+/// A free-form attribute: dynamic in Terraform and a map in Pulumi. The contract requires an object, and Pulumi YAML
+/// can index a map but not an untyped value.
 fn free_form(name: &str) -> Attribute {
     let annotations = Annotations { union_of: vec![Type::map(Type::Dynamic)], ..Annotations::default() };
     Attribute { annotations: Some(Arc::new(annotations)), ..Attribute::new(name, Type::Dynamic) }
@@ -44,140 +43,146 @@ pub(crate) fn provider() -> Schema {
     let limits = vec![
         number(
             setting::START,
-            "How long a script may take to start, in seconds: from starting Deno to the answer to `health`. \
-             Default 60, since a first start may download the script's dependencies.",
+            "The timeout in seconds for a script to start and respond to `health`. Defaults to 60, because the \
+             first start may download dependencies.",
         ),
-        number(setting::CALL, "How long a single call to a script may take, in seconds; 0 for no limit. Default 1800."),
+        number(setting::CALL, "The timeout in seconds for each script call. Set to 0 to disable it. Defaults to 1800."),
         number(
             setting::STOP,
-            "How long a script may take to end after `shutdown`, in seconds; then it is killed. Default 5.",
+            "The time in seconds that a script has to exit after `shutdown` before it is killed. Defaults to 5.",
         ),
-        number(setting::IDLE, "How long a script without calls is kept running, in seconds. Default 60."),
+        number(setting::IDLE, "The time in seconds after which an idle script process is stopped. Defaults to 60."),
         number(
             setting::DOWNLOAD,
-            "How long it may take to find and download a Deno, in seconds, where that is needed. Default 300.",
+            "The timeout in seconds for resolving and downloading a Deno release. Defaults to 300.",
         ),
         number(
             setting::MESSAGE_BYTES,
-            "The longest message that is read from a script, in bytes. Default 268435456 (256 MiB).",
+            "The maximum size in bytes of a message from a script. Defaults to 268435456 (256 MiB).",
         ),
-        number(setting::PROCESSES, "How many processes of one script may run at once. Default 16."),
+        number(setting::PROCESSES, "The maximum number of concurrent processes per script. Defaults to 16."),
     ];
     schema(
         vec![
             optional(
                 Attribute::new("deno_binary_path", Type::String),
-                "The Deno executable; a bare name is looked up on PATH. Without it, the environment variable \
-                 `DENOBRIDGE_DENO`, `deno` on PATH, and a downloaded one are used.",
+                "The path of the Deno executable, or a name to look up on PATH. Defaults to the `DENOBRIDGE_DENO` \
+                 environment variable, then `deno` on PATH, then a downloaded release.",
             ),
             optional(
                 Attribute::new("deno_version", Type::String),
-                "The version of Deno that scripts need: a release such as `v2.1.4`, a range such as `^2.1` or \
-                 `>=2.1, <2.4`, or `latest` for the newest release. Without it, any from 2.0.0 on. Says nothing beside \
-                 `deno_binary_path`.",
+                "The required Deno version: a release such as `v2.1.4`, a range such as `^2.1` or `>=2.1, <2.4`, \
+                 or `latest`. Defaults to 2.0.0 or later. Ignored if `deno_binary_path` is set.",
             ),
             optional(
                 Attribute::new("deno_download", Type::Bool),
-                "Whether a Deno may be downloaded when none on this machine will do. Default true.",
+                "Whether to download Deno if no suitable version is installed. Defaults to `true`.",
             ),
             optional(
                 Attribute::new("deno_mirror", Type::String),
-                "Where to download Deno from instead of GitHub: an address below which the files of a release are at \
-                 `v2.1.4/deno-x86_64-unknown-linux-gnu.zip`, each with its `.sha256sum`. Also the environment variable \
-                 `DENOBRIDGE_DENO_MIRROR`.",
+                "The base URL of a mirror to download Deno from instead of GitHub. It must serve paths such as \
+                 `v2.1.4/deno-x86_64-unknown-linux-gnu.zip`, each with a `.sha256sum` file. Can also be set with \
+                 the `DENOBRIDGE_DENO_MIRROR` environment variable.",
             ),
             optional(
                 Attribute::new("inherit_environment", Type::list(Type::String)),
-                "The environment variables that scripts get beside those that Deno itself needs; a name that ends with \
-                 `*` stands for all that start so. Without it, all.",
+                "The environment variables to pass to scripts, in addition to those that Deno requires. A \
+                 trailing `*` matches any suffix. Defaults to all variables.",
             ),
             optional(
                 Attribute::new("fresh_processes", Type::Bool),
-                "Whether each call of a script gets a process of its own. Default false: processes are kept and used again.",
+                "Whether to start a new process for each script call. Defaults to `false`, which reuses processes.",
             ),
             optional(
                 Attribute::new("transport", Type::String),
-                "How scripts are spoken to that have no `transport` of their own: `jsonrpc` over standard input and output, \
-                 `http` for scripts that are written for `deno serve`, or `auto`, the default, to find out.",
+                "The default transport for scripts: `jsonrpc` for stdin and stdout, `http` for scripts written \
+                 for `deno serve`, or `auto` to detect it. Defaults to `auto`.",
             ),
             optional(
                 Attribute::nested("remote", Nesting::Single, remote()),
-                "Scripts that run on another machine: those whose `path` is below `url` are not downloaded and run here, \
-                 but called there over HTTP.",
+                "Settings for scripts hosted on a remote server. A script whose `path` is under `url` is called \
+                 over HTTP instead of being downloaded and run locally.",
             ),
             optional(
                 free_form("config"),
-                "What scripts are told that ask to be configured: anything, such as an address or a region. A change of it \
-                 is no change of what the scripts manage.",
+                "Free-form configuration for scripts that request it, such as an endpoint or a region. Changing \
+                 it does not update resources.",
             ),
             Attribute {
                 sensitive: true,
                 ..optional(
                     free_form("sensitive_config"),
-                    "The secret part of that, such as a token. It is kept out of logs and messages.",
+                    "Sensitive configuration for scripts, such as an API token. It is redacted from logs and \
+                     messages.",
                 )
             },
             optional(
                 Attribute::new(DETECT_WRITE_ONLY_CHANGES, Type::Bool),
-                "Whether a changed write-only value causes an update. A resource can override this. Default true.",
+                "Whether a changed write-only value causes an update. A resource can override this. Defaults to \
+                 `true`.",
             ),
             optional(
                 Attribute::nested("limits", Nesting::Single, limits),
-                "Bounds on what scripts may take, in time, memory and processes.",
+                "Timeouts and limits on message size and process count for scripts.",
             ),
             optional(
                 Attribute::new(super::INTEGRATIONS_SETTING, Type::String),
-                "A file that declares integrations, which are asked about what this provider is to do, from where the command \
-                 is started. The environment variable `DENOBRIDGE_INTEGRATIONS` goes before it.",
+                "The path of an integrations (policy hooks) file, relative to the working directory. The \
+                 `DENOBRIDGE_INTEGRATIONS` environment variable takes precedence.",
             ),
         ],
-        "Manages anything that a Deno script can manage.",
+        "Manages infrastructure with Deno scripts.",
     )
 }
 
-/// What every kind of component has: which script it is, what it is asked, and what it may do.
+/// The attributes that all components share.
 fn script(props: &str) -> Vec<Attribute> {
     vec![
         required(
             Attribute::new("path", Type::String),
-            "The script: a path from the working directory, or anything that Deno itself resolves (`file:`, `https:`, \
-             `jsr:`, `npm:`).",
+            "The path of the script, relative to the working directory, or a `file:`, `https:`, `jsr:` or `npm:` \
+             specifier.",
         ),
         optional(free_form("props"), props),
         optional(
             Attribute::new("config_file", Type::String),
-            "The Deno configuration to run the script with. Without it Deno looks for one itself, from the script's \
-             folder upward; `/dev/null` is for none.",
+            "The path of the Deno configuration file. By default, Deno searches the script's directory and its \
+             parents. Set to `/dev/null` to use no configuration.",
         ),
         optional(
             Attribute::nested("permissions", Nesting::Single, permissions()),
-            "What Deno lets the script do. Without it: nothing.",
+            "The Deno permissions to grant to the script. Defaults to none.",
         ),
         optional(
             Attribute::new("transport", Type::String),
-            "How the script is spoken to: `jsonrpc` over standard input and output, `http` if it is written for \
-             `deno serve`, or `auto` to find out. Without it, what the provider's configuration says, by default `auto`.",
+            "The transport for this script: `jsonrpc` for stdin and stdout, `http` for a script written for `deno \
+             serve`, or `auto` to detect it. Defaults to the provider's setting, or `auto`.",
         ),
     ]
 }
 
-/// What a script found, and its secret part.
 fn results() -> [Attribute; 2] {
     [
-        computed(free_form("result"), "What the script found."),
+        computed(free_form("result"), "The result returned by the script."),
         Attribute {
             sensitive: true,
-            ..computed(free_form("sensitive_result"), "The part of what the script found that is not shown.")
+            ..computed(free_form("sensitive_result"), "The sensitive result returned by the script.")
         },
     ]
 }
 
 fn remote() -> Vec<Attribute> {
     vec![
-        required(Attribute::new("url", Type::String), "The address that the scripts are below: `https://…/`."),
+        required(
+            Attribute::new("url", Type::String),
+            "The base URL of the remote scripts, such as `https://example.com/scripts/`.",
+        ),
         Attribute {
             sensitive: true,
-            ..optional(Attribute::new("token", Type::String), "Sent there, and nowhere else, as a bearer token.")
+            ..optional(
+                Attribute::new("token", Type::String),
+                "The bearer token for the remote server. It is only sent to `url`.",
+            )
         },
     ]
 }
@@ -185,14 +190,14 @@ fn remote() -> Vec<Attribute> {
 /// `denobridge_resource`.
 pub(super) fn resource() -> Schema {
     let mut attributes =
-        script("The desired state of the object, as the script defines it. Without it the script gets `{}`.");
+        script("The desired properties of the object, in a format that the script defines. Defaults to `{}`.");
     attributes.extend([
         Attribute {
             write_only: true,
             ..optional(
                 free_form("write_only_props"),
-                "Further props that are given to the script and never stored. That they have changed is noticed by a \
-                 salted hash.",
+                "Additional properties that are passed to the script but never stored. Changes are detected with \
+                 a salted hash.",
             )
         },
         optional(
@@ -201,66 +206,69 @@ pub(super) fn resource() -> Schema {
         ),
         computed(
             Attribute::new("write_only_props_version", Type::Number),
-            "Goes up by one whenever `write_only_props` has changed.",
+            "A counter that increments when `write_only_props` changes.",
         ),
-        computed(free_form("state"), "What the script says of the object beside its props."),
+        computed(free_form("state"), "The outputs returned by the script."),
         Attribute {
             sensitive: true,
-            ..computed(free_form("sensitive_state"), "The part of the state that is not shown.")
+            ..computed(free_form("sensitive_state"), "The sensitive outputs returned by the script.")
         },
-        computed(Attribute::new("id", Type::String), "What the script calls the object."),
+        computed(Attribute::new("id", Type::String), "The ID that the script assigned to the object."),
         optional(
             Attribute::new("detect_script_changes", Type::Bool),
-            "Whether another content of the file that `path` names is a change of the object, so that the script's \
-             `update` is called. Modules that it imports do not count. Default false.",
+            "Whether to call `update` when the contents of the file at `path` change. Changes to imported modules \
+             are not detected. Defaults to `false`.",
         ),
         computed(
             Attribute::new("script_digest", Type::String),
-            "With `detect_script_changes`: a digest of the script that last worked on the object.",
+            "The digest of the script that last created or updated the object. Only set if \
+             `detect_script_changes` is enabled.",
         ),
     ]);
-    schema(attributes, "An object whose life a script manages.")
+    schema(attributes, "Manages a resource with a Deno script.")
 }
 
 /// `denobridge_datasource`.
 pub(super) fn data_source() -> Schema {
-    let mut attributes = script("What the script is asked for. Without it the script gets `{}`.");
+    let mut attributes = script("The properties to pass to the script. Defaults to `{}`.");
     attributes.extend(results());
-    schema(attributes, "Something that a script looks up.")
+    schema(attributes, "Reads data with a Deno script.")
 }
 
 /// `denobridge_ephemeral_resource`.
 pub(super) fn ephemeral_resource() -> Schema {
-    let mut attributes = script("What the script is asked for. Without it the script gets `{}`.");
+    let mut attributes = script("The properties to pass to the script. Defaults to `{}`.");
     attributes.extend(results());
     schema(
         attributes,
-        "Something that a script opens for the time of a run and that is stored nowhere, such as a token.",
+        "Opens a temporary resource, such as a token, with a Deno script. It lasts for one run and is never \
+         stored.",
     )
 }
 
 /// The list resource `denobridge_resource`.
 pub(super) fn list_resource() -> Schema {
     schema(
-        script("What is searched for, as the script defines it. Without it the script gets `{}`."),
-        "Existing objects that a script finds.",
+        script("The search criteria, in a format that the script defines. Defaults to `{}`."),
+        "Lists existing objects with a Deno script.",
     )
 }
 
 /// `denobridge_action`.
 pub(super) fn action() -> Schema {
-    schema(
-        script("What the script is told for what it is to do. Without it the script gets `{}`."),
-        "Something that a script does when it is asked to.",
-    )
+    schema(script("The properties to pass to the script. Defaults to `{}`."), "Runs an action with a Deno script.")
 }
 
-/// What Deno lets a script do.
+/// The attributes of `permissions`.
 pub(crate) fn permissions() -> Vec<Attribute> {
     let list = |name: &str, text: &str| optional(Attribute::new(name, Type::list(Type::String)), text);
     vec![
-        optional(Attribute::new("all", Type::Bool), "Everything that `deny` does not take away again."),
-        list("allow", "Deno permissions without their dashes, such as `read`, `net=example.com:443` or `env=HOME`."),
-        list("deny", "Permissions to take away; they win over `allow` and `all`."),
+        optional(Attribute::new("all", Type::Bool), "Whether to grant all permissions except those in `deny`."),
+        list(
+            "allow",
+            "The Deno permissions to grant, without the `--allow-` prefix, such as `read`, `net=example.com:443` or \
+         `env=HOME`.",
+        ),
+        list("deny", "The permissions to deny. Takes precedence over `allow` and `all`."),
     ]
 }

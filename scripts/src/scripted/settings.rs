@@ -1,4 +1,4 @@
-//! The provider's configuration, read.
+//! Parses the provider configuration.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,22 +16,21 @@ use denobridge_deno::{
 
 /// The provider's configuration.
 pub(crate) struct Settings {
-    /// How scripts are run; what is the same for all of them.
+    /// The run settings that all scripts share.
     pub script: ScriptSpec,
-    /// Whether something about that is not known before apply, so that no script can be asked anything.
+    /// Whether a run setting is unknown until apply, so that no script can run.
     pub is_unknown: bool,
-    /// Bounds on scripts.
     pub limits: Limits,
-    /// What scripts are told.
+    /// The params of `configure`.
     pub configuration: Configuration,
     /// The default for resources that do not set it.
     pub detect_write_only_changes: Detection,
 }
 
-/// Names a mirror of Deno's releases when the configuration does not.
+/// The fallback for `deno_mirror`.
 const MIRROR_VARIABLE: &str = "DENOBRIDGE_DENO_MIRROR";
 
-/// What must be known for a script to be run.
+/// The settings that must be known to run a script.
 const ESSENTIAL: [&str; 8] = [
     "deno_binary_path",
     "deno_version",
@@ -44,8 +43,7 @@ const ESSENTIAL: [&str; 8] = [
 ];
 
 impl Settings {
-    /// Reads a configuration of the provider's schema. Nothing is looked for: that there is no Deno is an error only once
-    /// a script is to run.
+    /// Parses the provider configuration. Deno is not located until a script runs, so it may be missing.
     pub fn read(config: &Value) -> Result<Self, Diagnostic> {
         let limits = read_limits(config)?;
         let is_unknown =
@@ -81,7 +79,7 @@ fn flag(object: &Value, name: &str) -> Option<bool> {
 
 fn read_search(config: &Value, limits: &Limits) -> Result<Search, Diagnostic> {
     let version = VersionWish::parse(text(config, "deno_version")).map_err(|error| {
-        Diagnostic::error(error.summary(), format!("{error}.\n\n{}", error.advice()))
+        Diagnostic::error(error.summary(), format!("{error}.\n\nhint: {}", error.advice()))
             .at(cty::Path::root().attribute("deno_version"))
     })?;
     let from_environment = std::env::var(MIRROR_VARIABLE).ok();
@@ -114,7 +112,7 @@ fn read_remote(config: &Value) -> Result<Option<Remote>, Diagnostic> {
     let Some(url) = text(given, "url") else { return Ok(None) };
     Remote::new(url, text(given, "token")).map(Some).map_err(|error| {
         let path = cty::Path::root().attribute("remote").attribute("url");
-        Diagnostic::error("Invalid address of remote scripts", format!("`remote.url` {error}.")).at(path)
+        Diagnostic::error("Invalid remote URL", format!("`remote.url` {error}.")).at(path)
     })
 }
 
@@ -124,8 +122,8 @@ fn read_limits(config: &Value) -> Result<Limits, Diagnostic> {
         return Ok(limits);
     };
     let seconds = |name, into: &mut Duration| -> Result<(), Diagnostic> {
-        if let Some(number) = number(given, name)? {
-            *into = duration(name, number, "0.001 or more", |number| number >= 0.001)?;
+        if let Some(number) = number(given, name) {
+            *into = duration(name, number, "at least 0.001", |number| number >= 0.001)?;
         }
         Ok(())
     };
@@ -133,8 +131,8 @@ fn read_limits(config: &Value) -> Result<Limits, Diagnostic> {
     seconds(setting::STOP, &mut limits.stop)?;
     seconds(setting::IDLE, &mut limits.idle)?;
     seconds(setting::DOWNLOAD, &mut limits.download)?;
-    if let Some(number) = number(given, setting::CALL)? {
-        let limit = duration(setting::CALL, number, "0 (no limit) or more", |number| number >= 0.0)?;
+    if let Some(number) = number(given, setting::CALL) {
+        let limit = duration(setting::CALL, number, "at least 0 (no limit)", |number| number >= 0.0)?;
         limits.call = (!limit.is_zero()).then_some(limit);
     }
     if let Some(bytes) = count(given, setting::MESSAGE_BYTES)? {
@@ -146,12 +144,12 @@ fn read_limits(config: &Value) -> Result<Limits, Diagnostic> {
     Ok(limits)
 }
 
-/// A number that is set and known. An unknown one leaves the default, which can only be generous while planning.
-fn number<'v>(limits: &'v Value, name: &str) -> Result<Option<&'v cty::Number>, Diagnostic> {
-    Ok(limits.attribute(name).and_then(Value::as_number))
+/// A limit that is set and known. An unknown limit keeps its default during planning.
+fn number<'v>(limits: &'v Value, name: &str) -> Option<&'v cty::Number> {
+    limits.attribute(name).and_then(Value::as_number)
 }
 
-/// The longest time limit, in seconds: what is longer than thirty years is a slip of the pen.
+/// The maximum timeout in seconds. More than thirty years is certainly a typo.
 const LONGEST: f64 = 1e9;
 
 fn duration(
@@ -163,13 +161,13 @@ fn duration(
     let seconds = number.to_f64();
     let duration = Some(seconds).filter(|seconds| fits(*seconds) && *seconds <= LONGEST);
     let duration = duration.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-    duration.ok_or_else(|| wrong(name, &format!("must be {wanted} and at most {LONGEST}, in seconds")))
+    duration.ok_or_else(|| wrong(name, &format!("must be {wanted} and at most {LONGEST} seconds")))
 }
 
 fn count(limits: &Value, name: &str) -> Result<Option<usize>, Diagnostic> {
-    let Some(number) = number(limits, name)? else { return Ok(None) };
+    let Some(number) = number(limits, name) else { return Ok(None) };
     let count = number.to_i64().and_then(|count| usize::try_from(count).ok()).filter(|count| *count > 0);
-    count.map(Some).ok_or_else(|| wrong(name, "must be a whole number above 0"))
+    count.map(Some).ok_or_else(|| wrong(name, "must be a positive integer"))
 }
 
 fn wrong(name: &str, what: &str) -> Diagnostic {

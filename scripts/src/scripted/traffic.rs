@@ -1,5 +1,5 @@
-//! The traffic with scripts, as log lines of level trace: what people look at who write scripts (`denobridge try`) and who
-//! look for a fault (`TF_LOG=trace`). Secrets are taken out here, where they are known.
+//! Logs script traffic at trace level, for `denobridge try` and `TF_LOG=trace`. Secrets are redacted here, where they
+//! are known.
 
 use std::time::Duration;
 
@@ -12,11 +12,11 @@ use super::sensitive_fields::SensitiveFields;
 use denobridge_deno::ScriptError;
 use denobridge_deno::message::response_secrets;
 
-/// The module that these lines name.
+/// The module name of these log lines.
 pub const MODULE: &str = "json-rpc";
 
-/// Members that hold secrets by contract, whatever is in them.
-/// `sensitive` is what the published library has of them inside a state or result.
+/// Fields that the contract defines as sensitive. The Go provider's TypeScript library also uses `sensitive` inside a
+/// state or result.
 const SECRET_MEMBERS: [&str; 7] = [
     "writeOnlyProps",
     "nextWriteOnlyProps",
@@ -27,24 +27,24 @@ const SECRET_MEMBERS: [&str; 7] = [
     "sensitive",
 ];
 
-/// Methods whose props may be made of ephemeral values, which Terraform hands on without saying so.
+/// Methods whose props may contain ephemeral values, which Terraform does not mark.
 const EPHEMERAL_PROPS: [&str; 2] = ["open", "invoke"];
 
-/// Methods that a script may do without.
+/// Methods that a script need not implement.
 const OPTIONAL: [&str; 2] = ["modifyPlan", "close"];
 
-/// One line of the traffic. JSON is text here, as it goes into a log.
+/// One log line. JSON values are already serialized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Line<'l> {
     /// A call to the script.
     Call { method: &'l str, params: &'l str },
-    /// What the script says of the call before it answers.
+    /// A progress notification.
     Progress { method: &'l str, told: &'l str },
-    /// Its answer.
+    /// A successful response.
     Answer { method: &'l str, result: &'l str, milliseconds: &'l str },
-    /// The script does not have the method, and need not have it.
+    /// The script does not implement this optional method.
     Absent { method: &'l str },
-    /// Why there is no answer.
+    /// A failed call.
     Failure { method: &'l str, error: &'l str, milliseconds: &'l str },
 }
 
@@ -88,7 +88,7 @@ pub(super) struct Redaction<'r> {
     pub fields: &'r SensitiveFields,
 }
 
-/// Logs a call, if anybody wants to know.
+/// Logs a request if tracing is enabled.
 pub(super) fn log_call(sink: &dyn LogSink, script: &str, method: &str, params: &Json, redaction: Redaction<'_>) {
     if sink.enabled(LogLevel::Trace) {
         let mut params = params.clone();
@@ -101,12 +101,12 @@ pub(super) fn log_call(sink: &dyn LogSink, script: &str, method: &str, params: &
     }
 }
 
-/// Logs what a script says of a call. Secrets have been taken out of it.
+/// Logs a progress message that is already redacted.
 pub(super) fn log_progress(sink: &dyn LogSink, script: &str, method: &str, told: &str) {
     Line::Progress { method, told }.write(sink, script);
 }
 
-/// Logs what came of a call, if anybody wants to know. Errors of scripts have no secrets in them any more.
+/// Logs a response or error if tracing is enabled. Errors are already redacted.
 pub(super) fn log_outcome(
     sink: &dyn LogSink,
     script: &str,
@@ -128,7 +128,7 @@ pub(super) fn log_outcome(
     }
 }
 
-/// JSON as text without what is secret in it.
+/// Serializes JSON with its secrets redacted.
 fn masked(json: &Json, redaction: Redaction<'_>) -> String {
     fn without_members(json: &Json) -> Json {
         match json {

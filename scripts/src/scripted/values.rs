@@ -1,8 +1,7 @@
-//! Values between Terraform and scripts: cty on one side, JSON on the other.
+//! Converts between Terraform's cty values and the JSON that scripts use.
 //!
-//! Numbers keep every digit on our side; a script that computes with JavaScript's numbers cannot, and that is not taken
-//! for a change. Sets, lists and tuples are arrays to a script, maps and objects are objects. So the way back needs help:
-//! [`reconcile`] keeps the type of what was there before.
+//! denobridge keeps numbers exact, and does not treat JavaScript's rounding as a change. JSON cannot distinguish sets,
+//! lists and tuples, or maps and objects, so [`reconcile`] restores the types of the prior value.
 
 use std::str::FromStr;
 use std::sync::Arc;
@@ -12,26 +11,24 @@ use denobridge_core::limits::MAX_DEPTH;
 use serde_json::{Map, Value as Json};
 use thiserror::Error;
 
-/// A value inside an attribute is nested in it and in the resource.
+/// The resource and the attribute take up two levels.
 const DEEPEST: usize = MAX_DEPTH - 2;
 
-/// Why JSON from a script cannot be a value.
+/// An error converting a script's JSON to a value.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub(crate) enum ValueError {
-    /// A number that is too long.
-    #[error("a number in it is not usable: {0}")]
+    #[error("invalid number: {0}")]
     Number(#[from] NumberError),
-    /// Too many arrays and objects in each other.
-    #[error("it is nested more than {DEEPEST} levels deep")]
+    #[error("the value is nested more than {DEEPEST} levels deep")]
     TooDeep,
 }
 
-/// The JSON that a script gets for a value; what is unknown is null.
+/// Converts a value to JSON. Unknown values become null.
 pub(crate) fn to_json(value: &Value) -> Json {
     Writer { unknown: None }.write(value)
 }
 
-/// The JSON for a value that may be unknown in parts, and where it is. Paths start with `root`.
+/// Converts a value to JSON and lists the paths of its unknown values. Paths start with `root`.
 pub(crate) fn to_json_with_unknowns(value: &Value, root: &str) -> (Json, Vec<Vec<Json>>) {
     let mut unknown = Unknown { path: vec![root.into()], found: Vec::new() };
     let json = Writer { unknown: Some(&mut unknown) }.write(value);
@@ -84,7 +81,7 @@ impl Writer<'_> {
 }
 
 fn number_json(number: &Number) -> Json {
-    // The text of a number is always a JSON number; null stands for the impossible.
+    // A formatted number is always valid JSON, so the fallback is unreachable.
     serde_json::Number::from_str(&number.to_string()).map_or(Json::Null, Json::Number)
 }
 
@@ -92,8 +89,8 @@ fn json_number(number: &serde_json::Number) -> Result<Number, NumberError> {
     Number::from_str(number.as_str())
 }
 
-/// What JSON is when nothing else is known of it. An array whose items are of one type is a list of it, so that users can
-/// index and iterate it; any other array, also an empty one, is a tuple.
+/// Infers a value from JSON. A homogeneous array becomes a list, so that users can index and iterate it. Other arrays,
+/// including empty ones, become tuples.
 pub(crate) fn from_json(json: &Json) -> Result<Value, ValueError> {
     infer(json, DEEPEST)
 }
@@ -119,14 +116,14 @@ fn infer(json: &Json, depth: usize) -> Result<Value, ValueError> {
 
 fn array(items: Vec<Value>) -> Value {
     let Some(first) = items.first().map(Value::ty) else { return Value::tuple([]) };
-    // A null has no type of its own, and a list of what may be anything is none that Terraform could hold.
+    // A null is untyped, and Terraform cannot store a list with dynamic elements.
     if !first.has_dynamic() && items.iter().all(|item| item.ty() == first) {
         return Value::list(first, items);
     }
     Value::tuple(items)
 }
 
-/// A name in normalisation form C, as Terraform has all text.
+/// Normalizes a name to NFC, as Terraform does for all strings.
 fn normal(name: &str) -> Arc<str> {
     if name.is_ascii() {
         return Arc::from(name);
@@ -137,14 +134,14 @@ fn normal(name: &str) -> Arc<str> {
     }
 }
 
-/// What JSON is in the place of `prior`. Parts that say the same as before keep their value and type, and what differs
-/// takes the kind of collection that was there where it fits.
+/// Converts JSON that replaces `prior`. Unchanged parts keep their value and type. Changed parts keep their collection
+/// type where possible.
 pub(crate) fn reconcile(prior: &Value, json: &Json) -> Result<Value, ValueError> {
     merge(prior, json, DEEPEST)
 }
 
 fn merge(prior: &Value, json: &Json, depth: usize) -> Result<Value, ValueError> {
-    if says_the_same(prior, json) {
+    if equals_json(prior, json) {
         return Ok(prior.clone());
     }
     let Some(inner) = depth.checked_sub(1) else { return Err(ValueError::TooDeep) };
@@ -177,7 +174,7 @@ fn merge(prior: &Value, json: &Json, depth: usize) -> Result<Value, ValueError> 
     }
 }
 
-/// JSON as a value of a type, if it is one without any conversion.
+/// Reads JSON as `ty`, if it matches without coercion.
 fn typed(json: &Json, ty: &Type, depth: usize) -> Result<Option<Value>, ValueError> {
     let Some(inner) = depth.checked_sub(1) else { return Err(ValueError::TooDeep) };
     let items = |items: &[Json], element: &Type| -> Result<Option<Vec<Value>>, ValueError> {
@@ -218,8 +215,8 @@ fn typed(json: &Json, ty: &Type, depth: usize) -> Result<Option<Value>, ValueErr
     })
 }
 
-/// Whether JSON from a script says what the value says, as far as JSON can.
-pub(crate) fn says_the_same(value: &Value, json: &Json) -> bool {
+/// Whether a script's JSON equals the value, ignoring differences that JSON cannot express.
+pub(crate) fn equals_json(value: &Value, json: &Json) -> bool {
     match (value.kind(), json) {
         (ValueKind::Null(_), Json::Null) => true,
         (ValueKind::Bool(left), Json::Bool(right)) => left == right,
@@ -228,31 +225,30 @@ pub(crate) fn says_the_same(value: &Value, json: &Json) -> bool {
         }
         (ValueKind::Number(left), Json::Number(right)) => same_number(left, right),
         (ValueKind::List(_, left) | ValueKind::Tuple(left), Json::Array(right)) => {
-            left.len() == right.len() && left.iter().zip(right).all(|(left, right)| says_the_same(left, right))
+            left.len() == right.len() && left.iter().zip(right).all(|(left, right)| equals_json(left, right))
         }
         (ValueKind::Set(_, left), Json::Array(right)) => same_set(left, right),
         (ValueKind::Map(_, left) | ValueKind::Object(left), Json::Object(right)) => {
             left.len() == right.len()
                 && right
                     .iter()
-                    .all(|(name, right)| left.get(&normal(name)).is_some_and(|left| says_the_same(left, right)))
+                    .all(|(name, right)| left.get(&normal(name)).is_some_and(|left| equals_json(left, right)))
         }
         _ => false,
     }
 }
 
-/// Equal, or what JavaScript writes for a number that it could not hold: 9007199254740993 comes back as
-/// 9007199254740992.
+/// Allows for JavaScript's rounding: 9007199254740993 comes back as 9007199254740992.
 fn same_number(value: &Number, json: &serde_json::Number) -> bool {
     let Ok(number) = json_number(json) else { return false };
     number == *value || Number::from_str(&value.to_f64().to_string()).is_ok_and(|rounded| rounded == number)
 }
 
-/// The order of a set means nothing, and a script may repeat elements.
+/// Ignores order and duplicates.
 fn same_set(elements: &[Value], items: &[Json]) -> bool {
     let mut missing: Vec<bool> = vec![true; elements.len()];
     let known = items.iter().all(|item| {
-        let position = elements.iter().position(|element| says_the_same(element, item));
+        let position = elements.iter().position(|element| equals_json(element, item));
         if let Some(missing) = position.and_then(|position| missing.get_mut(position)) {
             *missing = false;
         }

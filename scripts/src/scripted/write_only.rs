@@ -1,7 +1,7 @@
-//! Noticing that write-only props have changed without keeping them: private data hold a hash, made with a random salt
-//! per object and slow on purpose, so that short secrets are not simply tried out.
+//! Detects changes to write-only props without storing them. Private data holds a hash that is salted per object and
+//! deliberately slow, to resist brute-forcing short secrets.
 //!
-//! The Go provider keeps a plain SHA-256 under [`PLAIN_KEY`]. It is compared with once, and gone after the next update.
+//! The Go provider stores a plain SHA-256 under [`PLAIN_KEY`]. That hash is used until the next update replaces it.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -21,7 +21,7 @@ pub(crate) const DETECT_WRITE_ONLY_CHANGES: &str = "detect_write_only_changes";
 
 const KEY: &str = "write_only_props_digest";
 const PLAIN_KEY: &str = "write_only_props_hash";
-/// About five milliseconds of work for us, and as much for each guess.
+/// About five milliseconds per hash, and therefore per guess.
 const ROUNDS: u32 = 10_000;
 
 #[derive(Serialize, Deserialize)]
@@ -36,20 +36,17 @@ struct Plain {
     hash: String,
 }
 
-/// What became of the write-only props since they were last given to the script.
+/// Whether the write-only props changed since the script last received them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Change {
-    /// They are the same.
     None,
-    /// They are others.
     Some,
-    /// They are not known yet.
     Unknown,
 }
 
 /// Whether a changed write-only value causes an update.
 #[derive(Clone, Copy)]
-pub enum Detection {
+pub(crate) enum Detection {
     On,
     Off,
     Unknown,
@@ -79,14 +76,14 @@ pub(super) fn planned_change(context: &Context, plan: &PlanEdit) -> Result<Chang
     }
 }
 
-/// Compares with what was remembered.
+/// Compares `props` with the stored hash.
 pub(super) fn compare(private: &PrivateData, props: &Value) -> Result<Change, PrivateDataError> {
     if !props.is_wholly_known() {
         return Ok(Change::Unknown);
     }
     let same = if let Some(salted) = private.get::<Salted>(KEY)? {
         let Ok(salt) = STANDARD.decode(&salted.salt) else { return Ok(Change::Some) };
-        // The bound keeps a forged state from making us compute for ever.
+        // The cap stops a forged state from causing unbounded work.
         !props.is_null() && hash(&salt, salted.rounds.min(ROUNDS * 100), props) == salted.hash
     } else if let Some(plain) = private.get::<Plain>(PLAIN_KEY)? {
         !props.is_null() && plain_hash(props) == plain.hash
@@ -96,7 +93,7 @@ pub(super) fn compare(private: &PrivateData, props: &Value) -> Result<Change, Pr
     Ok(if same { Change::None } else { Change::Some })
 }
 
-/// Remembers what was given to the script.
+/// Stores the hash of the props that the script received.
 pub(super) fn remember(private: &mut PrivateData, props: &Value) -> Result<(), PrivateDataError> {
     private.remove(PLAIN_KEY);
     if props.is_null() {
@@ -109,7 +106,7 @@ pub(super) fn remember(private: &mut PrivateData, props: &Value) -> Result<(), P
     private.set(KEY, &salted)
 }
 
-/// Takes over what another resource has remembered of the same object.
+/// Copies the stored hashes when an object moves to another resource type.
 pub(crate) fn carry_over(from: &PrivateData, into: &mut PrivateData) -> Result<(), PrivateDataError> {
     for key in [KEY, PLAIN_KEY] {
         if let Some(remembered) = from.get::<Json>(key)? {
@@ -119,7 +116,7 @@ pub(crate) fn carry_over(from: &PrivateData, into: &mut PrivateData) -> Result<(
     Ok(())
 }
 
-/// Members are sorted and numbers exact in our JSON, so that equal props have equal text.
+/// Keys are sorted and numbers are exact, so equal props serialize identically.
 fn hash(salt: &[u8], rounds: u32, props: &Value) -> String {
     let text = values::to_json(props).to_string();
     STANDARD.encode(pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(text.as_bytes(), salt, rounds))

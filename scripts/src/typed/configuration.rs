@@ -1,4 +1,4 @@
-//! The provider's configuration: what the package's own schema has, `permissions`, and how Deno runs.
+//! A package's provider configuration: its own settings, `permissions` and `deno`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,9 +12,9 @@ use denobridge_framework::provider::Configured;
 use denobridge_framework::schema::{SchemaKind, is_reserved};
 use denobridge_sdk_gen::native::{self, Level};
 
-use super::advice::Adviser;
 use super::component::PackageData;
 use super::error::SchemaFault;
+use super::hints::Adviser;
 use super::names::camel_case;
 use super::permissions::{Grant, granted};
 use super::schema::{
@@ -27,22 +27,22 @@ use denobridge_deno::Permissions;
 
 /// The attribute that grants permissions.
 const PERMISSIONS: &str = "permissions";
-/// The attribute for how Deno runs.
+/// The attribute that holds the Deno settings.
 const DENO: &str = "deno";
 
 /// The configuration of a package's provider.
 pub(super) struct Configuration {
     package: ScriptPackage,
-    /// What Terraform calls the provider.
+    /// The provider's name in Terraform.
     provider: String,
     schema: Schema,
-    /// What scripts get, by the package's own schema.
+    /// The settings that the package declares for its scripts.
     properties: Vec<Property>,
     checker: Option<Checker>,
 }
 
 impl Configuration {
-    /// Reads the package's schema for it. `provider` is what types begin with in Terraform.
+    /// Reads the package's `config` schema. `provider` is the Terraform type prefix.
     pub fn read(package: &ScriptPackage, provider: &str) -> Result<Self, TypedError> {
         let place = Place::new("denobridge.json", "config");
         let (mut properties, checker) = match &package.config {
@@ -71,12 +71,11 @@ impl Configuration {
         Ok(Self { package: package.clone(), provider: provider.to_owned(), schema, properties, checker })
     }
 
-    /// The schema.
     pub fn schema(&self) -> Schema {
         self.schema.clone()
     }
 
-    /// What is wrong with a configuration, as far as it is known.
+    /// Validates the known parts of a configuration.
     pub fn validate(&self, config: &Value) -> Diagnostics {
         let mut diagnostics = self.checked(&self.filled(config)).1;
         diagnostics.extend(self.invalid_permission(config.attribute(PERMISSIONS)));
@@ -92,12 +91,12 @@ impl Configuration {
         Permissions { all: false, allow, deny: list(permissions, "deny") }.validate(".".as_ref()).err().map(Into::into)
     }
 
-    /// A schema may require what it has a default for.
+    /// Applies defaults before validation, because a required setting may have one.
     fn filled(&self, config: &Value) -> Value {
         object_with_defaults(&self.properties, config)
     }
 
-    /// What a configuration with its defaults says, and what is wrong with it.
+    /// Parses and validates a configuration that has its defaults.
     fn checked(&self, config: &Value) -> (Option<Settings>, Diagnostics) {
         let given = script_object(&self.properties, config, &|_| true);
         let problems: Vec<_> = self.checker.iter().flat_map(|checker| checker.check(&given)).collect();
@@ -106,7 +105,7 @@ impl Configuration {
         (settings, diagnostics)
     }
 
-    /// The scripts with this configuration.
+    /// Creates the script pool for a configuration.
     pub fn configure(&self, runtime: &Runtime, context: &ConfigureContext) -> Configured {
         let config = self.filled(&context.config);
         let (settings, mut diagnostics) = self.checked(&config);
@@ -117,7 +116,7 @@ impl Configuration {
         diagnostics.extend(warnings.map(|warning| Diagnostic::warning("Ignored schema keyword", warning)));
         let grants = config.attribute(PERMISSIONS);
         let is_known = grants.is_none_or(Value::is_wholly_known);
-        // A script that is asked with less than it will have fails for no reason.
+        // Running a script with incomplete permissions would cause spurious failures.
         settings.is_unknown |= !is_known;
         let grant = grant(grants);
         let deny = list(grants, "deny");
@@ -174,18 +173,19 @@ fn schema(package: &ScriptPackage, properties: &[Property]) -> Schema {
         })
         .collect();
     let asks = match asks.is_empty() {
-        true => "It asks for none.".to_owned(),
-        false => format!("It asks for {}.", asks.join("; ")),
+        true => "The package requests no permissions.".to_owned(),
+        false => format!("The package requests {}.", asks.join("; ")),
     };
     let text = format!(
-        "Which of the permissions that the package asks for its scripts are in force: none that is not granted here. {asks}"
+        "The permissions to grant to the package's scripts. A script only receives permissions that are both \
+         requested and granted. {asks}"
     );
     let optional =
         |attribute: Attribute, text: &str| Attribute { optional: true, description: markdown(Some(text)), ..attribute };
     let texts = [
-        ("all", "Grants all that the package asks for, and no more."),
-        ("allow", "What is granted of what is asked for: `env` grants any `env=…`."),
-        ("deny", "Permissions that no script gets, whatever it asks for."),
+        ("all", "Whether to grant all permissions that the package requests."),
+        ("allow", "The requested permissions to grant. For example, `env` grants every `env=…` request."),
+        ("deny", "The permissions to deny to all scripts, even if requested."),
     ];
     let permissions = permissions_schema().into_iter().map(|attribute| {
         let text = texts.iter().find(|(name, _)| **name == *attribute.name).map(|(_, text)| *text).unwrap_or_default();
@@ -195,14 +195,14 @@ fn schema(package: &ScriptPackage, properties: &[Property]) -> Schema {
     let deno = deno.filter(|attribute| !matches!(&*attribute.name, "config" | "sensitive_config"));
     let own = [
         optional(Attribute::nested(PERMISSIONS, Nesting::Single, permissions.collect()), &text),
-        optional(Attribute::nested(DENO, Nesting::Single, deno.collect()), "How Deno runs the scripts."),
+        optional(Attribute::nested(DENO, Nesting::Single, deno.collect()), "Settings for the Deno runtime."),
     ];
     let attributes = properties.iter().map(|property| only_given(attribute(property, Role::Given)));
     let description = markdown(package.description.as_deref());
     Schema { version: 0, block: Block { attributes: attributes.chain(own).collect(), description, ..Block::default() } }
 }
 
-/// What is wrong with a setting of the generic provider is wrong inside of `deno`.
+/// Moves the path of a generic provider setting under `deno`.
 fn in_deno(diagnostic: Diagnostic) -> Diagnostic {
     let inside = Path::root().attribute(DENO);
     let attribute = diagnostic.attribute.steps().iter().cloned().fold(inside, Path::then);

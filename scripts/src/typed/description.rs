@@ -1,4 +1,4 @@
-//! What a script answers to `schema`: `docs/reference/script-schema.md`.
+//! The response to `schema`. See `docs/reference/script-schema.md`.
 
 use std::collections::BTreeMap;
 
@@ -6,83 +6,83 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value as Json;
 
-/// What a script says of itself. Schemas are JSON Schema, draft 2020-12, as the script wrote them.
+/// The component that a script declares. Schemas are unmodified JSON Schema, draft 2020-12.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Description {
-    /// What the script is.
+    /// The kind of component.
     pub kind: Kind,
-    /// What the component is called, in PascalCase; without it the name of the file.
+    /// The component's name in PascalCase. Defaults to the file name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// Markdown.
+    /// A description in Markdown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub description: Option<String>,
-    /// Whether it should no longer be used, and what instead.
+    /// Marks the component as deprecated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deprecated: Option<Deprecation>,
-    /// What a program gives.
+    /// The schema of the inputs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub props: Option<Json>,
-    /// What a program gives and no state keeps.
+    /// The schema of the inputs that are never stored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub write_only_props: Option<Json>,
-    /// What comes back: a state or a result.
+    /// The schema of the state or result.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<Json>,
-    /// The secret part of what comes back.
+    /// The schema of the sensitive state or result.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sensitive_state: Option<Json>,
-    /// The functions of a script of functions, by name.
+    /// The functions that the script defines, by name.
     #[serde(default, deserialize_with = "or_default", skip_serializing_if = "BTreeMap::is_empty")]
     pub functions: BTreeMap<String, FunctionDescription>,
-    /// What the script's `list` takes, where it has one.
+    /// The schema of the search criteria, if the script implements `list`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub list: Option<Json>,
-    /// The version of what is stored.
+    /// The version of the stored format.
     #[serde(default, deserialize_with = "or_default")]
     pub state_version: u32,
 }
 
-/// What a script is.
+/// The kind of component that a script implements.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
-    /// Objects whose life it manages.
+    /// A managed resource.
     Resource,
-    /// Something to be read.
+    /// A data source.
     Datasource,
-    /// Something that is there while it is needed.
+    /// An ephemeral resource.
     Ephemeral,
-    /// Something to be done.
+    /// An action.
     Action,
-    /// Results that follow from arguments alone.
+    /// A set of pure functions.
     Function,
 }
 
-/// `true`, or a sentence.
+/// A deprecation flag or message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged)]
 pub enum Deprecation {
-    /// Whether it is.
+    /// Whether the item is deprecated.
     Flag(bool),
-    /// It is, and this is what to do.
+    /// A deprecation message that explains what to use instead.
     Sentence(String),
 }
 
 /// A function of a script.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct FunctionDescription {
-    /// Markdown.
+    /// A description in Markdown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub description: Option<String>,
-    /// Whether it should no longer be used.
+    /// Marks the function as deprecated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deprecated: Option<Deprecation>,
-    /// What it takes, in order.
+    /// The positional parameters.
     #[serde(default, deserialize_with = "or_default")]
     pub parameters: Vec<ParameterDescription>,
-    /// What takes all further arguments.
+    /// The parameter that receives any remaining arguments.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub variadic: Option<ParameterDescription>,
     /// JSON Schema of the result.
@@ -93,17 +93,17 @@ pub struct FunctionDescription {
 /// A parameter of a function.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ParameterDescription {
-    /// Its name.
+    /// The parameter's name.
     pub name: String,
-    /// Markdown.
+    /// A description in Markdown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub description: Option<String>,
-    /// JSON Schema of its values.
+    /// JSON Schema of the argument.
     #[serde(default)]
     pub schema: Json,
 }
 
-/// A member of an answer that is `null` counts as left out.
+/// Treats a `null` field as omitted.
 fn or_default<'de, D: Deserializer<'de>, T: Default + Deserialize<'de>>(deserializer: D) -> Result<T, D::Error> {
     Ok(Option::deserialize(deserializer)?.unwrap_or_default())
 }

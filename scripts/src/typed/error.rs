@@ -1,76 +1,75 @@
-//! Why a package of scripts cannot be a provider.
+//! Errors in a package's schemas and names.
 
 use std::fmt;
 
 use denobridge_framework::BuildError;
 use thiserror::Error;
 
-/// Why a package of scripts cannot be a provider. Each names the file that has to be corrected.
+/// An error building a provider from a package. The message identifies the file to fix.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum TypedError {
-    /// A schema says something that no attribute can be.
+    /// A schema cannot be converted to attributes.
     #[error("{file}: {place}: {fault}")]
     Schema {
         /// The script, or `denobridge.json`.
         file: String,
-        /// The property, with the member of the description that it is in: `props.zone.name`.
+        /// The property's path in the description, such as `props.zone.name`.
         place: String,
-        /// What is wrong with it.
+        /// The cause.
         fault: SchemaFault,
     },
-    /// A component has no name that both tools take.
-    #[error(
-        "{file}: {name:?} cannot be the name of a {kind}: it must begin with a letter and have letters and digits only"
-    )]
+    /// A component's name is invalid in Terraform or Pulumi.
+    #[error("{file}: invalid {kind} name {name:?}: must start with a letter and contain only letters and digits")]
     Name {
-        /// The script.
+        /// The script's path in the package.
         file: String,
-        /// What the script is.
+        /// The kind of component.
         kind: &'static str,
-        /// The name.
+        /// The invalid name.
         name: String,
     },
     /// Two components of a kind have the same name.
-    #[error("{first} and {second} are both the {kind} {name:?}. Give one of them another `name`.")]
+    #[error("{first} and {second} both define the {kind} {name:?}\nhint: set a different `name` in one of the scripts")]
     SameName {
         /// The script that comes first.
         first: String,
-        /// The other.
+        /// The conflicting script.
         second: String,
-        /// What both are.
+        /// The kind of component.
         kind: &'static str,
         /// Terraform's name for both.
         name: String,
     },
-    /// A package whose name is none.
+    /// The package name is invalid.
     #[error(
-        "{name:?} cannot be the name of a package: it must have letters of a to z, digits and single dashes, and begin with a letter"
+        "invalid package name {name:?}: must start with a letter and contain only lowercase letters, digits and \
+         single hyphens"
     )]
     PackageName {
-        /// The name.
+        /// The invalid name.
         name: String,
     },
-    /// What came out is no provider, which is a fault of ours.
+    /// The generated provider is invalid. This is a bug in denobridge.
     #[error(transparent)]
     Build(#[from] BuildError),
 }
 
-/// What is wrong with a schema.
+/// The reason why a schema is invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SchemaFault {
-    /// The schema of a whole must be that of an object.
+    /// A top-level schema does not describe an object.
     NoObject,
     /// The schema is neither an object nor `true`.
     NoSchema,
-    /// No value fits it.
+    /// No value matches the schema.
     Never,
     /// A reference into another document.
     ForeignReference(String),
-    /// A reference to nothing.
+    /// A reference whose target does not exist.
     UnknownReference(String),
-    /// The library that validates values does not take it.
+    /// The schema is not valid JSON Schema.
     Invalid(String),
-    /// Terraform has no name like it.
+    /// The name cannot be converted to a Terraform attribute name.
     Unnameable,
     /// Another property has the same name in Terraform.
     SameName {
@@ -79,48 +78,54 @@ pub enum SchemaFault {
         /// The name in Terraform.
         name: String,
     },
-    /// A prop and a member of the state have one name and two types.
+    /// A prop and an output have the same name but different types.
     TwoTypes {
-        /// The other place.
+        /// The location of the other declaration.
         other: String,
     },
-    /// It is in two places that must not share a name.
+    /// The name is declared in two schemas that must not overlap.
     Twice {
-        /// The other place.
+        /// The location of the other declaration.
         other: &'static str,
     },
-    /// The default does not fit the schema.
+    /// The default does not match the schema.
     Default(String),
-    /// A write-only property cannot say whether it has changed.
+    /// A write-only property is marked `x-replaces`.
     ReplacingSecret,
 }
 
 impl fmt::Display for SchemaFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NoObject => f.write_str("it must be the schema of an object, with `properties`"),
-            Self::NoSchema => f.write_str("a schema is an object or `true`"),
-            Self::Never => f.write_str("no value fits this schema"),
+            Self::NoObject => f.write_str("expected an object schema with `properties`: `type` must be \"object\""),
+            Self::NoSchema => f.write_str("invalid schema: expected an object or `true`"),
+            Self::Never => f.write_str("the schema does not allow any value"),
             Self::ForeignReference(reference) => {
-                write!(f, "`$ref` to {reference:?}: only what is in the same schema can be referred to, with \"#/$defs/…\"")
+                write!(
+                    f,
+                    "external `$ref` {reference:?} is not supported\nhint: use a local reference such as \"#/$defs/…\""
+                )
             }
-            Self::UnknownReference(reference) => write!(f, "`$ref` to {reference:?}, which is not there"),
-            Self::Invalid(reason) => write!(f, "the schema is not valid: {reason}"),
+            Self::UnknownReference(reference) => write!(f, "`$ref` target {reference:?} not found"),
+            Self::Invalid(reason) => write!(f, "invalid schema: {reason}"),
             Self::Unnameable => f.write_str(
-                "Terraform cannot have an attribute of that name: letters of a to z, digits and underscores make one, and no \
-                 digit begins it",
+                "invalid Terraform attribute name: must contain only ASCII letters, digits and underscores, and \
+                 must not start with a digit",
             ),
             Self::SameName { other, name } => {
-                write!(f, "it is {name:?} in Terraform, and so is {other:?}. Rename one of them")
+                write!(f, "the Terraform name {name:?} conflicts with {other:?}\nhint: rename one of the properties")
             }
             Self::TwoTypes { other } => {
-                write!(f, "it is also {other}, with another type. Give both the same type, or rename one of them")
+                write!(f, "the type conflicts with {other}\nhint: use the same type for both properties, or rename one")
             }
-            Self::Twice { other } => write!(f, "it is also in {other}. A name may be in one of them only"),
-            Self::Default(reason) => write!(f, "the default does not fit: {reason}"),
+            Self::Twice { other } => {
+                write!(f, "the property is already declared in {other}\nhint: remove or rename one of the declarations")
+            }
+            Self::Default(reason) => write!(f, "invalid default value: {reason}"),
             Self::ReplacingSecret => f.write_str(
-                "`x-replaces` cannot be for a write-only property, of which nobody knows what it was before. Let \
-                 \"modifyPlan\" answer `requiresReplacement`",
+                "`x-replaces` is not supported on write-only properties because their previous values are not \
+                 stored\n\
+                 hint: return `requiresReplacement` from \"modifyPlan\" instead",
             ),
         }
     }

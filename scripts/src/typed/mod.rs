@@ -1,31 +1,36 @@
-//! Typed packages: a folder of scripts that say what they are becomes one provider, with attributes for every prop.
+//! Typed packages: turns a directory of scripts with schemas into one provider, with an attribute for every prop.
 //!
 //! ```text
 //! folder ─► collect ─► Description of each script ─► component ─► provider ─► either tool
 //! ```
 //!
-//! A typed component has no life cycle of its own. It puts what it is given into the form that the generic component of its
-//! kind takes ([`crate::scripted`]), and what that answers into attributes.
+//! A typed component converts its attributes for the matching generic component ([`crate::scripted`]), which implements
+//! the lifecycle, and converts the result back.
 
-mod advice;
 mod collect;
 mod component;
+#[doc(hidden)]
 pub mod config_type;
 mod configuration;
 mod description;
 mod error;
 pub mod folder;
+mod hints;
+#[doc(hidden)]
 pub mod location;
 mod names;
 mod package;
 mod permissions;
 mod provider;
+#[doc(hidden)]
 pub mod remote;
 mod rules;
 mod schema;
+#[doc(hidden)]
 pub mod sdk;
 #[cfg(test)]
 mod tests;
+#[doc(hidden)]
 pub mod unavailable;
 mod validation;
 
@@ -35,9 +40,10 @@ pub use error::{SchemaFault, TypedError};
 pub use location::{WantedScripts, is_url};
 pub use package::{PackageScript, ScriptPackage};
 pub use provider::{component_names, provider, type_prefix};
+#[doc(hidden)]
 pub use rules::{equal_under, schema_warnings};
 
-/// What is said of something deprecated; `None` for what is not, and an empty text where nothing more is said.
+/// The deprecation message, which may be empty, or `None` if the item is not deprecated.
 fn deprecation(given: Option<&Deprecation>) -> Option<String> {
     match given? {
         Deprecation::Flag(false) => None,

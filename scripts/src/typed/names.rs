@@ -1,7 +1,7 @@
-//! Names in the three worlds: a script's own, which Pulumi shares, and Terraform's.
+//! Converts between the names in scripts and Pulumi and the names in Terraform.
 
-/// The snake-case form of a name: `maxSize` → `max_size`, `HTTPServer` → `http_server`, `x-port` → `x_port`. `None` where
-/// Terraform could not call anything so.
+/// Converts to snake case: `maxSize` → `max_size`, `HTTPServer` → `http_server`, `x-port` → `x_port`. Returns `None` if
+/// the result is not a valid Terraform name.
 pub(crate) fn snake_case(name: &str) -> Option<String> {
     let characters: Vec<char> = name.chars().collect();
     let mut out = String::with_capacity(name.len() + 4);

@@ -1,4 +1,4 @@
-//! What a package of scripts comes to once it has been read: everything that a provider can be made of.
+//! A loaded script package, with everything needed to build its provider.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -9,22 +9,23 @@ use super::Description;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ScriptPackage {
-    /// What its provider and its Pulumi package are called: letters of a to z, digits and single dashes.
+    /// The provider and Pulumi package name: lowercase letters, digits and single hyphens.
     pub name: String,
-    /// Three numbers, no `v`.
+    /// A semantic version without a `v` prefix.
     pub version: String,
-    /// What it is for, in Markdown.
+    /// A description in Markdown.
     pub description: Option<String>,
-    /// JSON Schema of what the provider takes as its scripts' `config`.
+    /// JSON Schema of the provider settings that scripts receive as `config`.
     pub config: Option<Json>,
-    /// The Deno configuration of all scripts, as the attribute `config_file` of the generic resource takes it.
+    /// The Deno configuration for all scripts, in the format of the generic resource's `config_file`.
     pub config_file: Option<String>,
-    /// Its scripts, in the order of their files.
+    /// The scripts, sorted by file.
     pub scripts: Vec<PackageScript>,
 }
 
 impl ScriptPackage {
     /// A copy of the package with other scripts.
+    #[doc(hidden)]
     pub fn with_scripts<'s>(&self, scripts: impl IntoIterator<Item = &'s PackageScript>) -> Self {
         Self {
             name: self.name.clone(),
@@ -37,16 +38,16 @@ impl ScriptPackage {
     }
 }
 
-/// A script that says what it is.
+/// A script that declares a schema.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PackageScript {
-    /// Its path in the package, with `/`.
+    /// The `/`-separated path in the package.
     pub file: String,
-    /// Where Deno finds it, as the attribute `path` of the generic resource takes it: an absolute path or a URL.
+    /// The absolute path or URL, in the format of the generic resource's `path`.
     pub location: String,
-    /// What it says of itself.
+    /// The script's response to `schema`.
     pub description: Description,
-    /// The permissions that the package asks for it: flags of Deno without their `--allow-`.
+    /// The requested permissions, as Deno flags without `--allow-`.
     pub asks: Vec<String>,
 }

@@ -1,4 +1,4 @@
-//! Which of the permissions that a package asks for its scripts are in force: those that its consumer grants.
+//! Computes effective permissions: those that a package requests and its consumer grants.
 //!
 //! Both sides write Deno's flags without `--allow-`: `env` is for all variables, `env=HOME,PATH` for two.
 
@@ -6,12 +6,12 @@ use std::path::Path;
 
 use denobridge_deno::permission::Rule;
 
-/// What the provider's configuration grants.
+/// The permissions that the provider configuration grants.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Grant {
-    /// All that is asked for.
+    /// Grants every request.
     pub all: bool,
-    /// What is granted of what is asked for.
+    /// Grants the matching requests.
     pub allow: Vec<String>,
 }
 

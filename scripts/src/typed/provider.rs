@@ -8,12 +8,12 @@ use denobridge_core::schema::{Block, Schema};
 use denobridge_framework::ProviderBuilder;
 use denobridge_sdk_gen::{ComponentKind, native};
 
-use super::advice::Adviser;
 use super::component::{
     Component, ComponentName, FunctionScripts, Layout, Outline, Script, TypedAction, TypedDataSource, TypedEphemeral,
     TypedFunction, TypedList, TypedResource, checker, kind_name,
 };
 use super::configuration::Configuration;
+use super::hints::Adviser;
 use super::names::snake_case;
 use super::package::PackageScript;
 use super::permissions::Grant;
@@ -22,10 +22,10 @@ use super::{Kind, ScriptPackage, TypedError, deprecation};
 use crate::scripted::sensitive_fields::SensitiveFields;
 use crate::scripted::{CallScript, ScriptedOptions};
 
-/// The provider of a package: a component for each script that says what it is.
+/// Builds a package's provider, with one component for each script.
 ///
 /// # Errors
-/// A script's schema cannot be one of Terraform's, or two scripts are the same component. The error names the files.
+/// A schema cannot be converted for Terraform, or two scripts define the same component.
 pub fn provider(package: &ScriptPackage, options: ScriptedOptions) -> Result<Arc<dyn Provider>, TypedError> {
     let prefix = type_prefix(package)?;
     let configuration = Arc::new(Configuration::read(package, &prefix)?);
@@ -47,23 +47,21 @@ pub fn provider(package: &ScriptPackage, options: ScriptedOptions) -> Result<Arc
     Ok(Arc::new(parts.builder.build()?))
 }
 
-/// What types of a package begin with in Terraform: its name with underscores for dashes.
+/// The package's Terraform type prefix: its name with hyphens replaced by underscores.
 ///
 /// # Errors
-/// The package has no name that Terraform takes.
+/// The package name is invalid.
 pub fn type_prefix(package: &ScriptPackage) -> Result<String, TypedError> {
-    let is_plain = |character: char| character.is_ascii_lowercase() || character.is_ascii_digit() || character == '-';
     let name = &package.name;
-    let fits = name.starts_with(|first: char| first.is_ascii_lowercase()) && name.chars().all(is_plain);
-    let prefix = snake_case(name).filter(|_| fits && !name.ends_with('-') && !name.contains("--"));
+    let prefix = snake_case(name).filter(|_| super::folder::check_name(name).is_ok());
     prefix.ok_or_else(|| TypedError::PackageName { name: name.clone() })
 }
 
-/// What the components of a package are called in Pulumi, by kind and name in Terraform: what
-/// [`denobridge_sdk_gen::PackageOptions::component_names`] takes.
+/// The Pulumi names of a package's components, by kind and Terraform name, for
+/// [`denobridge_sdk_gen::PackageOptions::component_names`].
 ///
 /// # Errors
-/// As [`provider`]: a script has no name that both tools take.
+/// A name is invalid in Terraform or Pulumi.
 pub fn component_names(package: &ScriptPackage) -> Result<BTreeMap<(ComponentKind, String), String>, TypedError> {
     let prefix = type_prefix(package)?;
     let mut names = BTreeMap::new();
@@ -86,7 +84,7 @@ pub fn component_names(package: &ScriptPackage) -> Result<BTreeMap<(ComponentKin
     Ok(names)
 }
 
-/// Which file has which name.
+/// The file that defines each name.
 #[derive(Default)]
 struct Names<'p>(BTreeMap<(ComponentKind, String), &'p str>);
 
@@ -104,7 +102,7 @@ impl<'p> Names<'p> {
     }
 }
 
-/// A provider in the making.
+/// A partly built provider.
 struct Parts<'p> {
     package: &'p ScriptPackage,
     prefix: &'p str,

@@ -1,10 +1,10 @@
-//! Packages that come from elsewhere: a script by its URL, or a `denobridge.json` and the scripts that it names.
+//! Loads remote packages from the URL of a script or of a `denobridge.json`.
 //!
-//! What an SDK was made of is pinned: the manifest by its digest, and every module that the scripts load, wherever it is, by
-//! a lock file of Deno's that the SDK keeps. Other code is an error, never run.
+//! The generated SDK pins the manifest by its digest, and all imported modules with a Deno lock file. Code that has
+//! changed causes an error and never runs.
 //!
 //! ```text
-//! CACHE/packages/SHA256/deno.json     tells Deno of the lock, and that it may not change
+//! CACHE/packages/SHA256/deno.json     enables the frozen lock file
 //! CACHE/packages/SHA256/deno.lock
 //! ```
 
@@ -21,53 +21,54 @@ use sha2::{Digest as _, Sha256};
 
 use super::collect::Collector;
 use super::folder::{Assembly, FolderError, MANIFEST, Manifest, Opened, Wishes, is_pattern};
+use denobridge_deno::Deno;
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::Imports;
-use denobridge_deno::{Deno, causes};
+use denobridge_download::{Access, Downloader, Limits};
 use denobridge_process::files::write_atomically;
 
-/// What pins a package that comes from elsewhere.
+/// The checksums that pin a remote package.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pin {
-    /// SHA-256 of `denobridge.json`, in hexadecimal digits; none for a single script.
+    /// The hexadecimal SHA-256 of `denobridge.json`, or `None` for a single script.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub manifest: Option<String>,
-    /// Deno's lock file over all modules that its scripts load.
+    /// The Deno lock file for all modules that the scripts import.
     pub lock: String,
 }
 
 /// The largest manifest that is read, in bytes.
-const LARGEST_MANIFEST: usize = 1 << 20;
+const LARGEST_MANIFEST: u64 = 1 << 20;
 
-/// How long it may take to get a manifest.
+/// The timeout for downloading a manifest.
 const FETCH_LIMIT: Duration = Duration::from_secs(60);
 
-/// What is needed to read a package from elsewhere.
+/// Loads remote packages.
 pub struct Remote<'a> {
-    /// Asks the scripts.
+    /// Collects the schemas.
     pub collector: &'a Collector,
-    /// Makes the lock.
+    /// Generates the lock file.
     pub deno: &'a Deno,
-    /// Where locks are put for Deno to read.
+    /// The cache directory for lock files.
     pub cache: &'a Path,
 }
 
-/// What a URL comes to before any code was loaded.
+/// A resolved URL, before any code is loaded.
 struct Named {
     manifest: Manifest,
-    /// Of the manifest, where there is one.
+    /// The manifest's digest, if there is a manifest.
     digest: Option<String>,
-    /// What names it where it has no name of its own.
+    /// The fallback for the package name.
     stem: String,
-    /// The addresses of the scripts, with what they are called in the package.
+    /// Each script's path in the package, and its URL.
     scripts: Vec<(String, String)>,
 }
 
 impl Remote<'_> {
-    /// Reads the package at a URL. With a `pin` it must be what that was made of.
+    /// Loads the package at `url`, and verifies it against `pin`.
     ///
     /// # Errors
-    /// It is not there, is no package, or is not what it was.
+    /// The package is unavailable, is invalid or does not match `pin`.
     pub async fn open(
         &self,
         call: &Call,
@@ -79,7 +80,10 @@ impl Remote<'_> {
         if let Some(pin) = pin
             && pin.manifest != named.digest
         {
-            return Err(elsewhere(url, "it is not what the SDK was made of, so nothing of it is run"));
+            return Err(elsewhere(
+                url,
+                "refusing to run the package because it has changed since the SDK was generated",
+            ));
         }
         let addresses: Vec<String> = named.scripts.iter().map(|(_, address)| address.clone()).collect();
         let lock = match pin {
@@ -104,7 +108,7 @@ impl Remote<'_> {
         Ok((assembly.package(call, collected, wishes)?, pin))
     }
 
-    /// A lock over all that the scripts load.
+    /// Generates a lock file for all imported modules.
     async fn lock(&self, url: &str, addresses: &[String]) -> Result<String, FolderError> {
         let failed = |reason: &str| elsewhere(url, reason);
         let deno = self.deno.locate().await.map_err(|error| failed(&error.to_string()))?;
@@ -121,17 +125,17 @@ impl Remote<'_> {
             .args(flags)
             .args(addresses);
         command.current_dir(folder.path()).stdin(Stdio::null()).kill_on_drop(true);
-        // What Deno says is for people, and who asked for backtraces did not mean Deno's own.
+        // Deno's output is shown to users, and `RUST_BACKTRACE` is not meant for Deno.
         command.env("NO_COLOR", "1").env("RUST_BACKTRACE", "0");
-        let output = command.output().await.map_err(|error| failed(&format!("Deno does not start: {error}")))?;
+        let output = command.output().await.map_err(|error| failed(&format!("failed to start Deno: {error}")))?;
         if !output.status.success() {
             return Err(failed(String::from_utf8_lossy(&output.stderr).trim()));
         }
-        // Deno writes none where there is nothing to lock.
+        // Deno writes no file if there is nothing to lock.
         Ok(std::fs::read_to_string(&lock).unwrap_or_else(|_| json!({ "version": "5" }).to_string()))
     }
 
-    /// A configuration of Deno's that holds it to the lock.
+    /// Writes a Deno configuration that enforces the lock file.
     fn configuration(&self, lock: &str) -> std::io::Result<PathBuf> {
         let folder = self.cache.join("packages").join(digest(lock.as_bytes()));
         let config = json!({ "lock": { "path": "./deno.lock", "frozen": true } }).to_string();
@@ -147,7 +151,7 @@ impl Remote<'_> {
     }
 }
 
-/// What the URL names.
+/// Resolves a URL to a manifest and scripts.
 async fn named(url: &str) -> Result<Named, FolderError> {
     let parsed = Url::parse(url).map_err(|error| elsewhere(&redact_url(url), &error.to_string()))?;
     let path = parsed.path().trim_end_matches('/');
@@ -166,14 +170,16 @@ async fn named(url: &str) -> Result<Named, FolderError> {
         let inside = !plain.starts_with('/') && !plain.split('/').any(|part| part == "..") && !plain.contains("://");
         let address = parsed.join(plain).ok().filter(|_| inside && !is_pattern(plain));
         let address = address.ok_or_else(|| {
-            let problem =
-                format!("{name:?} is not the name of a file beside it: patterns need a folder on this machine");
+            let problem = format!(
+                "invalid entry {name:?}: expected a file path inside the package; patterns are only supported in \
+                 local packages"
+            );
             FolderError::Manifest { place: url.to_owned(), member: Some("scripts".to_owned()), problem }
         })?;
         scripts.push((plain.to_owned(), address.to_string()));
     }
     if scripts.is_empty() {
-        let problem = "must name the scripts: a folder that is elsewhere cannot be listed".to_owned();
+        let problem = "is required in a remote package, because scripts cannot be discovered over HTTP".to_owned();
         return Err(FolderError::Manifest { place: url.to_owned(), member: Some("scripts".to_owned()), problem });
     }
     let stem = path.rsplit('/').nth(1).unwrap_or_default().to_owned();
@@ -181,17 +187,10 @@ async fn named(url: &str) -> Result<Named, FolderError> {
 }
 
 async fn fetch(url: &Url) -> Result<String, String> {
-    let client = reqwest::Client::builder().timeout(FETCH_LIMIT).build().map_err(|error| error.to_string())?;
-    let answer = client.get(url.clone()).send().await.and_then(reqwest::Response::error_for_status);
-    let mut answer = answer.map_err(|error| causes(&error))?;
-    let mut text = Vec::new();
-    while let Some(chunk) = answer.chunk().await.map_err(|error| causes(&error))? {
-        text.extend_from_slice(&chunk);
-        if text.len() > LARGEST_MANIFEST {
-            return Err(format!("it is larger than {LARGEST_MANIFEST} bytes"));
-        }
-    }
-    String::from_utf8(text).map_err(|_| "it is no text".to_owned())
+    let limits = Limits { max_bytes: Some(LARGEST_MANIFEST), timeout: Some(FETCH_LIMIT), ..Limits::default() };
+    let response = Downloader::system()?.read(url, &Access::default(), limits).await;
+    let text = response.map_err(|error| error.failure.to_string())?.body;
+    String::from_utf8(text).map_err(|_| "the manifest is not valid UTF-8".to_owned())
 }
 
 fn elsewhere(url: &str, reason: &str) -> FolderError {

@@ -16,10 +16,10 @@ use super::{ScriptPackage, TypedError, component_names, type_prefix};
 /// The schema keyword that opts in to exact element types. Nested properties inherit it.
 pub(super) const EXACT_TYPES: &str = "x-exact-types";
 
-/// What a package says of itself, as Pulumi's schema has it.
+/// The package's metadata for its Pulumi schema.
 ///
 /// # Errors
-/// Its components cannot have the names that they should.
+/// The package or a component has an invalid name.
 pub fn package_options(package: &ScriptPackage, manifest: &Manifest) -> Result<PackageOptions, TypedError> {
     let manifest = manifest.clone();
     Ok(PackageOptions {

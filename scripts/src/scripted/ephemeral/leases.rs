@@ -1,7 +1,7 @@
-//! What is remembered of ephemeral resources that are open.
+//! Tracks open ephemeral resources.
 //!
-//! Terraform closes with the private data of the opening, whatever renewals have made of them since, and shows no message
-//! of a renewal. So both are kept here, under a key that the private data carry, for as long as the provider runs.
+//! Terraform closes a resource with its original private data, and hides the diagnostics of renewals. Both are
+//! therefore kept in memory here, under a key that is stored in the private data.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -11,14 +11,14 @@ use serde_json::Value as Json;
 
 /// The open ephemeral resources of a configured provider.
 #[derive(Default)]
-pub struct Leases(Mutex<HashMap<String, Lease>>);
+pub(crate) struct Leases(Mutex<HashMap<String, Lease>>);
 
-/// One that was renewed.
+/// A renewed resource.
 #[derive(Default)]
 struct Lease {
-    /// The script's private data, if a renewal has replaced them.
+    /// The script's private data, if a renewal replaced it.
     data: Option<Json>,
-    /// What the last renewal had to say, if it failed.
+    /// The diagnostics of the last renewal, if it failed.
     failure: Diagnostics,
 }
 
@@ -27,12 +27,12 @@ impl Leases {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The script's private data, if they are newer than those of the opening.
+    /// The script's private data, if a renewal replaced it.
     pub(super) fn newest(&self, key: &str) -> Option<Json> {
         self.leases().get(key)?.data.clone()
     }
 
-    /// A renewal went well; with data, they replace the older ones.
+    /// Records a successful renewal and any new private data.
     pub(super) fn renewed(&self, key: &str, data: Option<Json>) {
         let mut leases = self.leases();
         let lease = leases.entry(key.to_owned()).or_default();
@@ -42,12 +42,12 @@ impl Leases {
         }
     }
 
-    /// A renewal failed.
+    /// Records a failed renewal.
     pub(super) fn failed(&self, key: &str, failure: Diagnostics) {
         self.leases().entry(key.to_owned()).or_default().failure = failure;
     }
 
-    /// Forgets one that is to be closed; returns what is left to say of its renewals.
+    /// Removes a lease and returns the diagnostics of its last renewal, if that failed.
     pub(super) fn close(&self, key: &str) -> Diagnostics {
         self.leases().remove(key).map(|lease| lease.failure).unwrap_or_default()
     }

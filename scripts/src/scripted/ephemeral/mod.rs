@@ -1,4 +1,4 @@
-//! `denobridge_ephemeral_resource`: something that a script opens for the time of a run, renews and closes.
+//! `denobridge_ephemeral_resource`: a temporary resource that a script opens, renews and closes during a run.
 
 mod leases;
 mod renewal;
@@ -14,19 +14,19 @@ use denobridge_framework::{Context, PrivateData, PrivateDataError};
 use serde_json::{Value as Json, json};
 
 use super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, props_json, scripts};
-use super::messages::Operation;
+use super::messages::ScriptMethod;
 use super::{schema, values};
 
 pub(crate) use leases::Leases;
 
-/// Keys of the private data: the script's own, how to run it, and what tells this one from other open ones.
+/// Private data keys: the script's data, its run settings and the lease ID.
 mod key {
     pub const DATA: &str = "data";
     pub const SCRIPT: &str = "script";
     pub const LEASE: &str = "lease";
 }
 
-/// The ephemeral resource; all it needs is in the provider's data.
+/// The generic ephemeral resource.
 pub(crate) struct ScriptEphemeral;
 
 #[async_trait]
@@ -59,22 +59,22 @@ fn failed(diagnostics: Diagnostics) -> Opened {
 }
 
 async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Result<Opened, Diagnostic> {
-    let unknown = scripts(context, Operation::Open)?.settings_are_unknown();
+    let unknown = scripts(context, ScriptMethod::Open)?.settings_are_unknown();
     if unknown && context.client_capabilities().deferral_allowed {
         return Ok(Opened { deferred: Some(Deferred::ProviderConfigUnknown), ..Opened::default() });
     }
-    let call = ScriptCall::new(context, Operation::Open, &config, &[])?;
-    let (answer, mut diagnostics) = call.ask(&json!({ "props": props_json(&config) })).await?;
+    let call = ScriptCall::new(context, ScriptMethod::Open, &config, &[])?;
+    let (response, mut diagnostics) = call.request(&json!({ "props": props_json(&config) })).await?;
     if diagnostics.has_errors() {
         return Ok(failed(diagnostics));
     }
-    // From here on something is open, and must be closed again whatever is wrong with the answer.
-    let data = answer.get("privateData").cloned().unwrap_or_default();
+    // The resource is open now, so it must be closed even if the response is invalid.
+    let data = response.get("privateData").cloned().unwrap_or_default();
     let lease = Lease { key: random_key(), script: script_of(&config), data };
-    lease.write(private).map_err(|error| Operation::Open.failed(error.to_string()))?;
-    let outcome = renewal::time(&call, &answer)
+    lease.write(private).map_err(|error| ScriptMethod::Open.failed(error.to_string()))?;
+    let outcome = renewal::time(&call, &response)
         .map_err(|wrong| call.wrong(&wrong))
-        .and_then(|(renew_at, warning)| Ok((call.with_results(&answer, config)?, renew_at, warning)));
+        .and_then(|(renew_at, warning)| Ok((call.with_results(&response, config)?, renew_at, warning)));
     match outcome {
         Ok((result, renew_at, warning)) => {
             diagnostics.extend(warning);
@@ -89,8 +89,8 @@ async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Re
 }
 
 async fn renew(context: &Context, private: &mut PrivateData) -> Result<Renewed, Diagnostic> {
-    let lease = Lease::read(private, Operation::Renew)?;
-    let leases = &scripts(context, Operation::Renew)?.leases;
+    let lease = Lease::read(private, ScriptMethod::Renew)?;
+    let leases = &scripts(context, ScriptMethod::Renew)?.leases;
     let outcome = renewed(context, private, &lease).await;
     match &outcome {
         Ok((_, diagnostics)) if diagnostics.has_errors() => leases.failed(&lease.key, diagnostics.clone()),
@@ -105,31 +105,31 @@ async fn renewed(
     private: &mut PrivateData,
     lease: &Lease,
 ) -> Result<(Option<std::time::SystemTime>, Diagnostics), Diagnostic> {
-    let call = lease.call(context, Operation::Renew)?;
-    let (answer, mut diagnostics) = call.ask(&lease.params(&call)).await?;
+    let call = lease.call(context, ScriptMethod::Renew)?;
+    let (response, mut diagnostics) = call.request(&lease.params(&call)).await?;
     if diagnostics.has_errors() {
         return Ok((None, diagnostics));
     }
-    let data = answer.get("privateData").cloned();
+    let data = response.get("privateData").cloned();
     if let Some(data) = &data {
-        private.set(key::DATA, data).map_err(|error| Operation::Renew.failed(error.to_string()))?;
+        private.set(key::DATA, data).map_err(|error| ScriptMethod::Renew.failed(error.to_string()))?;
     }
     call.scripts.leases.renewed(&lease.key, data);
-    let (renew_at, warning) = renewal::time(&call, &answer).map_err(|wrong| call.wrong(&wrong))?;
+    let (renew_at, warning) = renewal::time(&call, &response).map_err(|wrong| call.wrong(&wrong))?;
     diagnostics.extend(warning);
     Ok((renew_at, diagnostics))
 }
 
 async fn close(context: &Context, private: &PrivateData) -> Result<Diagnostics, Diagnostic> {
-    let lease = Lease::read(private, Operation::Close)?;
-    let call = lease.call(context, Operation::Close)?;
+    let lease = Lease::read(private, ScriptMethod::Close)?;
+    let call = lease.call(context, ScriptMethod::Close)?;
     let params = lease.params(&call);
     let mut diagnostics = renewal_failures(call.scripts.leases.close(&lease.key));
     match call.send(&params).await {
         Ok(json) => {
-            let (answer, said) = call.answer(json, &[])?;
+            let (response, said) = call.parse(json, &[])?;
             diagnostics.extend(said);
-            call.check_done(&answer, &mut diagnostics)?;
+            call.check_done(&response, &mut diagnostics)?;
         }
         Err(error) if error.is_method_not_found() => {}
         Err(error) => diagnostics.push(call.call_failed(&error)),
@@ -137,12 +137,12 @@ async fn close(context: &Context, private: &PrivateData) -> Result<Diagnostics, 
     Ok(diagnostics)
 }
 
-/// Terraform shows nothing of a renewal that failed, so it is told when there is somebody to tell it to. What was opened is
-/// closed by then, hence no more than a warning.
+/// Terraform hides failed renewals, so they are reported on close. They become warnings because the resource is no
+/// longer in use.
 fn renewal_failures(failures: Diagnostics) -> Diagnostics {
     let told = failures.into_iter().map(|mut failure| {
         failure.severity = Severity::Warning;
-        failure.detail = format!("The last renewal before the end failed.\n\n{}", failure.detail);
+        failure.detail = format!("The last renewal failed before the resource was closed.\n\n{}", failure.detail);
         failure
     });
     told.collect()
@@ -158,18 +158,18 @@ fn random_key() -> String {
     format!("{:032x}", rand::random::<u128>())
 }
 
-/// What the private data say.
+/// The decoded private data.
 struct Lease {
     key: String,
     script: Json,
-    /// The script's own; null for none.
+    /// The script's private data, or null.
     data: Json,
 }
 
 impl Lease {
-    fn read(private: &PrivateData, operation: Operation) -> Result<Self, Diagnostic> {
+    fn read(private: &PrivateData, operation: ScriptMethod) -> Result<Self, Diagnostic> {
         let failed = |error: PrivateDataError| operation.failed(error.to_string());
-        let lost = || operation.failed("What was remembered of it when it was opened is lost.");
+        let lost = || operation.failed("The private data of the ephemeral resource is missing.");
         Ok(Self {
             key: private.get(key::LEASE).map_err(failed)?.ok_or_else(lost)?,
             script: private.get(key::SCRIPT).map_err(failed)?.ok_or_else(lost)?,
@@ -183,7 +183,7 @@ impl Lease {
         private.set(key::DATA, &self.data)
     }
 
-    fn call<'c>(&self, context: &'c Context, operation: Operation) -> Result<ScriptCall<'c>, Diagnostic> {
+    fn call<'c>(&self, context: &'c Context, operation: ScriptMethod) -> Result<ScriptCall<'c>, Diagnostic> {
         let script = values::from_json(&self.script).map_err(|error| operation.failed(error.to_string()))?;
         let call = ScriptCall::new(context, operation, &script, &[])?;
         let mut secrets = Secrets::default();
@@ -192,7 +192,7 @@ impl Lease {
         Ok(call.with_secrets(&secrets))
     }
 
-    /// The script's private data at their newest; without any, nothing.
+    /// The params of `renew` and `close`: the latest private data, if any.
     fn params(&self, call: &ScriptCall<'_>) -> Json {
         match call.scripts.leases.newest(&self.key).unwrap_or_else(|| self.data.clone()) {
             Json::Null => json!({}),
@@ -201,7 +201,7 @@ impl Lease {
     }
 }
 
-/// Private data may hold anything secret.
+/// Any string in private data may be a secret.
 fn collect_texts(json: &Json, found: &mut Secrets) {
     match json {
         Json::String(text) => found.add_text(text),

@@ -1,35 +1,31 @@
-//! When to renew, as scripts say it.
+//! Parses `renewAt`.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use denobridge_core::Diagnostic;
 use serde_json::Value as Json;
 
-use super::super::answer::{Answer, Kind, WrongAnswer};
 use super::super::call::ScriptCall;
+use super::super::response::{InvalidResponse, Response, type_mismatch};
 
-/// Renewals are at least this far apart: Terraform renews at once, and again and again, what should have been renewed in
-/// the past.
+/// The minimum renewal interval. Terraform would renew in a tight loop if the time were in the past.
 const SHORTEST: Duration = Duration::from_secs(1);
 
-/// Numbers from here on are milliseconds, as in examples of the published contract. In seconds, it is the year 5138.
+/// Larger timestamps are milliseconds, as in the Go provider's examples. In seconds, this is the year 5138.
 const MILLISECONDS: f64 = 1e11;
 
-/// The time in an answer, and what there is to say about it.
+/// The renewal time in a response, with a warning if it is in milliseconds.
 pub(super) fn time(
     call: &ScriptCall<'_>,
-    answer: &Answer,
-) -> Result<(Option<SystemTime>, Option<Diagnostic>), WrongAnswer> {
-    let Some(json) = answer.get("renewAt") else { return Ok((None, None)) };
-    let Some(number) = json.as_f64() else {
-        let (member, wanted) = ("renewAt".to_owned(), "a number of seconds since 1970");
-        return Err(WrongAnswer::Member { member, wanted, found: Kind::of(json) });
-    };
+    response: &Response,
+) -> Result<(Option<SystemTime>, Option<Diagnostic>), InvalidResponse> {
+    let Some(json) = response.get("renewAt") else { return Ok((None, None)) };
+    let number = json.as_f64().ok_or_else(|| type_mismatch("renewAt", "a Unix timestamp in seconds", json))?;
     let warning = (number >= MILLISECONDS).then(|| {
         let method = call.operation.method();
         let mut warning = call.failed(format_args!(
-            "answered \"{method}\" with a `renewAt` of {json}, which are milliseconds and were taken as such.\n\nCorrect the \
-             script: `renewAt` is in seconds since 1970."
+            "returned `renewAt: {json}` from \"{method}\". The value was interpreted as milliseconds.\n\n\
+             hint: return `renewAt` as a Unix timestamp in seconds"
         ));
         warning.severity = denobridge_core::Severity::Warning;
         warning.summary = "`renewAt` is in milliseconds".to_owned();
@@ -38,7 +34,7 @@ pub(super) fn time(
     Ok((moment(json, SystemTime::now()), warning))
 }
 
-/// The moment that a number means. One that no clock will ever show is never.
+/// Converts a timestamp. An out-of-range value means no renewal.
 fn moment(json: &Json, now: SystemTime) -> Option<SystemTime> {
     let number = json.as_f64()?;
     let seconds = if number >= MILLISECONDS { number / 1000.0 } else { number };

@@ -7,9 +7,9 @@ use denobridge_framework::erased::{Create, Delete, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
 use serde_json::{Value as Json, json};
 
-use super::super::answer::{Answer, WrongAnswer};
 use super::super::call::{ScriptCall, attribute, props_json};
-use super::super::messages::Operation;
+use super::super::messages::{ScriptMethod, with_note};
+use super::super::response::{InvalidResponse, Response};
 use super::super::values;
 use super::super::write_only::{self, Change};
 use super::{STATES, VERSION, same_to_script, script_digest, unfinished};
@@ -19,27 +19,27 @@ use denobridge_deno::object_id::ReportedId;
 pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
     let Create { config, planned, private } = request;
     let reported = ReportedId::default();
-    let call = ScriptCall::new(context, Operation::Create, &planned, &[&config])?.tracking_id(&reported);
+    let call = ScriptCall::new(context, ScriptMethod::Create, &planned, &[&config])?.tracking_id(&reported);
     let mut params = json!({ "props": props_json(&planned) });
     add_write_only(&mut params, "writeOnlyProps", &config);
-    let (id, answer, mut diagnostics) = match call.send(&params).await {
+    let (id, response, mut diagnostics) = match call.send(&params).await {
         Ok(json) => {
-            let (answer, mut diagnostics) =
-                call.answer(json, &[]).unwrap_or_else(|invalid| (Answer::default(), invalid.into()));
-            (created_id(&call, &answer, reported.get(), &mut diagnostics), answer, diagnostics)
+            let (response, mut diagnostics) =
+                call.parse(json, &[]).unwrap_or_else(|invalid| (Response::default(), invalid.into()));
+            (created_id(&call, &response, reported.get(), &mut diagnostics), response, diagnostics)
         }
         Err(error) => failed_create(&call, &error, reported.get()),
     };
     let Some(id) = id else { return Ok(Outcome { state: None, diagnostics }) };
     let planned = planned.with_attribute("id", Value::string(id));
-    let object = with_states(&call, &answer, planned, None, &mut diagnostics);
+    let object = with_states(&call, &response, planned, None, &mut diagnostics);
     if let Err(error) = write_only::remember(private, attribute(&config, "write_only_props")) {
-        diagnostics.push(Operation::Create.failed(error.to_string()));
+        diagnostics.push(ScriptMethod::Create.failed(error.to_string()));
     }
     if diagnostics.has_errors()
         && let Err(error) = unfinished::mark(private)
     {
-        diagnostics.push(Operation::Create.failed(error.to_string()));
+        diagnostics.push(ScriptMethod::Create.failed(error.to_string()));
     }
     let version = attribute(&object, "write_only_props_version");
     let object = if version.is_known() { object } else { object.with_attribute(VERSION, Value::number(1)) };
@@ -51,33 +51,32 @@ fn failed_create(
     call: &ScriptCall<'_>,
     error: &ScriptError,
     reported: Option<String>,
-) -> (Option<String>, Answer, Diagnostics) {
+) -> (Option<String>, Response, Diagnostics) {
     let mut failed = call.call_failed(error);
     let id = error.kind.object().filter(|id| !id.is_empty()).map(str::to_owned);
+    let id = id.or(reported);
     if let Some(id) = &id {
-        failed.detail.push_str(&format!("\n\nThe answer names the object {id:?}, so it was made and is recorded."));
-    } else if let Some(id) = &reported {
-        failed
-            .detail
-            .push_str(&format!("\n\nThe script reported the ID {id:?}, so the object is stored in the state."));
+        let note = format!("The script reported the ID {id:?}, so the object is stored in the state.");
+        failed.detail = with_note(&failed.detail, &note);
     }
-    (id.or(reported), Answer::default(), failed.into())
+    (id, Response::default(), failed.into())
 }
 
-/// The id of the new object. Whatever else is wrong with the answer, an object with an id exists and must be recorded.
+/// The new object's ID. An object with an ID exists and must be stored, even if the response is otherwise invalid.
 fn created_id(
     call: &ScriptCall<'_>,
-    answer: &Answer,
+    response: &Response,
     reported: Option<String>,
     diagnostics: &mut Diagnostics,
 ) -> Option<String> {
-    match answer.id() {
+    match response.id() {
         Ok(Some(id)) => return Some(id),
         Ok(None) => {
             if reported.is_none() && !diagnostics.has_errors() {
                 diagnostics.push(call.failed(
-                    "answered \"create\" without an `id`, so the object cannot be managed. If the script has made it, \
-                     remove it by hand.\n\nhint: return a non-empty string or a number as `id`",
+                    "did not return an `id` from \"create\", so the object cannot be managed. If the object was \
+                     created, delete it manually.\n\n\
+                     hint: return a non-empty string or a number as `id`",
                 ));
             }
         }
@@ -88,7 +87,7 @@ fn created_id(
 
 pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
     let Update { config, prior, planned, private } = request;
-    let call = ScriptCall::new(context, Operation::Update, &planned, &[&config, &prior])?.with_prior(&prior);
+    let call = ScriptCall::new(context, ScriptMethod::Update, &planned, &[&config, &prior])?.with_prior(&prior);
     // A state that may change is unknown in the plan, unless the script has planned it.
     let states_stay = STATES.iter().all(|name| same_value(attribute(&planned, name), attribute(&prior, name)));
     let version_stays = same_value(attribute(&planned, VERSION), attribute(&prior, VERSION));
@@ -104,25 +103,26 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
         "currentSensitiveState": values::to_json(attribute(&prior, "sensitive_state")),
     });
     add_write_only(&mut params, "nextWriteOnlyProps", &config);
-    let (answer, mut diagnostics) = call.ask(&params).await?;
+    let (response, mut diagnostics) = call.request(&params).await?;
     if diagnostics.has_errors() {
         return Ok(Outcome { state: None, diagnostics });
     }
     unfinished::clear(private);
-    refuse_other_id(&call, &answer, &prior, &mut diagnostics);
-    let object = with_states(&call, &answer, planned, Some(&prior), &mut diagnostics);
+    refuse_other_id(&call, &response, &prior, &mut diagnostics);
+    let object = with_states(&call, &response, planned, Some(&prior), &mut diagnostics);
     let object = script_digest::settled(with_version(object, &prior, &config, private)?);
     Ok(Outcome { state: Some(object), diagnostics })
 }
 
-fn refuse_other_id(call: &ScriptCall<'_>, answer: &Answer, prior: &Value, diagnostics: &mut Diagnostics) {
+fn refuse_other_id(call: &ScriptCall<'_>, response: &Response, prior: &Value, diagnostics: &mut Diagnostics) {
     let id = attribute(prior, "id").as_str().unwrap_or_default();
-    match answer.id() {
+    match response.id() {
         Ok(None) => {}
         Ok(Some(answered)) if answered == id => {}
         Ok(Some(answered)) => diagnostics.push(call.failed(format_args!(
-            "answered \"update\" with the id {answered:?}, but the object is {id:?}. An update cannot change the id; the old \
-             one is kept.\n\nTo replace the object instead, answer `requiresReplacement: true` in \"modifyPlan\"."
+            "returned the ID {answered:?} from \"update\", but the object's ID is {id:?}. An update cannot change \
+             the ID, so the original is kept.\n\n\
+             hint: to replace the object, return `requiresReplacement: true` from \"modifyPlan\""
         ))),
         Err(wrong) => diagnostics.push(call.wrong(&wrong)),
     }
@@ -131,7 +131,7 @@ fn refuse_other_id(call: &ScriptCall<'_>, answer: &Answer, prior: &Value, diagno
 /// The version of the write-only props after an update, and their new hash.
 fn with_version(object: Value, prior: &Value, config: &Value, private: &mut PrivateData) -> Result<Value, Diagnostic> {
     let props = attribute(config, "write_only_props");
-    let failed = |error: denobridge_framework::PrivateDataError| Operation::Update.failed(error.to_string());
+    let failed = |error: denobridge_framework::PrivateDataError| ScriptMethod::Update.failed(error.to_string());
     let change = write_only::compare(private, props).map_err(failed)?;
     if change != Change::None {
         write_only::remember(private, props).map_err(failed)?;
@@ -152,10 +152,10 @@ pub(super) fn next_version(prior: &Value) -> Value {
     Value::number(version.unwrap_or(0).saturating_add(1))
 }
 
-/// The object with the states of an answer. What cannot be used is an error and null.
+/// Adds the response's states to the object. An invalid state becomes null and causes an error.
 fn with_states(
     call: &ScriptCall<'_>,
-    answer: &Answer,
+    response: &Response,
     planned: Value,
     prior: Option<&Value>,
     diagnostics: &mut Diagnostics,
@@ -163,10 +163,10 @@ fn with_states(
     let mut object = planned;
     for (member, name) in [("state", "state"), ("sensitiveState", "sensitive_state")] {
         let expected = attribute(&object, name).clone();
-        // What was planned is kept with its type, and so is what has not changed.
+        // Planned and unchanged values keep their types.
         let like =
             if expected.is_known() { &expected } else { prior.map_or(&expected, |prior| attribute(prior, name)) };
-        let value = answer.value(member, like).unwrap_or_else(|wrong: WrongAnswer| {
+        let value = response.value(member, like).unwrap_or_else(|wrong: InvalidResponse| {
             diagnostics.push(call.wrong(&wrong));
             Value::null(Type::Dynamic)
         });
@@ -174,8 +174,9 @@ fn with_states(
         if expected.is_known() && !same_value(&value, &expected) && !diagnostics.has_errors() {
             let method = call.operation.method();
             diagnostics.push(call.failed(format_args!(
-                "answered \"{method}\" with another `{member}` than the `plannedState` of its \"modifyPlan\". What \
-                 depends on the planned one would be wrong.\n\nCorrect the script: plan only a state that is certain."
+                "returned a `{member}` from \"{method}\" that differs from the `plannedState` of \"modifyPlan\". \
+                 Dependent resources were planned with incorrect values.\n\n\
+                 hint: use `plannedState` only for values that are certain"
             )));
         }
         object = object.with_attribute(name, value);
@@ -195,16 +196,16 @@ fn resolve_unknown_fields(planned: Value, returned: Value) -> (Value, Value) {
 
 pub(super) async fn delete(context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
     let prior = &request.prior;
-    let call = ScriptCall::new(context, Operation::Delete, prior, &[])?;
-    let (answer, mut diagnostics) = call
-        .ask(&json!({
+    let call = ScriptCall::new(context, ScriptMethod::Delete, prior, &[])?;
+    let (response, mut diagnostics) = call
+        .request(&json!({
             "id": values::to_json(attribute(prior, "id")),
             "props": props_json(prior),
             "state": values::to_json(attribute(prior, "state")),
             "sensitiveState": values::to_json(attribute(prior, "sensitive_state")),
         }))
         .await?;
-    call.check_done(&answer, &mut diagnostics)?;
+    call.check_done(&response, &mut diagnostics)?;
     Ok(diagnostics)
 }
 

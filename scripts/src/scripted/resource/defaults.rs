@@ -7,7 +7,7 @@ use denobridge_framework::{Context, Outcome, PrivateData};
 
 use super::super::Additions;
 use super::super::call::attribute;
-use super::super::messages::Operation;
+use super::super::messages::ScriptMethod;
 use super::{apply, read};
 
 /// The private data key of the defaults that the object has.
@@ -24,7 +24,7 @@ pub(super) fn plan(private: &mut PrivateData, defaults: &Additions) -> Result<()
     if defaults.is_empty() && !private.contains(APPLIED) {
         return Ok(());
     }
-    private.set(PLANNED, defaults).map_err(|error| Operation::ModifyPlan.failed(error.to_string()))
+    private.set(PLANNED, defaults).map_err(|error| ScriptMethod::ModifyPlan.failed(error.to_string()))
 }
 
 /// The defaults that the object will have after the planned change.

@@ -1,7 +1,7 @@
-//! What tells scripted objects apart: the script and what it calls the object, with what is needed to run it once more.
+//! The resource identity: the script, its run settings and the object's ID.
 //!
-//! An identity stays what it was when the object was made or imported, also when the resource's `path` or `permissions`
-//! change later: Terraform expects the same one for the life of an object.
+//! An identity is fixed at creation or import, even if `path` or `permissions` change later. Terraform requires it to
+//! stay the same for the object's lifetime.
 
 use std::sync::Arc;
 
@@ -26,12 +26,12 @@ pub(super) fn schema() -> IdentitySchema {
         version: 0,
         attributes: vec![
             part("path", Type::String, true, "The script that manages the object."),
-            part("id", Type::String, true, "What the script calls the object."),
-            part("config_file", Type::String, false, "The Deno configuration to run the script with."),
-            part("transport", Type::String, false, "`transport` of the resource."),
-            part("allow_all", Type::Bool, false, "`permissions.all` of the resource."),
-            part("allow", strings(), false, "`permissions.allow` of the resource."),
-            part("deny", strings(), false, "`permissions.deny` of the resource."),
+            part("id", Type::String, true, "The ID that the script assigned to the object."),
+            part("config_file", Type::String, false, "The path of the Deno configuration file for the script."),
+            part("transport", Type::String, false, "The resource's `transport` setting."),
+            part("allow_all", Type::Bool, false, "The resource's `permissions.all` setting."),
+            part("allow", strings(), false, "The resource's `permissions.allow` setting."),
+            part("deny", strings(), false, "The resource's `permissions.deny` setting."),
         ],
     }
 }
@@ -53,7 +53,7 @@ pub(in crate::scripted) fn of(object: &Value, id: &Value) -> Value {
     Value::object(parts)
 }
 
-/// The attributes of the resource that an identity gives.
+/// The resource attributes that an identity sets.
 pub(super) fn attributes(identity: &Value) -> Vec<(&'static str, Value)> {
     let given = |name: &str| Some(attribute(identity, name)).filter(|value| !value.is_null()).cloned();
     let mut found: Vec<(&'static str, Value)> =

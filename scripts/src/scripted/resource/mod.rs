@@ -1,4 +1,4 @@
-//! `denobridge_resource`: an object whose life a script manages.
+//! `denobridge_resource`: a resource whose lifecycle a script manages.
 
 mod apply;
 mod defaults;
@@ -17,23 +17,23 @@ use denobridge_framework::erased::{Create, Delete, Import, ImportIdentity, Impor
 use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanModifier, PrivateData};
 
 use super::call::attribute;
-use super::messages::Operation;
+use super::messages::{ScriptMethod, with_note};
 use super::runtime::Scripts;
 use super::{import_id, schema};
 
 pub(crate) use defaults::planned_defaults;
 pub(crate) use plan::{PlanResponse, plan_with_script};
 
-/// Set by an import until the first read, which then tells the script that it knows no props.
+/// Set from an import until the first read, which then sends null for missing props.
 const IMPORTED: &str = "imported";
 
-/// The attribute that goes up when the write-only props have changed.
+/// The attribute that increments when the write-only props change.
 pub(crate) const VERSION: &str = "write_only_props_version";
 
-/// The attributes that hold what the script says of the object.
+/// The attributes that hold the script's outputs.
 const STATES: [&str; 2] = ["state", "sensitive_state"];
 
-/// The resource; all it needs is in the provider's data.
+/// The generic resource.
 pub struct ScriptResource;
 
 #[async_trait]
@@ -100,8 +100,8 @@ impl ErasedResource for ScriptResource {
     }
 }
 
-/// An object to be named in errors about it. Terraform says which resource they are about only while the resource is in the
-/// configuration: a destroy of three objects would print the same error three times.
+/// Adds an object's ID to its errors. Terraform only identifies resources that are still in the configuration, so
+/// destroying three objects could otherwise print three identical errors.
 struct NamedObject(Option<String>);
 
 impl NamedObject {
@@ -118,8 +118,7 @@ impl NamedObject {
         let named = diagnostics.into_iter().map(|mut diagnostic| {
             let is_named = diagnostic.summary.contains(id) || diagnostic.detail.contains(id);
             if diagnostic.severity == Severity::Error && !is_named {
-                let gap = if diagnostic.detail.is_empty() { "" } else { "\n\n" };
-                diagnostic.detail.push_str(&format!("{gap}The object is {id}."));
+                diagnostic.detail = with_note(&diagnostic.detail, &format!("Object ID: {id}"));
             }
             diagnostic
         });
@@ -127,7 +126,7 @@ impl NamedObject {
     }
 }
 
-/// The least that a read needs of an object.
+/// The minimal state that `read` needs after an import.
 fn imported(given: Vec<(&'static str, Value)>, private: &mut PrivateData) -> Outcome {
     if let Err(problem) = mark_imported(private) {
         return Outcome::failed(problem);
@@ -137,9 +136,9 @@ fn imported(given: Vec<(&'static str, Value)>, private: &mut PrivateData) -> Out
     super::call::validate_permissions(&state).map_or_else(Outcome::failed, |()| Outcome::of(state))
 }
 
-/// Remembers that nothing is known of the object but what the import says.
+/// Marks the object as imported but not yet read.
 pub(crate) fn mark_imported(private: &mut PrivateData) -> Result<(), Diagnostic> {
-    private.set(IMPORTED, &true).map_err(|error| Operation::Read.failed(error.to_string()))
+    private.set(IMPORTED, &true).map_err(|error| ScriptMethod::Read.failed(error.to_string()))
 }
 
 /// Whether the object was imported and has not been read yet.
@@ -147,8 +146,8 @@ pub(crate) fn is_imported(private: &PrivateData) -> bool {
     private.contains(IMPORTED)
 }
 
-/// Whether nothing of the difference between two objects reaches the script: it is run the same way, with the same props.
-/// Permissions, for example, may be written in several ways.
+/// Whether the script would run with the same settings and props for both objects. For example, equivalent permissions
+/// can be written in several ways.
 fn same_to_script(scripts: &Scripts, prior: &Value, planned: &Value) -> bool {
     same_value(attribute(prior, "props"), attribute(planned, "props"))
         && scripts.spec(prior).is_ok_and(|before| scripts.spec(planned).is_ok_and(|after| before == after))

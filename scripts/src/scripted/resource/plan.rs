@@ -1,4 +1,4 @@
-//! Planning: the write-only props, and what the script has to say about a change.
+//! Plans changes to write-only props and calls the script's `modifyPlan`.
 
 use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::planning::same_value;
@@ -6,9 +6,9 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, PlanEdit, PlanKind};
 use serde_json::{Value as Json, json};
 
-use super::super::answer::Answer;
 use super::super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, props_json, scripts};
-use super::super::messages::Operation;
+use super::super::messages::ScriptMethod;
+use super::super::response::Response;
 use super::super::runtime::file_version;
 use super::super::write_only::{self, Change};
 use super::super::{Additions, values};
@@ -50,7 +50,7 @@ async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse
     let unfinished = unfinished::plan(plan);
     let digest = script_digest::plan(plan);
     let change = plan_write_only(context, plan)?;
-    // Last: noticing another change makes what is computed unknown.
+    // Set last, because detecting another change makes computed attributes unknown.
     digest.into_iter().for_each(|digest| script_digest::set(plan, digest));
     keep_props_of_another_type(plan);
     if !plan.has_changes() {
@@ -61,10 +61,10 @@ async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse
         PlanKind::Create | PlanKind::Update => plan.planned(),
     }
     .clone();
-    let scripts = scripts(context, Operation::ModifyPlan)?;
+    let scripts = scripts(context, ScriptMethod::ModifyPlan)?;
     let known = SCRIPT_ATTRIBUTES.iter().all(|name| attribute(&object, name).is_wholly_known());
     if !known || scripts.deno_is_unknown() {
-        // The script can be asked at apply, when core plans again.
+        // The script is called during apply, when Terraform plans again.
         return Ok(PlanResponse::default());
     }
     let prior = plan.prior().clone();
@@ -77,25 +77,25 @@ async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse
         return Ok(PlanResponse::default());
     }
     let config = plan.config().clone();
-    let call = ScriptCall::new(context, Operation::ModifyPlan, &object, &[&prior, &config])?.with_prior(&prior);
+    let call = ScriptCall::new(context, ScriptMethod::ModifyPlan, &object, &[&prior, &config])?.with_prior(&prior);
     ask(&call, plan).await
 }
 
-/// Props that differ from what they were in their types only stay as they were: a script is told the same of both. So it
-/// is after an import, where a list of the object meets a tuple, which is what `["a"]` is in a configuration.
+/// Keeps the prior props if only their types differ, which a script cannot see. This happens after an import, when the
+/// state has a list and the configuration's `["a"]` is a tuple.
 fn keep_props_of_another_type(plan: &mut PlanEdit) {
     if plan.kind() != PlanKind::Update {
         return;
     }
     let (prior, planned) = (attribute(plan.prior(), "props"), attribute(plan.planned(), "props"));
     let differ = planned.is_wholly_known() && prior.is_null() == planned.is_null() && !same_value(prior, planned);
-    // What has become a secret must not be kept as what it was.
+    // A value that became sensitive must not keep its old marks.
     if differ && prior.marks_deep() == planned.marks_deep() && values::to_json(prior) == values::to_json(planned) {
         plan.set("props", prior.clone());
     }
 }
 
-/// A change of the write-only props alone is a change too. It shows as another version.
+/// Plans a change of the write-only props as a new version number.
 fn plan_write_only(context: &Context, plan: &mut PlanEdit) -> Result<Change, Diagnostic> {
     match plan.kind() {
         PlanKind::Delete => return Ok(Change::None),
@@ -105,15 +105,15 @@ fn plan_write_only(context: &Context, plan: &mut PlanEdit) -> Result<Change, Dia
         }
         PlanKind::Update => {}
     }
-    let change =
-        write_only::planned_change(context, plan).map_err(|error| Operation::ModifyPlan.failed(error.to_string()))?;
+    let change = write_only::planned_change(context, plan)
+        .map_err(|error| ScriptMethod::ModifyPlan.failed(error.to_string()))?;
     if change != Change::None && !plan.has_changes() {
         plan.expect_changes();
     }
     match change {
         Change::None => plan.set(VERSION, attribute(plan.prior(), VERSION).clone()),
         Change::Some => plan.set(VERSION, next_version(plan.prior())),
-        // Left as it is, which is unknown.
+        // The version stays unknown.
         Change::Unknown => {}
     }
     Ok(change)
@@ -137,16 +137,16 @@ async fn ask(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> Result<PlanResponse,
         }
         Err(error) => return Err(call.call_failed(&error)),
     };
-    let (answer, diagnostics) = call.answer(json, &unknown)?;
+    let (reply, diagnostics) = call.parse(json, &unknown)?;
     let mut response = PlanResponse { diagnostics, ..PlanResponse::default() };
     if !response.diagnostics.has_errors() && plan.kind() != PlanKind::Delete {
-        let error = use_answer(call, &answer, plan, &mut response).err();
+        let error = apply_response(call, &reply, plan, &mut response).err();
         response.diagnostics.extend(error);
     }
     Ok(response)
 }
 
-/// The parameters, and where the script is told null because nothing is known yet.
+/// The params of `modifyPlan`, and the paths of unknown values.
 fn params(plan: &PlanEdit) -> (Json, Vec<Vec<Json>>) {
     let (kind, prior) = (plan.kind(), plan.prior());
     let current = |name: &str| if prior.is_null() { Json::Null } else { values::to_json(attribute(prior, name)) };
@@ -178,13 +178,13 @@ fn next_props(plan: &PlanEdit) -> (Json, Vec<Vec<Json>>) {
     if props.is_null() || !props.is_known() { (json!({}), unknown) } else { (json, unknown) }
 }
 
-fn use_answer(
+fn apply_response(
     call: &ScriptCall<'_>,
-    answer: &Answer,
+    reply: &Response,
     plan: &mut PlanEdit,
     response: &mut PlanResponse,
 ) -> Result<(), Diagnostic> {
-    let is_set = |name| answer.flag(name).map(|flag| flag == Some(true)).map_err(|wrong| call.wrong(&wrong));
+    let is_set = |name| reply.flag(name).map(|flag| flag == Some(true)).map_err(|wrong| call.wrong(&wrong));
     if is_set("noChanges")? {
         return Ok(());
     }
@@ -193,17 +193,17 @@ fn use_answer(
         require_replacement(plan);
         return Ok(());
     }
-    if let Some(modified) = answer.get("modifiedProps") {
+    if let Some(modified) = reply.get("modifiedProps") {
         response.keeps_props = modify_props(call, plan, modified)?;
     }
-    if answer.get("plannedState").is_some() && plan.has_changes() {
-        let state = answer.value("plannedState", attribute(plan.prior(), "state"));
+    if reply.get("plannedState").is_some() && plan.has_changes() {
+        let state = reply.value("plannedState", attribute(plan.prior(), "state"));
         response.planned_state = Some(state.map_err(|wrong| call.wrong(&wrong))?);
     }
     Ok(())
 }
 
-/// Names the props, and whatever else has changed: a path has an effect only where something differs.
+/// Requires replacement on an attribute that changed, because hosts ignore unchanged paths.
 fn require_replacement(plan: &mut PlanEdit) {
     let differs = |name: &&str| !same_value(attribute(plan.prior(), name), attribute(plan.planned(), name));
     let mut changed: Vec<&str> =
@@ -225,7 +225,7 @@ fn modify_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &Json) -> 
         defaults::plan(&mut plan.private, &added)?;
     }
     let current = defaults::completed(plan.prior(), &plan.private);
-    let is_current = |props: &Json| values::says_the_same(attribute(&current, "props"), props);
+    let is_current = |props: &Json| values::equals_json(attribute(&current, "props"), props);
     let can_keep = props.is_wholly_known() && !props.is_null() && !attribute(plan.prior(), "props").is_null();
     if can_keep
         && (is_current(modified) || (changed.is_none() && is_current(&values::to_json(&added.added_to(&given)))))

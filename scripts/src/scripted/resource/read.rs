@@ -1,4 +1,4 @@
-//! Looking at the real object.
+//! Refreshes an object with the script's `read`.
 
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
@@ -6,9 +6,9 @@ use denobridge_framework::erased::Read;
 use denobridge_framework::{Context, Outcome};
 use serde_json::{Value as Json, json};
 
-use super::super::answer::Answer;
 use super::super::call::{ScriptCall, attribute, props_json};
-use super::super::messages::Operation;
+use super::super::messages::ScriptMethod;
+use super::super::response::Response;
 use super::super::{unknown_settings, values};
 use super::{IMPORTED, unfinished};
 
@@ -16,7 +16,7 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
     let Read { state, private } = request;
     let props = attribute(&state, "props");
     let imported = props.is_null() && private.contains(IMPORTED);
-    let call = ScriptCall::new(context, Operation::Read, &state, &[])?;
+    let call = ScriptCall::new(context, ScriptMethod::Read, &state, &[])?;
     if private.contains(IMPORTED) {
         if call.needs_unknown_settings().await {
             return Err(unknown_settings::import_failed());
@@ -24,8 +24,8 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
     } else if call.scripts.settings_are_unknown() {
         return Ok(Outcome { state: Some(state), diagnostics: unknown_settings::refresh_skipped().into() });
     }
-    let (answer, diagnostics) = call
-        .ask(&json!({
+    let (response, diagnostics) = call
+        .request(&json!({
             "id": values::to_json(attribute(&state, "id")),
             "props": if imported { Json::Null } else { props_json(&state) },
             "state": values::to_json(attribute(&state, "state")),
@@ -35,24 +35,25 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
     if diagnostics.has_errors() {
         return Ok(Outcome { state: None, diagnostics });
     }
-    if answer.flag("exists").map_err(|wrong| call.wrong(&wrong))? == Some(false) {
+    if response.flag("exists").map_err(|wrong| call.wrong(&wrong))? == Some(false) {
         return Ok(Outcome { state: None, diagnostics });
     }
-    if answer.is_empty() {
+    if response.is_empty() {
         return Err(call.failed(
-            "answered \"read\" with nothing. It must answer the object's `props` and `state`, or `exists: false`.",
+            "returned an empty response to \"read\".\n\n\
+             hint: return the object's `props` and `state`, or `exists: false`",
         ));
     }
-    let found = found(&call, &answer, &state, imported)?;
+    let found = found(&call, &response, &state, imported)?;
     private.remove(IMPORTED);
     unfinished::clear(private);
     Ok(Outcome { state: Some(found), diagnostics })
 }
 
-fn found(call: &ScriptCall<'_>, answer: &Answer, state: &Value, imported: bool) -> Result<Value, Diagnostic> {
-    let value = |member, name| answer.value(member, attribute(state, name)).map_err(|wrong| call.wrong(&wrong));
+fn found(call: &ScriptCall<'_>, response: &Response, state: &Value, imported: bool) -> Result<Value, Diagnostic> {
+    let value = |member, name| response.value(member, attribute(state, name)).map_err(|wrong| call.wrong(&wrong));
     let mut props = value("props", "props")?;
-    // A user who gives no props is not told of the empty ones that the script was given instead.
+    // Omitted props are sent as `{}`, which must not come back as drift.
     let is_empty = props.as_entries().is_some_and(std::collections::BTreeMap::is_empty);
     if is_empty && !imported && attribute(state, "props").is_null() {
         props = attribute(state, "props").clone();

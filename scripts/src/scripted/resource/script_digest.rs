@@ -1,5 +1,4 @@
-//! Noticing that a script has changed, for those who want that to be a change of the object: `script_digest` holds a digest
-//! of the file that `path` names. Modules that it imports do not count.
+//! Opt-in detection of script changes. `script_digest` holds a digest of the file at `path`, excluding its imports.
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::same_value;
@@ -9,15 +8,15 @@ use sha2::{Digest as _, Sha256};
 use super::super::call::attribute;
 use denobridge_deno::command::Location;
 
-/// The attribute that asks for it.
+/// The attribute that enables detection.
 const WANTED: &str = "detect_script_changes";
 /// The attribute that holds the digest.
 const DIGEST: &str = "script_digest";
 
-/// The digest to plan, if it can be told. A change of it alone is a change too.
+/// The digest to plan, if it is known. A changed digest alone causes an update.
 ///
-/// A new one stays unknown until the object is made or changed: a script that is edited between plan and apply would
-/// otherwise break the promise of the plan, and the host would blame the provider.
+/// A new digest stays unknown until apply. Otherwise, editing the script between plan and apply would make the host
+/// report an inconsistent result as a provider bug.
 pub(super) fn plan(plan: &mut PlanEdit) -> Option<Value> {
     if plan.kind() == PlanKind::Delete {
         return None;
@@ -33,22 +32,21 @@ pub(super) fn plan(plan: &mut PlanEdit) -> Option<Value> {
     None
 }
 
-/// Plans it.
 pub(super) fn set(plan: &mut PlanEdit, digest: Value) {
     plan.set(DIGEST, digest);
 }
 
-/// Whether the script of the planned object is another than the one that has worked on it.
+/// Whether the script differs from the one that last created or updated the object.
 pub(super) fn has_changed(prior: &Value, planned: &Value) -> bool {
     differs(attribute(prior, DIGEST), attribute(planned, DIGEST))
 }
 
-/// That nobody has looked before is no change.
+/// Recording the first digest is not a change.
 fn differs(prior: &Value, planned: &Value) -> bool {
     !prior.is_null() && !planned.is_null() && !same_value(prior, planned)
 }
 
-/// The object with its digest, where the plan did not know it.
+/// Fills in a digest that was unknown in the plan.
 pub(super) fn settled(object: Value) -> Value {
     if attribute(&object, DIGEST).is_known() {
         return object;
@@ -58,7 +56,7 @@ pub(super) fn settled(object: Value) -> Value {
     object.with_attribute(DIGEST, digest)
 }
 
-/// The digest that an object has now: null when none is wanted, nothing while it cannot be told.
+/// The current digest: null if detection is off, and `None` if it is unknown.
 fn of(object: &Value, prior: &Value) -> Option<Value> {
     let wanted = attribute(object, WANTED);
     if !wanted.is_known() || !attribute(object, "path").is_known() {
@@ -67,7 +65,7 @@ fn of(object: &Value, prior: &Value) -> Option<Value> {
     if wanted.as_bool() != Some(true) {
         return Some(Value::null(Type::String));
     }
-    // A script that is not there fails when it is called, which says more than a digest could.
+    // A missing script fails with a better error when it is called.
     Some(of_file(attribute(object, "path").as_str()?).map_or_else(|| prior.clone(), Value::string))
 }
 

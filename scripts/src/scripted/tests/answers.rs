@@ -45,13 +45,13 @@ async fn no_object_is_recorded_without_an_id() {
     assert!(state.is_none());
     insta::assert_snapshot!(text, @r#"
     error at []: Failed to create resource
-    Script FOLDER/played.ts answered "create" without an `id`, so the object cannot be managed. If the script has made it, remove it by hand.
+    Script FOLDER/played.ts did not return an `id` from "create", so the object cannot be managed. If the object was created, delete it manually.
 
     hint: return a non-empty string or a number as `id`
     "#);
     let (_, state, text) = created(json!({ "result": null })).await;
     assert!(state.is_none());
-    assert!(text.contains("without an `id`"), "{text}");
+    assert!(text.contains("did not return an `id`"), "{text}");
 }
 
 #[tokio::test]
@@ -72,9 +72,9 @@ async fn answers_that_are_no_objects_are_named() {
     assert!(state.is_none());
     insta::assert_snapshot!(text, @r#"
     error at []: Failed to create resource
-    Script FOLDER/played.ts answered "create" with something that the contract does not allow: the answer must be an object, not an array.
+    Script FOLDER/played.ts returned an invalid response to "create": expected an object, found an array.
 
-    Correct the script.
+    hint: this is a bug in the script; `denobridge contract` prints the expected format
     "#);
 }
 
@@ -88,7 +88,7 @@ async fn a_script_that_refuses_is_quoted_with_its_data() {
     Script FOLDER/played.ts reported an error.
 
     "create" failed: already there (code -32010)
-    It adds: {"since":"yesterday"}
+    Error data: {"since":"yesterday"}
     "#);
 }
 
@@ -134,9 +134,9 @@ async fn an_update_cannot_change_the_id_and_a_failed_one_changes_nothing() {
     let (after, diagnostics) = stage.apply(&stage.props(&json!({ "n": 2 })), Some(&before)).await;
     insta::assert_snapshot!(stage.text(&diagnostics), @r#"
     error at []: Failed to update resource
-    Script FOLDER/played.ts answered "update" with the id "y", but the object is "x". An update cannot change the id; the old one is kept.
+    Script FOLDER/played.ts returned the ID "y" from "update", but the object's ID is "x". An update cannot change the ID, so the original is kept.
 
-    To replace the object instead, answer `requiresReplacement: true` in "modifyPlan".
+    hint: to replace the object, return `requiresReplacement: true` from "modifyPlan"
     "#);
     let after = after.unwrap();
     assert_eq!(attribute(&after, "id"), &Value::string("x"));
@@ -156,9 +156,11 @@ async fn a_read_that_says_nothing_is_an_error_and_keeps_the_object() {
     let (kept, diagnostics) = stage.refresh(&state).await;
     insta::assert_snapshot!(stage.text(&diagnostics), @r#"
     error at []: Failed to read resource
-    Script FOLDER/played.ts answered "read" with nothing. It must answer the object's `props` and `state`, or `exists: false`.
+    Script FOLDER/played.ts returned an empty response to "read".
 
-    The object is "x".
+    Object ID: "x"
+
+    hint: return the object's `props` and `state`, or `exists: false`
     "#);
     assert_eq!(kept.unwrap().value, state.value);
     stage.answers(&json!({ "read": { "result": { "exists": "no" } } }));
@@ -180,9 +182,9 @@ async fn a_deletion_is_done_unless_it_says_otherwise() {
     assert_eq!(left.unwrap().value, state.value);
     insta::assert_snapshot!(stage.text(&diagnostics), @r#"
     error at []: Failed to delete resource
-    Script FOLDER/played.ts did not report the operation as done: it answered `done: false`.
+    Script FOLDER/played.ts did not complete the operation: it returned `done: false`.
 
-    The object is "x".
+    Object ID: "x"
     "#);
     let refused = json!({ "code": -32000, "message": "in use" });
     stage.answers(&json!({ "delete": { "error": refused } }));
@@ -193,12 +195,12 @@ async fn a_deletion_is_done_unless_it_says_otherwise() {
 
     "delete" failed: in use (code -32000)
 
-    The object is "x".
+    Object ID: "x"
     "#);
     // A script that says itself which object it is is not corrected.
     stage.answers(&json!({ "delete": { "error": { "code": -32000, "message": "\"x\" is in use" } } }));
     let (_, diagnostics) = stage.destroy(&state).await;
-    assert!(!stage.text(&diagnostics).contains("The object is"));
+    assert!(!stage.text(&diagnostics).contains("Object ID"));
 }
 
 #[tokio::test]
@@ -218,14 +220,14 @@ async fn an_object_that_a_damaged_answer_names_is_recorded() {
     assert_eq!(attribute(&state, "id"), &Value::string("x"));
     insta::assert_snapshot!(text, @r#"
     error at []: Failed to create resource
-    Script FOLDER/played.ts gave an answer that is not JSON.
+    Script FOLDER/played.ts returned invalid JSON.
 
-    The answer to "create" stops being JSON on this line (expected value):
+    Failed to parse the response to "create" (expected value):
       console.log
 
-    Write nothing but JSON-RPC messages to standard output; use console.error for everything else.
+    The script reported the ID "x", so the object is stored in the state.
 
-    The answer names the object "x", so it was made and is recorded.
+    hint: Write only JSON-RPC messages to stdout. Use console.error for logging.
     "#);
 }
 
@@ -242,7 +244,7 @@ async fn an_object_that_is_named_beside_an_error_is_recorded() {
 
     "create" failed: the tag was refused (code -32000)
 
-    The answer names the object "x", so it was made and is recorded.
+    The script reported the ID "x", so the object is stored in the state.
     "#);
 }
 
@@ -255,9 +257,9 @@ async fn what_javascript_writes_and_no_value_can_be_does_not_lose_the_object() {
     assert!(state.is_some_and(|state| state.tainted && attribute(&state, "id") == &Value::string("x")));
     insta::assert_snapshot!(text, @r#"
     error at []: Failed to create resource
-    Script FOLDER/played.ts answered "create" with something that the contract does not allow: `state` cannot be stored: it is nested more than 126 levels deep.
+    Script FOLDER/played.ts returned an invalid response to "create": `state` cannot be stored: the value is nested more than 126 levels deep.
 
-    Correct the script.
+    hint: this is a bug in the script; `denobridge contract` prints the expected format
     "#);
     let (_, state, text) = created(json!({ "raw": answer("\"half \\ud83d\"") })).await;
     assert_eq!(text, "");

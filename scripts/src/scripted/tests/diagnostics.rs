@@ -27,9 +27,9 @@ async fn places_are_those_of_the_configuration() {
         (json!(["nonsense"]), "warning at []: s\nd"),
         (
             json!(["props", "rules", "0", "port"]),
-            "warning at [props[\"rules\"]]: s\nd\n\nThe property is props.rules[0].port.",
+            "warning at [props[\"rules\"]]: s\nd\n\nAttribute path: props.rules[0].port",
         ),
-        (json!(["props", "rules", 0]), "warning at [props[\"rules\"]]: s\nd\n\nThe property is props.rules[0]."),
+        (json!(["props", "rules", 0]), "warning at [props[\"rules\"]]: s\nd\n\nAttribute path: props.rules[0]"),
     ] {
         assert_eq!(placed(path.clone()).await, place, "{path}");
     }
@@ -61,14 +61,14 @@ async fn a_missing_script_is_pointed_at() {
     let stage = Stage::new().await;
     std::fs::remove_file(stage.script()).unwrap();
     let (_, diagnostics) = stage.plan(&stage.props(&json!({})), None).await;
-    insta::assert_snapshot!(stage.text(&diagnostics), @r#"
+    insta::assert_snapshot!(stage.text(&diagnostics), @"
     error at [path]: Failed to modify the plan
     Script FOLDER/played.ts does not exist.
 
-    There is no file FOLDER/played.ts.
+    The file FOLDER/played.ts was not found.
 
-    Check `path`: a relative one starts from the working directory.
-    "#);
+    hint: Check `path`. Relative paths are resolved from the working directory.
+    ");
 }
 
 #[tokio::test]
@@ -88,11 +88,11 @@ async fn an_answer_that_is_no_json_is_quoted() {
     let (_, diagnostics) = stage.plan(&stage.props(&json!({})), None).await;
     insta::assert_snapshot!(stage.text(&diagnostics), @r#"
     error at []: Failed to modify the plan
-    Script FOLDER/played.ts gave an answer that is not JSON.
+    Script FOLDER/played.ts returned invalid JSON.
 
-    The answer to "modifyPlan" stops being JSON on this line (key must be a string):
+    Failed to parse the response to "modifyPlan" (key must be a string):
       {"jsonrpc":"2.0","id":1,"result":{oops}}
 
-    Write nothing but JSON-RPC messages to standard output; use console.error for everything else.
+    hint: Write only JSON-RPC messages to stdout. Use console.error for logging.
     "#);
 }

@@ -10,6 +10,7 @@ mod planning;
 mod redaction;
 mod reported_id;
 mod settings;
+pub(crate) mod transcript;
 mod unknown_settings;
 mod write_only;
 
@@ -51,7 +52,7 @@ impl Stage {
 
     async fn on(host: Host, config: &Json) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("played.ts"), include_str!("../testdata/played.ts")).unwrap();
+        std::fs::write(folder.path().join("played.ts"), include_str!("testdata/played.ts")).unwrap();
         let mut config = config.clone();
         config["deno_binary_path"] = json!(deno());
         let step = host.configure(&value(&config)).await;

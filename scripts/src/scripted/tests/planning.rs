@@ -85,7 +85,7 @@ async fn what_a_schema_says_of_unknown_values_is_not_shown() {
 async fn without_permissions_the_script_is_asked_all_the_same() {
     let stage = Stage::new().await;
     let script = stage.folder.path().join("bare.ts");
-    let text = include_str!("../testdata/played.ts");
+    let text = include_str!("testdata/played.ts");
     // No permission at all: it can neither write down calls nor read answers.
     let text = text.replace("Deno.writeTextFileSync", "((..._: unknown[]) => {})").replace("answers[method] ??", "");
     let answer = r#"if (method === "modifyPlan") return { result: { diagnostics: [{ severity: "warning", summary: "asked" }] } };"#;
@@ -207,11 +207,11 @@ async fn a_planned_state_is_known_before_apply_and_must_come_true() {
     let (after, diagnostics) = stage.apply(&changed, Some(&state)).await;
     insta::assert_snapshot!(stage.text(&diagnostics), @r#"
     error at []: Failed to update resource
-    Script FOLDER/played.ts answered "update" with another `state` than the `plannedState` of its "modifyPlan". What depends on the planned one would be wrong.
+    Script FOLDER/played.ts returned a `state` from "update" that differs from the `plannedState` of "modifyPlan". Dependent resources were planned with incorrect values.
 
-    Correct the script: plan only a state that is certain.
+    Object ID: "x"
 
-    The object is "x".
+    hint: use `plannedState` only for values that are certain
     "#);
     assert_eq!(attribute(&after.unwrap(), "state"), &value(&json!({ "made": true })));
 }

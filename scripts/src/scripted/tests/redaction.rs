@@ -11,7 +11,7 @@ use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 
 use super::*;
-use crate::scripted::transcript::Transcript;
+use crate::scripted::tests::transcript::Transcript;
 
 const SEED: u64 = 0x5EC2E7;
 
@@ -59,7 +59,7 @@ async fn secrets_of_any_length_and_position_are_redacted() {
     let recorder = Recorder::new("test".to_owned(), move |line| lines.push(line));
     let provider = Arc::new(Layered(Recording::new(embedded(), Arc::new(recorder))));
     let stage = Stage::on(Host::start(provider, log.host_options()).await.unwrap(), &json!({})).await;
-    std::fs::write(stage.script(), include_str!("../testdata/indiscreet.ts")).unwrap();
+    std::fs::write(stage.script(), include_str!("testdata/indiscreet.ts")).unwrap();
     // The recorded schema mentions the version range "^2.1".
     recording.take();
     let mut random = StdRng::seed_from_u64(SEED);

@@ -30,11 +30,11 @@ async fn limits_that_make_no_sense_are_named() {
     let text = |limits: Json| async move { configured(&json!({ "deno_binary_path": deno(), "limits": limits })).await };
     assert_eq!(
         text(json!({ "start_timeout": 0 })).await,
-        "[limits.start_timeout] Invalid limit: `limits.start_timeout` must be 0.001 or more and at most 1000000000, in seconds."
+        "[limits.start_timeout] Invalid limit: `limits.start_timeout` must be at least 0.001 and at most 1000000000 seconds."
     );
     let text_of_processes = text(json!({ "max_processes_per_script": 1.5 })).await;
-    assert!(text_of_processes.contains("must be a whole number above 0"), "{text_of_processes}");
-    assert!(text(json!({ "call_timeout": -1 })).await.contains("must be 0 (no limit) or more"));
+    assert!(text_of_processes.contains("must be a positive integer"), "{text_of_processes}");
+    assert!(text(json!({ "call_timeout": -1 })).await.contains("must be at least 0 (no limit)"));
     assert_eq!(text(json!({ "call_timeout": 0, "idle_timeout": 0.5, "max_message_bytes": 1000000 })).await, "");
 }
 
@@ -85,9 +85,9 @@ async fn no_deno_is_an_error_once_a_script_is_to_run() {
     insta::assert_snapshot!(detail, @r#"
     Deno was not found.
 
-    To run DIR/a.ts: `deno_binary_path` names "/nonexistent/deno", which is not an executable file.
+    Failed to run DIR/a.ts: `deno_binary_path` is set to "/nonexistent/deno", which is not an executable file.
 
-    Correct the path, or leave it out to use the "deno" that is on PATH.
+    hint: Correct the path, or unset it to use "deno" from PATH.
     "#);
 }
 
@@ -159,6 +159,17 @@ async fn what_scripts_write_is_in_the_log_of_the_call_and_secrets_are_not() {
     assert_eq!(canary, None);
 }
 
+#[tokio::test]
+async fn a_misspelt_permission_gets_a_suggestion() {
+    let stage = Stage::new().await;
+    for list in ["allow", "deny"] {
+        let config = stage.config(&[("permissions", value(&json!({ list: ["env", "wrte=out"] })))]);
+        let text = stage.text(&stage.plan(&config, None).await.1);
+        assert!(text.contains(&format!("`permissions.{list}`: unknown permission \"wrte\"")), "{text}");
+        assert!(text.contains("hint: did you mean \"write\"?"), "{text}");
+    }
+}
+
 impl Stage {
     /// From now on the script takes so long for a creation.
     fn slow_creation(&self, milliseconds: u32) {
@@ -168,13 +179,18 @@ impl Stage {
         std::fs::write(self.script(), text.replace("let answers", &slow)).unwrap();
     }
 
-    /// Carries out a plan, in a call that is cancelled some time `after` it has begun.
-    async fn interrupted_apply(&self, plan: &Plan, config: &Value, after: Duration) -> Step<Option<ResourceState>> {
+    /// Carries out a plan, in a call that is cancelled once the script has received `create`.
+    async fn interrupted_apply(&self, plan: &Plan, config: &Value) -> Step<Option<ResourceState>> {
         let cancellation = CancellationToken::new();
         let host = self.host.with_call(Call::new().with_cancellation(cancellation.clone()));
         let resource = host.resource(RESOURCE, "r").unwrap();
         let interrupt = async {
-            tokio::time::sleep(after).await;
+            let calls = self.folder.path().join("calls.jsonl");
+            let began = Instant::now();
+            while !std::fs::read_to_string(&calls).unwrap_or_default().contains(r#""method":"create""#) {
+                assert!(began.elapsed() < Duration::from_secs(60), "`create` was never called");
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
             cancellation.cancel();
         };
         tokio::join!(interrupt, resource.apply(plan, config)).1
@@ -183,11 +199,11 @@ impl Stage {
 
 #[tokio::test]
 async fn what_a_creation_makes_after_an_interruption_is_recorded() {
-    let stage = Stage::new().await;
+    let stage = Stage::configured(&json!({ "limits": { "stop_timeout": 60 } })).await;
     stage.slow_creation(600);
     let config = stage.props(&json!({}));
     let plan = stage.good_plan(&config, None).await;
-    let step = stage.interrupted_apply(&plan, &config, Duration::from_millis(200)).await;
+    let step = stage.interrupted_apply(&plan, &config).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
     assert!(step.value.is_some_and(|state| !state.tainted));
 }
@@ -208,17 +224,20 @@ async fn a_call_that_is_cancelled_or_late_ends() {
     let plan = stage.good_plan(&config, None).await;
     let began = Instant::now();
 
-    let step = stage.interrupted_apply(&plan, &config, Duration::from_millis(300)).await;
+    let step = stage.interrupted_apply(&plan, &config).await;
     assert!(step.value.is_none());
     let text = stage.text(&step.report.diagnostics);
-    assert!(text.contains("was cancelled") && text.contains("whether it took effect is not known"), "{text}");
-    assert!(text.contains("still running 500ms later") && text.contains("raise `stop_timeout`"), "{text}");
+    assert!(text.contains("was cancelled") && text.contains("may have made changes"), "{text}");
+    assert!(
+        text.contains("still running 500ms after cancellation") && text.contains("increase `stop_timeout`"),
+        "{text}"
+    );
 
     stage.host = stage.host.with_call(Call::new().with_deadline(Some(Instant::now() + Duration::from_millis(500))));
     let step = stage.resource().apply(&plan, &config).await;
     let text = stage.text(&step.report.diagnostics);
-    assert!(text.contains("did not answer in time") && !text.contains("call_timeout"), "{text}");
-    assert!(began.elapsed() < Duration::from_secs(20));
+    assert!(text.contains("timed out") && !text.contains("call_timeout"), "{text}");
+    assert!(began.elapsed() < Duration::from_secs(50));
 }
 
 #[tokio::test]
@@ -227,7 +246,7 @@ async fn a_call_that_was_cancelled_before_its_time_was_up_needs_no_advice_about_
     stage.slow_creation(60_000);
     let config = stage.props(&json!({}));
     let plan = stage.good_plan(&config, None).await;
-    let step = stage.interrupted_apply(&plan, &config, Duration::from_millis(300)).await;
+    let step = stage.interrupted_apply(&plan, &config).await;
     let text = stage.text(&step.report.diagnostics);
-    assert!(text.contains("took longer than 3s") && !text.contains("raise"), "{text}");
+    assert!(text.contains("did not complete within 3s") && !text.to_lowercase().contains("increase"), "{text}");
 }

@@ -1,7 +1,7 @@
-//! What scripts have said, by the digest of their code.
+//! Caches script schemas by the digest of their code.
 //!
 //! ```text
-//! CACHE/descriptions/SHA256.json     complete, or not there: written aside and renamed
+//! CACHE/descriptions/SHA256.json     written atomically
 //! ```
 
 use std::fs;
@@ -16,16 +16,15 @@ use super::Collected;
 use super::fingerprint::Fingerprint;
 use denobridge_process::files::write_atomically;
 
-/// How many packages, in all their versions, are remembered; the oldest are forgotten.
+/// The maximum number of cached package versions. The oldest are evicted.
 const KEPT: usize = 256;
 
-/// Descriptions that are remembered.
 pub(super) struct Cache {
     folder: PathBuf,
 }
 
 impl Cache {
-    /// Below the user's cache. Nothing is created before something is kept.
+    /// `folder` is the user's cache directory. Nothing is created until the first write.
     pub(super) fn new(folder: &Path) -> Self {
         Self { folder: folder.join("descriptions") }
     }
@@ -34,15 +33,15 @@ impl Cache {
         self.folder.join(format!("{}.json", fingerprint.digest()))
     }
 
-    /// What was said; nothing where it cannot be read.
+    /// An unreadable entry is a cache miss.
     pub(super) fn get(&self, fingerprint: &Fingerprint) -> Option<Vec<Collected>> {
         serde_json::from_slice(&fs::read(self.file(fingerprint)).ok()?).ok()
     }
 
-    /// Remembers what was said. That it cannot costs asking again the next time.
+    /// Stores schemas. A failure only means that they are collected again next time.
     pub(super) fn put(&self, call: &Call, fingerprint: &Fingerprint, collected: &[Collected]) {
         if let Err(error) = self.write(fingerprint, collected) {
-            let message = format!("what scripts say of themselves is not kept in {}: {error}", self.folder.display());
+            let message = format!("failed to cache script schemas in {}: {error}", self.folder.display());
             call.log(LogLevel::Debug, "collect", &message);
         }
         self.tidy();
@@ -59,7 +58,7 @@ impl Cache {
             entries.filter_map(|entry| Some((entry.metadata().ok()?.modified().ok()?, entry.path()))).collect();
         files.sort_by(|one, other| other.cmp(one));
         for (_, path) in files.into_iter().skip(KEPT) {
-            // Another process may have been quicker.
+            // Another process may have removed it already.
             let _ = fs::remove_file(path);
         }
     }

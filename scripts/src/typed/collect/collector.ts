@@ -1,10 +1,11 @@
-// Asks every script of a package what it is, in one process without permissions. The host adds a call of `collectAll` with a
-// literal `import` for each script, since only those need no permission to read.
+// Collects all schemas of a package in one process without permissions.
+// denobridge appends a call to `collectAll` with a literal `import` for each
+// script, because only literal imports need no read permission.
 //
-// Providers of the authoring library hand themselves over. Scripts that speak JSON-RPC by hand get standard streams of their
-// own, which are no streams of the process.
+// SDK providers register themselves. Scripts that implement JSON-RPC directly
+// get simulated standard streams.
 
-/** What a script turned out to be. */
+/** The result of requesting a script's schema. */
 type Outcome =
   | { described: unknown }
   | "undescribed"
@@ -19,17 +20,17 @@ interface Failure {
 }
 
 interface Script {
-  /** Its address as stacks name it, where it has one. */
+  /** The script's URL, as it appears in stack traces. */
   address: string;
   load(): Promise<Record<string, unknown>>;
 }
 
 type Call = (method: string, params: unknown) => Promise<unknown>;
 
-/** A provider that has handed itself over. */
+/** A registered SDK provider. */
 interface Provider {
   call: Call;
-  /** The module whose evaluation has made it. */
+  /** The module that constructed the provider. */
   madeBy: string | undefined;
   /** The script that was being imported then. */
   importedBy: Script;
@@ -44,13 +45,13 @@ const exit = Deno.exit.bind(Deno);
 const pristineConsole = { ...console };
 const listed = new Set<string>();
 const providers: Provider[] = [];
-let current: Conversation | undefined;
+let current: Session | undefined;
 let lastId = 0;
 
-/** Thrown where a script ends its process. */
+/** Thrown when a script calls `Deno.exit`. */
 class Ended extends Error {}
 
-/** Describes the scripts one after the other, and says of each what it is as soon as that is known. */
+/** Loads the scripts in order, and reports each result immediately. */
 // deno-lint-ignore no-unused-vars
 async function collectAll(
   mark: string,
@@ -78,34 +79,34 @@ async function collectAll(
     report({ told: [index, await describe(script, limit)] });
   }
   report("done");
-  // Whatever scripts have left running.
+  // Exit even if scripts left timers or sockets open.
   exit(0);
 }
 
 async function describe(script: Script, limit: number): Promise<Outcome> {
-  const conversation = new Conversation(script);
-  current = conversation;
-  giveStreams(conversation);
-  const timer = setTimeout(() => conversation.settle("late"), limit);
-  script.load().then((module) => imported(module, conversation)).catch(
+  const session = new Session(script);
+  current = session;
+  giveStreams(session);
+  const timer = setTimeout(() => session.settle("late"), limit);
+  script.load().then((module) => imported(module, session)).catch(
     (error) => {
       if (!(error instanceof Ended)) {
-        conversation.settle({ failed: failure(error) });
+        session.settle({ failed: failure(error) });
       }
     },
   );
-  const outcome = await conversation.outcome;
+  const outcome = await session.outcome;
   clearTimeout(timer);
   return outcome;
 }
 
-/** The module has been evaluated: it is a provider, serves HTTP, reads its input, or is no script. */
+/** Classifies a loaded module: SDK provider, HTTP, stdio or not a script. */
 async function imported(
   module: Record<string, unknown>,
-  conversation: Conversation,
+  session: Session,
 ): Promise<void> {
-  const { script } = conversation;
-  // What is to be served may be so only after the modules have been evaluated.
+  const { script } = session;
+  // A provider may register shortly after its module is evaluated.
   for (let turn = 0; turn < 2 && ownProviders(script).length === 0; turn++) {
     await new Promise((resolve) => setTimeout(resolve));
   }
@@ -116,16 +117,16 @@ async function imported(
     | undefined;
   if (own.length > 1) {
     const message =
-      "A script is one provider, and this one makes several: put each into a script of its own";
-    conversation.settle({ failed: { message } });
+      "the script defines more than one provider\nhint: move each provider to its own file";
+    session.settle({ failed: { message } });
   } else if (own.length === 1) {
-    conversation.settle(await asked(own[0].call));
+    session.settle(await asked(own[0].call));
   } else if (typeof served?.fetch === "function") {
-    conversation.settle(
+    session.settle(
       await askedOverHttp((request) => served.fetch?.(request)),
     );
-  } else if (!conversation.isRead) {
-    conversation.settle("notAScript");
+  } else if (!session.isRead) {
+    session.settle("notAScript");
   }
 }
 
@@ -139,7 +140,7 @@ function takeProvider(call: Call): void {
   }
 }
 
-/** A module that is a script itself keeps its provider, whoever imports it. */
+/** A provider belongs to the script that defines it, not to its importers. */
 function ownProviders(script: Script): Provider[] {
   return providers.filter(({ madeBy, importedBy }) =>
     madeBy !== undefined && listed.has(madeBy)
@@ -183,7 +184,7 @@ function refused(error: unknown): Outcome {
   return isMissing ? "undescribed" : { failed: failure(error) };
 }
 
-/** A script for `deno serve`. Only what is a description counts: handlers answer anything to paths they do not know. */
+/** Queries a `deno serve` script, which may return anything for unknown paths. */
 async function askedOverHttp(
   handle: (request: Request) => unknown,
 ): Promise<Outcome> {
@@ -216,7 +217,7 @@ function failure(error: unknown): Failure {
   return { message: text, at: at?.includes("$deno$stdin") ? undefined : at };
 }
 
-/** Something was thrown that nobody waits for. What scripts leave behind that are done with is nobody's fault. */
+/** Handles an uncaught error, ignoring those from earlier scripts. */
 function thrown(error: unknown): void {
   if (error instanceof Ended || !current) return;
   const place = evaluated((error as Partial<Error> | null)?.stack);
@@ -225,16 +226,16 @@ function thrown(error: unknown): void {
   if (!isOthers) current.settle({ failed: failure(error) });
 }
 
-/** The standard streams of a script, and what it is asked and answers over them. */
-class Conversation {
+/** A JSON-RPC session over a script's simulated standard streams. */
+class Session {
   readonly outcome: Promise<Outcome>;
-  /** Whether the script has asked for its input. */
+  /** Whether the script has accessed stdin. */
   isRead = false;
   readonly settle: (outcome: Outcome) => void;
   readonly #healthy = Promise.withResolvers<void>();
-  /** What it is asked, by the ids of the requests: others than any script had, since who is done with may still answer. */
+  /** Request IDs are unique, because an earlier script may still respond. */
   readonly #ids = { health: lastId++, schema: lastId++ };
-  /** How many messages it has been given. */
+  /** The number of messages sent. */
   #given = 0;
   #isOver = false;
   #line = "";
@@ -245,14 +246,14 @@ class Conversation {
     const { promise, resolve } = Promise.withResolvers<Outcome>();
     this.outcome = promise;
     this.settle = resolve;
-    // Who is done with reads the end of its input.
+    // A finished script reads EOF.
     promise.then(() => {
       this.#isOver = true;
       this.#healthy.resolve();
     });
   }
 
-  /** The next message, when it is its time; nothing at the end. */
+  /** Waits for the next request. Returns `undefined` at EOF. */
   async next(): Promise<Uint8Array<ArrayBuffer> | undefined> {
     this.isRead = true;
     const number = this.#given++;
@@ -261,7 +262,7 @@ class Conversation {
     return this.#message(number);
   }
 
-  /** The next message, for a script that cannot wait. */
+  /** The next request, for synchronous reads. */
   nextNow(): Uint8Array<ArrayBuffer> | undefined {
     this.isRead = true;
     return this.#message(this.#given++);
@@ -275,12 +276,12 @@ class Conversation {
     );
   }
 
-  /** Takes what the script writes. */
+  /** Processes the script's output. */
   take(text: string): void {
     const lines = (this.#line + text).split("\n");
     this.#line = lines.pop() ?? "";
     for (const line of lines) this.#takeLine(line + "\n");
-    // The last message may lack its line end.
+    // The last message may lack a newline.
     if (parsed(this.#begun + this.#line) !== undefined) {
       this.#takeLine(this.#line);
       this.#line = "";
@@ -312,7 +313,8 @@ class Conversation {
       const said = JSON.stringify(answer.error ?? answer.result ?? null);
       return this.settle({
         failed: {
-          message: `it answered "health" with ${said} instead of {"ok": true}`,
+          message:
+            `invalid "health" response: expected {"ok": true}, found ${said}`,
         },
       });
     }
@@ -323,12 +325,12 @@ class Conversation {
   }
 
   exited(code: number): void {
-    const message = `it ended itself with exit code ${code}`;
+    const message = `the script exited with code ${code}`;
     this.settle(code === 0 ? "notAScript" : { failed: { message } });
   }
 }
 
-/** An object or an array, if the text is one as JSON. */
+/** Parses a JSON object or array, or returns `undefined`. */
 // deno-lint-ignore no-explicit-any
 function parsed(text: string): any {
   try {
@@ -339,21 +341,21 @@ function parsed(text: string): any {
   }
 }
 
-/** Lets what Deno has for standard streams be those of a conversation. */
-function giveStreams(conversation: Conversation): void {
+/** Replaces Deno's standard streams with those of a session. */
+function giveStreams(session: Session): void {
   const take = (bytes: Uint8Array) => {
-    conversation.take(decoder.decode(bytes));
+    session.take(decoder.decode(bytes));
     return bytes.length;
   };
   const readable = new ReadableStream<Uint8Array<ArrayBuffer>>({
     async pull(controller) {
-      const message = await conversation.next();
+      const message = await session.next();
       if (message) controller.enqueue(message);
       else controller.close();
     },
   }, { highWaterMark: 0 });
   const common = { close() {}, isTerminal: () => false };
-  // What did not fit into what the script reads into.
+  // The bytes that did not fit into the script's buffer.
   let left = new Uint8Array();
   const fill = (
     target: Uint8Array,
@@ -368,14 +370,14 @@ function giveStreams(conversation: Conversation): void {
     ...common,
     setRaw() {},
     get readable() {
-      // It may only be looked at. But who looks at it wants to read it.
-      conversation.isRead = true;
+      // Treat access to the stream as intent to read it.
+      session.isRead = true;
       return readable;
     },
     read: async (target: Uint8Array) =>
-      fill(target, left.length > 0 ? left : await conversation.next()),
+      fill(target, left.length > 0 ? left : await session.next()),
     readSync: (target: Uint8Array) =>
-      fill(target, left.length > 0 ? left : conversation.nextNow()),
+      fill(target, left.length > 0 ? left : session.nextNow()),
   };
   const stdout = {
     ...common,
@@ -390,12 +392,12 @@ function giveStreams(conversation: Conversation): void {
   Object.defineProperty(Deno, "exit", {
     configurable: true,
     value: (code = Deno.exitCode) => {
-      conversation.exited(code);
+      session.exited(code);
       throw new Ended();
     },
   });
   const line = (...data: unknown[]) =>
-    conversation.take(
+    session.take(
       data.map((part) => typeof part === "string" ? part : Deno.inspect(part))
         .join(" ") + "\n",
     );

@@ -1,9 +1,8 @@
-//! Whether the code of scripts is the same as it was, without running Deno.
+//! Detects changes to script code without running Deno.
 //!
-//! Without permissions a script can load only what its modules name literally, in quotes, or what a configuration maps a
-//! name to. So every file that a quoted path leads to is looked at, and whatever that leads to in turn. What is no import
-//! gets in too, which costs no more than being asked again without need. What is not on this machine is pinned by
-//! `deno.lock`, or else by Deno's own cache.
+//! Without permissions, a script can only load literal specifiers and import map targets. The fingerprint therefore
+//! follows every quoted path recursively. Including a file that is not an import only causes an extra cache miss.
+//! Remote modules are pinned by `deno.lock` or by Deno's cache.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,27 +16,27 @@ use denobridge_deno::command::ConfigurationFile;
 use denobridge_deno::library;
 use denobridge_process::files::without_dots;
 
-/// More files than this are no package but somebody's disk: what they say is not remembered.
+/// A graph with more files is unlikely to be a package, and is not cached.
 const MOST_FILES: usize = 5000;
-/// The same in bytes.
+/// The corresponding limit on total size.
 const MOST_BYTES: u64 = 64 << 20;
-/// What is code, by the ends of names.
+/// Extensions of source files.
 const CODE: [&str; 8] = ["ts", "mts", "cts", "tsx", "js", "mjs", "cjs", "jsx"];
-/// What says where names lead.
+/// Extensions of files that may map imports.
 const CONFIGURATION: [&str; 2] = ["json", "jsonc"];
-/// Files with which Deno configures itself, in the folder of a script or one around it.
+/// Files that Deno discovers in a script's directory or its parents.
 const CONFIGURATION_FILES: [&str; 5] = ["deno.json", "deno.jsonc", "package.json", "import_map.json", "deno.lock"];
 
-/// What the code of scripts begins with.
+/// The roots of the module graph.
 pub(super) struct Graph<'g> {
     pub(super) configuration: &'g ConfigurationFile,
-    /// The folder of the package; none for scripts that are not on this machine.
+    /// The package directory, or `None` for remote scripts.
     pub(super) folder: Option<&'g Path>,
-    /// Paths in the folder, or addresses.
+    /// Paths relative to `folder`, or URLs.
     pub(super) files: &'g [String],
 }
 
-/// The digest of code, and apart from it that of the locks, which Deno itself may write.
+/// Separate digests for code and for lock files, which Deno may rewrite.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Fingerprint {
     code: String,
@@ -45,19 +44,19 @@ pub(super) struct Fingerprint {
 }
 
 impl Fingerprint {
-    /// Whether nothing has changed but locks.
+    /// Whether only lock files differ.
     pub(super) fn same_code(one: &Self, other: &Self) -> bool {
         one.code == other.code
     }
 
-    /// All of it, in hexadecimal.
+    /// The combined digest in hexadecimal.
     pub(super) fn digest(&self) -> String {
         hex::encode(Sha256::digest(format!("{}{}", self.code, self.locks)))
     }
 }
 
 impl Graph<'_> {
-    /// `None` where there is no telling whether the code is the same.
+    /// Returns `None` if changes cannot be detected reliably.
     pub(super) fn fingerprint(&self, program: &Path) -> Option<Fingerprint> {
         let mut files = Files::default();
         if let ConfigurationFile::File(path) = self.configuration {
@@ -91,7 +90,7 @@ impl Graph<'_> {
     }
 }
 
-/// Which Deno it is, without asking it.
+/// Identifies the Deno executable without running it.
 fn identity(program: &Path) -> Option<String> {
     let metadata = program.metadata().ok()?;
     let modified = metadata.modified().ok()?.duration_since(SystemTime::UNIX_EPOCH).ok()?;
@@ -116,7 +115,7 @@ struct Files {
 impl Files {
     /// Adds a file, if there is one.
     fn add(&mut self, path: &Path) {
-        // Deno resolves imports as text too. The same file by another way counts twice, which does no harm.
+        // Deno also resolves imports lexically. Counting a file twice through different paths is harmless.
         let path = without_dots(path);
         if self.found.len() <= MOST_FILES && !self.found.contains_key(&path) && path.is_file() {
             self.found.insert(path.clone(), None);
@@ -128,14 +127,14 @@ impl Files {
         CONFIGURATION_FILES.iter().for_each(|name| self.add(&folder.join(name)));
     }
 
-    /// Adds all code in a folder and those in it, without what package managers put there.
+    /// Adds all code under a directory, except hidden directories and `node_modules`.
     fn add_folder(&mut self, folder: &Path) {
         for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
             let (name, path) = (entry.file_name(), entry.path());
             let is_hidden = name.to_string_lossy().starts_with('.') || name == "node_modules";
             match entry.file_type() {
                 Ok(kind) if kind.is_dir() && !is_hidden && self.found.len() <= MOST_FILES => self.add_folder(&path),
-                // A link is followed to a file, and not to a folder, which may be one around it.
+                // Symlinks to directories are skipped because they may form a cycle.
                 Ok(kind) if !kind.is_dir() && (is_one_of(&path, &CODE) || is_one_of(&path, &CONFIGURATION)) => {
                     self.add(&path);
                 }
@@ -148,7 +147,7 @@ impl Files {
         self.found.keys().any(|path| is_lock(path))
     }
 
-    /// All that the files lead to, with their digests.
+    /// The digests of all reachable files.
     fn followed(mut self) -> Option<BTreeMap<PathBuf, [u8; 32]>> {
         let mut bytes = 0;
         while let Some(path) = self.to_read.pop() {
@@ -180,11 +179,11 @@ impl Files {
         };
         let Some(path) = path else { return };
         match literal.is_cut {
-            // Deno looks at all modules that a template may mean.
+            // Deno considers every module that a template literal could match.
             true => self.add_folder(if literal.text.ends_with('/') { &path } else { path.parent().unwrap_or(&path) }),
             false => {
                 self.add(&path);
-                // Configurations may allow leaving the ends of names out, or writing those of JavaScript for TypeScript's.
+                // Sloppy imports may omit the extension, or use `.js` for a `.ts` file.
                 for end in CODE {
                     self.add(&path.with_extension(end));
                 }
@@ -193,7 +192,7 @@ impl Files {
     }
 
     fn follow_configuration(&mut self, folder: &Path, literal: &Literal<'_>) {
-        // Patterns of folders, such as a workspace's.
+        // Handles directory globs, such as workspace members.
         let text = literal.text.split('*').next().unwrap_or_default();
         if text.is_empty() || text.contains(':') {
             return;
@@ -207,15 +206,14 @@ impl Files {
     }
 }
 
-/// A text in quotes.
+/// A string literal.
 struct Literal<'t> {
     text: &'t str,
-    /// It is the constant beginning of a template.
+    /// Whether this is the constant prefix of a template literal.
     is_cut: bool,
 }
 
-/// Whatever stands between a quote and the next of its kind on the same line. It is not told which of two quotes begins a
-/// text: each is taken to.
+/// The text between each quote and the next matching quote on its line. Every quote is treated as an opening quote.
 fn quoted(text: &str) -> impl Iterator<Item = Literal<'_>> {
     text.char_indices().filter(|(_, letter)| matches!(letter, '"' | '\'' | '`')).filter_map(|(start, quote)| {
         let rest = &text[start + 1..];

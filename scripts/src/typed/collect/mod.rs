@@ -1,10 +1,10 @@
-//! What the scripts of a package say of themselves: asks all of them in one Deno process without any permission, and
-//! remembers what they said for as long as their code stays the same.
+//! Collects the schemas of a package's scripts in one Deno process without permissions, and caches them until the code
+//! changes.
 //!
 //! ```text
 //! Collector ─► fingerprint   the code of the scripts, as a digest
-//!          ├─► cache         what was said, by digest
-//!          └─► process       Deno with collector.ts: one start for all scripts, another after one that ends or hangs it
+//!          ├─► cache         schemas by digest
+//!          └─► process       Deno with collector.ts: one process, restarted if a script terminates or blocks it
 //! ```
 
 mod cache;
@@ -40,30 +40,30 @@ use process::{Round, Script};
 /// The environment variable for [`CollectorOptions::limit`], in seconds.
 pub const LIMIT_VARIABLE: &str = "DENOBRIDGE_DESCRIBE_TIMEOUT";
 
-/// How long a script may take to say what it is, with loading it: a first start may download what it imports.
+/// The timeout for loading a script and getting its schema. The first start may download imports.
 const DEFAULT_LIMIT: Duration = Duration::from_secs(60);
 
-/// Names of files with which Deno begins another configuration for the scripts of a folder.
+/// Files that give a subdirectory its own Deno configuration.
 const CONFIGURATIONS: [&str; 3] = ["deno.json", "deno.jsonc", "package.json"];
 
-/// How scripts are asked.
+/// Options for a [`Collector`].
 #[derive(Clone)]
 pub struct CollectorOptions {
-    /// The Deno to run them with.
+    /// The Deno that runs the scripts.
     pub deno: Deno,
-    /// The user's cache, in which there will be a folder `descriptions`; `None` to ask anew each time.
+    /// The cache directory, which gets a `descriptions` subdirectory. `None` disables caching.
     pub cache: Option<PathBuf>,
-    /// How long a script may take to say what it is, from the end of the one before.
+    /// The timeout for each script, measured from the end of the previous one.
     pub limit: Duration,
-    /// Kills Deno when we are killed.
+    /// Kills Deno if denobridge is killed.
     pub watcher: Arc<Watcher>,
 }
 
 impl CollectorOptions {
-    /// What the environment of this process says, with a Deno as scripts run with by default.
+    /// Reads the options from the environment, and uses the default Deno.
     ///
     /// # Errors
-    /// [`LIMIT_VARIABLE`] is no number of seconds.
+    /// [`LIMIT_VARIABLE`] is not a positive integer.
     pub fn from_environment() -> Result<Self, CollectError> {
         let limit = match std::env::var(LIMIT_VARIABLE).ok().filter(|text| !text.is_empty()) {
             None => DEFAULT_LIMIT,
@@ -76,77 +76,77 @@ impl CollectorOptions {
     }
 }
 
-/// Asks scripts what they are.
+/// Collects the schemas of scripts.
 #[derive(Clone)]
 pub struct Collector {
     options: CollectorOptions,
 }
 
-/// A file or an address, and what it turned out to be.
+/// The result for one file or URL.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Collected {
-    /// As it was asked for.
+    /// The path or URL as requested.
     pub file: String,
-    /// What it is.
+    /// The result of loading the file.
     pub outcome: Outcome,
 }
 
-/// What a file turned out to be.
+/// The result of requesting a file's schema.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Outcome {
-    /// A script that says what it is.
+    /// A script that declares a schema.
     Described(Box<Description>),
-    /// A script that does not: it has no `schema`.
+    /// A script without a `schema` method.
     Undescribed,
-    /// A module that serves nothing.
+    /// A module that defines no provider.
     NotAScript,
-    /// It cannot be told: what is wrong, to go after the file's name and a colon.
+    /// The file failed to load. The message is written to follow `FILE: `.
     Failed(String),
 }
 
-/// Why no script could be asked.
+/// An error that prevents collecting any schema.
 #[derive(Debug, thiserror::Error)]
 pub enum CollectError {
-    /// There is no Deno.
-    #[error("scripts cannot be asked what they are: {0}. {advice}", advice = .0.advice())]
+    /// Deno is unavailable.
+    #[error("failed to load script schemas: {0}\nhint: {advice}", advice = .0.advice())]
     Deno(Box<FindError>),
-    /// [`LIMIT_VARIABLE`] is no number of seconds.
-    #[error("{LIMIT_VARIABLE} is {given:?}, and must be a whole number above 0")]
+    /// [`LIMIT_VARIABLE`] is not a positive integer.
+    #[error("invalid {LIMIT_VARIABLE}: expected a positive integer (seconds), found {given:?}")]
     InvalidLimit {
-        /// Its value.
+        /// The variable's value.
         given: String,
     },
-    /// A path or an address makes no sense.
-    #[error("{location} cannot be used: {reason}")]
+    /// A path or URL is invalid.
+    #[error("invalid script location {location}: {reason}")]
     Location {
-        /// The path or address.
+        /// The path or URL.
         location: String,
-        /// Why not.
+        /// The cause.
         reason: String,
     },
-    /// The operating system did not start Deno.
-    #[error("could not run {} to ask scripts what they are: {reason}", program.display())]
+    /// Deno failed to start.
+    #[error("failed to run {} to load script schemas: {reason}", program.display())]
     NotStarted {
         /// The Deno executable.
         program: PathBuf,
-        /// The operating system's words.
+        /// The operating system's error message.
         reason: String,
     },
-    /// Deno ended before it came to a script.
-    #[error("Deno ended with {exit} before it came to the scripts in {place}{}", output.quoted())]
+    /// Deno exited before loading any script.
+    #[error("Deno terminated with {exit} before loading the scripts in {place}{}", output.quoted())]
     Ended {
         /// The folder of the package.
         place: String,
-        /// How it ended.
+        /// Deno's exit status.
         exit: Exit,
-        /// What it wrote.
+        /// Deno's recent output.
         output: Box<Output>,
     },
-    /// Deno did not come to a script in time.
+    /// Deno timed out before loading any script.
     #[error(
-        "Deno did not come to the scripts in {place} within {limit:?} ({LIMIT_VARIABLE}); a first start downloads what they \
-         import, so set that to more seconds if the network is slow{}",
+        "timed out after {limit:?} waiting for Deno to load the scripts in {place}{}\n\
+         hint: the first run downloads dependencies; on a slow network, increase {LIMIT_VARIABLE} (seconds)",
         output.quoted()
     )]
     Late {
@@ -154,26 +154,26 @@ pub enum CollectError {
         place: String,
         /// [`CollectorOptions::limit`].
         limit: Duration,
-        /// What it wrote.
+        /// Deno's recent output.
         output: Box<Output>,
     },
-    /// The caller gave up.
-    #[error("scripts were not asked what they are, since the operation was cancelled")]
+    /// The caller cancelled the operation.
+    #[error("the operation was cancelled while loading script schemas")]
     Cancelled,
 }
 
 impl Collector {
-    /// A collector that asks as the options say.
+    /// Creates a collector.
     #[must_use]
     pub fn new(options: CollectorOptions) -> Self {
         Self { options }
     }
 
-    /// Asks the scripts of a folder. `files` are paths in it, with `/`; `config_file` is the setting of that name, relative to
-    /// the folder. The answer has the same order.
+    /// Collects the schemas of `files`, in order. They are `/`-separated paths relative to `folder`. `config_file` is
+    /// the Deno configuration, also relative to `folder`.
     ///
     /// # Errors
-    /// No script could be asked. What is wrong with one of them is its [`Outcome`].
+    /// No script could be loaded. The failure of a single script is returned as its [`Outcome`].
     pub async fn collect(
         &self,
         call: &Call,
@@ -191,7 +191,7 @@ impl Collector {
             let path = folder.join(file);
             let address = Url::from_file_path(&path).map_err(|()| CollectError::Location {
                 location: path.display().to_string(),
-                reason: "it is no absolute path".to_owned(),
+                reason: "expected an absolute path".to_owned(),
             })?;
             let place = match configuration {
                 ConfigurationFile::Discovered => configured_folder(&folder, &path),
@@ -208,8 +208,8 @@ impl Collector {
         self.ask(call, &graph, rounds.collect(), files).await
     }
 
-    /// Asks scripts at addresses that Deno resolves: `https:`, `jsr:`, `npm:`. What they said is remembered when there is a
-    /// `deno.lock` beside `config_file`, which is absolute: nothing else says that their code is the same.
+    /// Collects the schemas of `https:`, `jsr:` or `npm:` scripts. `config_file` must be absolute. Results are only
+    /// cached if a `deno.lock` next to it pins the code.
     ///
     /// # Errors
     /// As for [`collect`](Self::collect).
@@ -221,7 +221,7 @@ impl Collector {
     ) -> Result<Vec<Collected>, CollectError> {
         let configuration = match config_file {
             Some(path) => ConfigurationFile::File(path.to_owned()),
-            // As Deno does for scripts that are not on this machine; it would search from the working directory.
+            // Match Deno's behaviour for remote scripts. It would otherwise search from the working directory.
             None => ConfigurationFile::Off,
         };
         let folder = config_file.and_then(Path::parent).map_or_else(std::env::temp_dir, Path::to_owned);
@@ -253,7 +253,7 @@ impl Collector {
         files: &[String],
     ) -> Result<Vec<Collected>, CollectError> {
         let cache = self.options.cache.as_deref().map(Cache::new);
-        // Which Deno it is matters little to what scripts say, and asking it for its version would start it.
+        // Schemas hardly depend on the Deno version, and checking it would start a process.
         let candidate = cache.as_ref().and_then(|_| self.options.deno.candidate());
         let fingerprint = || graph.fingerprint(candidate.as_deref()?);
         let before = fingerprint();
@@ -275,7 +275,7 @@ impl Collector {
             Some(Collected { file: file.clone(), outcome })
         });
         let collected: Vec<Collected> = collected.collect();
-        // Deno may have written the lock meanwhile, and somebody else the scripts.
+        // Meanwhile, Deno may have written the lock file, or the user may have edited the scripts.
         let after = before.as_ref().and_then(|_| fingerprint());
         let failed = collected.iter().any(|script| matches!(script.outcome, Outcome::Failed(_)));
         if let (Some(cache), Some(before), Some(after)) = (cache, before, after)
@@ -296,8 +296,7 @@ fn by_npm_source(round: Round, configuration: &ConfigurationFile) -> [Round; 2] 
     [cached, others].map(|scripts| Round { folder: folder.clone(), scripts, import_from: import_from.clone() })
 }
 
-/// The folder between the package's and the script's in which Deno finds the nearest configuration; the package's where
-/// there is none below it.
+/// The script's nearest directory inside the package that has a Deno configuration, or else the package root.
 fn configured_folder(folder: &Path, script: &Path) -> PathBuf {
     let below = script.ancestors().skip(1).take_while(|place| *place != folder);
     let mut configured = below.filter(|place| CONFIGURATIONS.iter().any(|name| place.join(name).is_file()));

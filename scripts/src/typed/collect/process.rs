@@ -1,4 +1,4 @@
-//! Deno with `collector.ts`: what it is given, and what it says.
+//! Runs `collector.ts` in Deno and parses its reports.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -25,38 +25,36 @@ use denobridge_deno::permission::{DEFAULT_IMPORT_HOSTS, Denied};
 use denobridge_deno::stderr::{Lines, Tail};
 use denobridge_process::children::{self, Spawned};
 
-/// The program that asks the scripts, in TypeScript.
 const COLLECTOR: &str = include_str!("collector.ts");
-/// What a script says of itself is read by editors and code generators, none of which would take more.
+/// The maximum schema size. Editors and code generators could not handle more.
 const LONGEST: usize = 16 << 20;
-/// How much later than the collector itself we take a script to be late: it cannot while the script keeps it busy.
+/// Extra time for the collector's own timeout, which cannot fire while a script blocks the event loop.
 const SLACK: Duration = Duration::from_secs(1);
-/// How long to wait for the last words and the end of a Deno that has closed its output.
+/// How long to wait for stderr and the exit status after Deno closes stdout.
 const END: Duration = Duration::from_secs(1);
 
-/// A script to ask.
 pub(super) struct Script {
     pub(super) file: String,
     pub(super) address: String,
     pub(super) location: Location,
 }
 
-/// Scripts that one Deno can ask.
+/// Scripts that can share one Deno process.
 pub(super) struct Round {
-    /// Where Deno runs, and begins to look for its configuration.
+    /// Deno's working directory, where configuration discovery starts.
     pub(super) folder: PathBuf,
     pub(super) scripts: Vec<Script>,
-    /// Hosts that scripts come from, whose modules they may import as well.
+    /// The hosts of remote scripts, from which imports are allowed.
     pub(super) import_from: Vec<String>,
 }
 
-/// What the collector says.
+/// A message from the collector.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 enum Report {
-    /// It is at this script.
+    /// Loading of the script at this index has started.
     Begun(usize),
-    /// This script is that.
+    /// The result for the script at this index.
     Told(usize, Reported),
     Done,
 }
@@ -78,8 +76,7 @@ struct Failure {
 }
 
 impl Collector {
-    /// Asks all scripts of a round, in their order. A script that ends Deno or keeps it busy is the last that this Deno was
-    /// asked; another is started for those behind it.
+    /// Loads the scripts of a round in order. If one terminates or blocks Deno, a new process loads the rest.
     pub(super) async fn run(
         &self,
         call: &Call,
@@ -103,7 +100,7 @@ impl Collector {
     }
 }
 
-/// A Deno that asks scripts.
+/// A running collector process.
 struct Running {
     spawned: Spawned,
     reports: Reports<ChildStdout>,
@@ -111,21 +108,21 @@ struct Running {
     reading: JoinHandle<()>,
 }
 
-/// Why a Deno does not go on.
+/// Why a collector process stopped early.
 enum Why {
-    /// It has ended, or closed its output.
+    /// It exited or closed stdout.
     Ended,
-    /// It has said nothing for too long.
+    /// It timed out.
     Late,
-    /// It has said too much.
+    /// A report exceeded the size limit.
     TooLarge,
 }
 
-/// A Deno that does not go on, and what it has found out before.
+/// A collector process that stopped early, with its results so far.
 struct Lost {
     why: Why,
     outcomes: Vec<Outcome>,
-    /// Whether it was at a script.
+    /// Whether it was loading a script.
     at_script: bool,
 }
 
@@ -153,15 +150,15 @@ impl Running {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
-        let message = format!("asking {} scripts in {} what they are", scripts.len(), round.folder.display());
+        let message = format!("loading the schemas of {} scripts in {}", scripts.len(), round.folder.display());
         call.log(LogLevel::Debug, "collect", &redact_urls(&message));
         let mut spawned = children::spawn(command, Arc::clone(&options.watcher)).await.map_err(not_started)?;
         let mark = format!("{:032x} ", rand::rng().random::<u128>());
         let text = module(&mark, options.limit, scripts);
         let (stdin, stdout) = (spawned.child.stdin.take(), spawned.child.stdout.take());
         if let Some(mut stdin) = stdin {
-            // Apart, since nothing else ends the wait for a Deno that does not read. One that ends before it has read all of
-            // it says why.
+            // Write in a separate task, which may block if Deno does not read. If Deno exits early, stderr has the
+            // cause.
             tokio::spawn(async move { stdin.write_all(text.as_bytes()).await });
         }
         let tail = Arc::new(Tail::default());
@@ -170,7 +167,7 @@ impl Running {
         Ok(Self { spawned, reports, tail, reading })
     }
 
-    /// What the scripts are, of which there are `count`.
+    /// Reads the results for `count` scripts.
     async fn ask(&mut self, count: usize, limit: Duration) -> Result<Vec<Outcome>, Lost> {
         let mut outcomes = Vec::new();
         let mut at_script = false;
@@ -194,7 +191,7 @@ impl Running {
         Ok(outcomes)
     }
 
-    /// Ends it, if need be, and tells how it ended and what it said.
+    /// Terminates the process if necessary, and returns its exit status and output.
     async fn end(mut self) -> (Exit, Output) {
         let status = match tokio::time::timeout(END, self.spawned.child.wait()).await {
             Ok(status) => status.map_or(Exit { code: None, signal: None }, Exit::from),
@@ -213,7 +210,7 @@ impl Drop for Running {
 }
 
 impl Lost {
-    /// What that says of the script that it was at; an error where it was at none.
+    /// Attributes the failure to the current script. Fails if no script had started.
     async fn told(self, deno: Running, round: &Round, limit: Duration) -> Result<Vec<Outcome>, CollectError> {
         let Self { why, mut outcomes, at_script } = self;
         if !matches!(why, Why::Ended) {
@@ -222,7 +219,7 @@ impl Lost {
         let place = round.folder.display().to_string();
         let (exit, output) = deno.end().await;
         let output = Box::new(output);
-        // Between two scripts it does nothing; what was left running by those that it has asked ended it.
+        // Between scripts, only background work of an earlier script can terminate the process.
         if !at_script && outcomes.is_empty() {
             return Err(match why {
                 Why::Late => CollectError::Late { place, limit, output },
@@ -231,9 +228,9 @@ impl Lost {
         }
         if at_script {
             outcomes.push(Outcome::Failed(match why {
-                Why::Ended => format!("Deno ended with {exit} while it was asked what it is{}", output.quoted()),
-                Why::Late => format!("{}; it keeps Deno busy all the time{}", late(limit), output.quoted()),
-                Why::TooLarge => format!("its answer to `schema` is longer than the limit of {LONGEST} bytes"),
+                Why::Ended => format!("Deno terminated with {exit} while loading the schema{}", output.quoted()),
+                Why::Late => format!("{}; the script is blocking the event loop{}", late(limit), output.quoted()),
+                Why::TooLarge => format!("the `schema` response exceeds the limit of {LONGEST} bytes"),
             }));
         }
         Ok(outcomes)
@@ -250,7 +247,7 @@ fn arguments(configuration: &ConfigurationFile, import_from: &[String]) -> Vec<O
     arguments
 }
 
-/// The collector with its work.
+/// The collector's source, followed by the call that loads `scripts`.
 fn module(mark: &str, limit: Duration, scripts: &[Script]) -> String {
     let quoted = |text: &str| Json::from(text).to_string();
     let scripts = scripts.iter().map(|script| {
@@ -261,7 +258,7 @@ fn module(mark: &str, limit: Duration, scripts: &[Script]) -> String {
     format!("{COLLECTOR}\nawait collectAll({}, {}, [\n{scripts}]);\n", quoted(mark), limit.as_millis())
 }
 
-/// Keeps the last of what Deno says for errors; the pipe must not become full.
+/// Drains stderr so that the pipe cannot fill, and keeps the last lines for errors.
 async fn keep(stderr: Option<impl AsyncRead + Unpin>, tail: Arc<Tail>) {
     let Some(mut stderr) = stderr else { return };
     let (mut lines, mut chunk) = (Lines::default(), vec![0; 16 << 10]);
@@ -271,10 +268,10 @@ async fn keep(stderr: Option<impl AsyncRead + Unpin>, tail: Arc<Tail>) {
     lines.finish().into_iter().for_each(|line| tail.push(line));
 }
 
-/// The reports in an output, in which scripts may write as well.
+/// Extracts reports from stdout, which scripts may also write to.
 struct Reports<R> {
     output: Option<R>,
-    /// What a report begins with.
+    /// The prefix of a report line.
     mark: String,
     line: Vec<u8>,
     rest: Vec<u8>,
@@ -308,12 +305,12 @@ fn told(reported: Reported, limit: Duration) -> Outcome {
     match reported {
         Reported::Described(answer) => match serde_json::from_value(answer) {
             Ok(description) => Outcome::Described(Box::new(description)),
-            Err(error) => Outcome::Failed(format!("its answer to `schema` is no description: {error}")),
+            Err(error) => Outcome::Failed(format!("invalid `schema` response: {error}")),
         },
         Reported::Undescribed => Outcome::Undescribed,
         Reported::NotAScript => Outcome::NotAScript,
         Reported::Late => Outcome::Failed(format!(
-            "{}. Check that it answers `health` and `schema`, and that loading it comes to an end",
+            "{}\nhint: check that the script finishes loading and responds to `health` and `schema`",
             late(limit)
         )),
         Reported::Failed(failure) => Outcome::Failed(why(&failure)),
@@ -321,22 +318,22 @@ fn told(reported: Reported, limit: Duration) -> Outcome {
 }
 
 fn late(limit: Duration) -> String {
-    format!("it did not say what it is within {limit:?} (environment variable {LIMIT_VARIABLE}, in seconds)")
+    format!("timed out after {limit:?} waiting for the schema (set by {LIMIT_VARIABLE}, in seconds)")
 }
 
 fn why(failure: &Failure) -> String {
     let place = failure.at.as_ref().map(|at| format!("\n  at {at}")).unwrap_or_default();
     match Denied::find(&failure.message) {
         Some(denied) if denied.permission == "import" => format!(
-            "it imports code from {}, from where Deno loads none by itself{place}",
+            "the script imports code from {}, which Deno does not allow by default{place}",
             denied.target.as_deref().unwrap_or("another host"),
         ),
         Some(denied) => format!(
-            "it needs the permission `{}` while it is loaded{place}\nScripts are asked what they are without any permission, so \
-             what needs one must not stand outside of functions: do it in the methods that need it",
+            "the script requires the `{}` permission at load time{place}\n\
+             hint: schemas are loaded without permissions; move top-level code that needs them into a method",
             denied.allow_entry(),
         ),
-        // Deno's own errors of loading say it themselves.
+        // Deno's load errors already include the location.
         None if failure.at.as_ref().is_some_and(|at| failure.message.contains(at.as_str())) => failure.message.clone(),
         None => format!("{}{place}", failure.message),
     }

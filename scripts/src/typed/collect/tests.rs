@@ -1,14 +1,15 @@
 //! The collector with a real Deno.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::io::{BufRead, BufReader, Write};
+use std::path::PathBuf;
 
 use denobridge_core::Call;
 use serde_json::json;
 
 use super::*;
 use crate::typed::Kind;
-use denobridge_deno::{DenoSource, testing};
+use denobridge_deno::DenoSource;
 use denobridge_process::children::WatcherProgram;
 
 /// A folder of scripts, a cache, and a Deno whose starts are counted.
@@ -23,9 +24,12 @@ impl Bench {
         let place = tempfile::tempdir().unwrap();
         let deno = place.path().join("counted-deno");
         let starts = place.path().join("starts");
-        let script =
-            format!("#!/bin/sh\necho \"$*\" >> '{}'\nexec '{}' \"$@\"\n", starts.display(), testing::deno().display());
-        denobridge_registry_testing::write_executable(&deno, script).unwrap();
+        let script = format!(
+            "#!/bin/sh\necho \"$*\" >> '{}'\nexec '{}' \"$@\"\n",
+            starts.display(),
+            denobridge_test_support::deno().display()
+        );
+        denobridge_test_support::write_executable(&deno, script).unwrap();
         let bench = Self { place, deno, limit: Duration::from_secs(60) };
         bench.write("deno.json", &json!({ "imports": { "sdk": sdk() } }).to_string());
         files.iter().for_each(|(name, text)| bench.write(name, text));
@@ -146,13 +150,15 @@ async fn scripts_of_every_make_are_told_apart_in_one_process() {
 
 #[tokio::test]
 async fn what_is_wrong_with_one_script_is_its_own_affair() {
+    let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let host = server.local_addr().unwrap().to_string();
     let mut bench = Bench::new(&[
         ("exits.ts", "Deno.exit(3);"),
         ("good.ts", ACTION),
-        ("imports.ts", "import 'https://example.com/a.ts';"),
+        ("imports.ts", &format!("import 'http://{host}/a.ts';")),
         ("late.ts", "await new Promise((resolve) => setTimeout(resolve, 1_000_000));"),
         ("missing.ts", "import './nowhere.ts';"),
-        ("reads.ts", "Deno.readTextFileSync('/etc/hosts');"),
+        ("reads.ts", "Deno.readTextFileSync('good.ts');"),
         ("sick.ts", &by_hand("{}").replace("{ ok: true }", "{ ok: false }")),
         ("syntax.ts", "const = 1;"),
         ("throws.ts", "\nthrow new TypeError('no such thing');"),
@@ -184,7 +190,7 @@ async fn what_is_wrong_with_one_script_is_its_own_affair() {
     let told = files.iter().zip(&found).take(11);
     let told =
         told.map(|(file, outcome)| format!("{file}: {}\n", failure(outcome).replace(place.as_str(), "file:///FOLDER")));
-    insta::assert_snapshot!(told.collect::<String>());
+    insta::assert_snapshot!(told.collect::<String>().replace(&host, "HOST"));
 }
 
 #[tokio::test]
@@ -192,10 +198,7 @@ async fn a_script_that_keeps_deno_busy_costs_another_start() {
     let mut bench = Bench::new(&[("busy.ts", "for (;;);"), ("good.ts", ACTION)]);
     bench.limit = Duration::from_secs(8);
     let found = bench.collect(&["busy.ts", "good.ts"]).await;
-    assert!(
-        failure(&found[0])
-            .starts_with("it did not say what it is within 8s (environment variable DENOBRIDGE_DESCRIBE_")
-    );
+    assert!(failure(&found[0]).starts_with("timed out after 8s waiting for the schema (set by DENOBRIDGE_DESCRIBE_"));
     assert_eq!(described(&found[1]).kind, Kind::Action);
     assert_eq!(bench.starts().len(), 2);
 }
@@ -250,13 +253,20 @@ async fn a_configuration_that_is_wrong_is_said_once() {
 #[tokio::test]
 async fn scripts_that_are_elsewhere_are_asked_by_their_addresses() {
     let bench = Bench::new(&[]);
-    let server = testing::server::Server::start(|asked| match asked.path.as_str() {
-        "/a.ts" => testing::server::Reply::Text(200, "import './b.ts';".to_owned()),
-        "/b.ts" => testing::server::Reply::Text(200, String::new()),
-        _ => testing::server::Reply::Text(404, String::new()),
-    })
-    .await;
-    let addresses = [format!("{}/a.ts", server.address), format!("{}/none.ts", server.address)];
+    let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let addresses = ["a.ts", "none.ts"].map(|file| format!("http://{}/{file}", server.local_addr().unwrap()));
+    std::thread::spawn(move || {
+        for mut stream in server.incoming().flatten() {
+            let head: String =
+                BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+            let (status, body) = match head.split(' ').nth(1) {
+                Some("/a.ts") => (200, "import './b.ts';"),
+                Some("/b.ts") => (200, ""),
+                _ => (404, ""),
+            };
+            let _ = write!(stream, "HTTP/1.1 {status} -\r\nConnection: close\r\n\r\n{body}");
+        }
+    });
     let found = bench.collector().collect_remote(&Call::new(), None, &addresses).await.unwrap();
     assert_eq!(found[0].outcome, Outcome::NotAScript);
     assert!(failure(&found[1].outcome).contains("none.ts"), "{found:?}");
@@ -269,7 +279,11 @@ async fn who_gives_up_is_not_kept_waiting() {
     let (collector, files) = (bench.collector(), ["late.ts".to_owned()]);
     let folder = bench.folder();
     let (outcome, ()) = tokio::join!(collector.collect(&call, &folder, None, &files), async {
-        tokio::time::sleep(Duration::from_millis(300)).await;
+        let began = std::time::Instant::now();
+        while bench.starts().is_empty() {
+            assert!(began.elapsed() < bench.limit, "Deno was never started");
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
         call.cancellation().cancel();
     });
     assert!(matches!(outcome, Err(CollectError::Cancelled)));

@@ -1,4 +1,4 @@
-//! An action of a package.
+//! Typed actions.
 
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
@@ -10,7 +10,6 @@ use denobridge_framework::erased::{ErasedAction, Progress};
 use super::Component;
 use crate::scripted::ScriptAction;
 
-/// An action of a package.
 pub(in crate::typed) struct TypedAction {
     pub component: Component,
     pub schema: Schema,

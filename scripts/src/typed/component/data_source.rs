@@ -1,4 +1,4 @@
-//! A data source of a package.
+//! Typed data sources.
 
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
@@ -10,7 +10,6 @@ use denobridge_framework::erased::{DataRead, ErasedDataSource};
 use super::Component;
 use crate::scripted::ScriptDataSource;
 
-/// A data source of a package.
 pub(in crate::typed) struct TypedDataSource {
     pub component: Component,
     pub schema: Schema,

@@ -1,4 +1,4 @@
-//! An ephemeral resource of a package.
+//! Typed ephemeral resources.
 
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
@@ -10,7 +10,6 @@ use denobridge_framework::{Context, PrivateData};
 use super::Component;
 use crate::scripted::ScriptEphemeral;
 
-/// An ephemeral resource of a package.
 pub(in crate::typed) struct TypedEphemeral {
     pub component: Component,
     pub schema: Schema,
@@ -41,7 +40,7 @@ impl ErasedEphemeralResource for TypedEphemeral {
         let Some(result) = opened.result else { return Opened { diagnostics, result: None, ..opened } };
         let (result, problem) = component.with_result(config, &result, "open");
         let Some(problem) = problem else { return Opened { diagnostics, result: Some(result), ..opened } };
-        // It is open, and nobody will close what was never handed out.
+        // The host does not close a resource whose open failed.
         diagnostics.push(problem);
         diagnostics.extend(component.layout.diagnostics(ScriptEphemeral.close(&context, private).await));
         Opened { diagnostics, ..Opened::default() }

@@ -1,4 +1,4 @@
-//! A function of a package.
+//! Typed functions.
 //!
 //! Terraform calls functions of a provider that it has not configured, so their scripts have neither configuration nor
 //! permissions.
@@ -20,17 +20,16 @@ use crate::typed::schema::{Facts, Missing, Place, Shape, from_script, markdown, 
 use crate::typed::validation::ValueChecker;
 use crate::typed::{FunctionDescription, ParameterDescription, TypedError, deprecation};
 
-/// What all functions of a package are called with.
+/// The generic function that all of a package's functions share.
 pub(in crate::typed) type FunctionScripts = Arc<CallScript>;
 
-/// A function of a package.
 pub(in crate::typed) struct TypedFunction {
     scripts: FunctionScripts,
-    /// Where Deno finds the script.
+    /// The script's absolute path or URL.
     location: String,
-    /// Its file in the package.
+    /// The script's path in the package.
     file: String,
-    /// Its name in the script.
+    /// The function's name in the script.
     name: String,
     signature: FunctionSignature,
     parameters: Vec<Parameter>,
@@ -47,7 +46,7 @@ struct Parameter {
 const GENERIC_ARGUMENTS: i64 = 2;
 
 impl TypedFunction {
-    /// Reads a function of a script. The name is Terraform's.
+    /// Builds a function from its description, and returns it with its Terraform name.
     pub fn read(
         file: &str,
         location: &str,
@@ -78,7 +77,7 @@ impl TypedFunction {
         Ok((terraform, Self { scripts, location, file, name, signature, parameters, variadic, returns }))
     }
 
-    /// What the script gets for the arguments.
+    /// Validates the arguments and converts them for the script.
     fn arguments(&self, arguments: Vec<Value>) -> Result<Vec<Value>, FunctionError> {
         let converted = arguments.into_iter().enumerate().map(|(index, value)| {
             let Some(parameter) = self.parameters.get(index).or(self.variadic.as_ref()) else { return Ok(value) };
@@ -117,8 +116,8 @@ fn parameter_of(
     Ok((parameter, Parameter { shape, checker }))
 }
 
-/// What can be a parameter or a result: the types of functions have neither optional members nor names of their own, so an
-/// object with either is anything, and so is what holds one.
+/// Function types support neither optional nor renamed fields. An object with either becomes dynamic, and so does any
+/// value that contains it.
 fn plain(shape: Shape) -> Shape {
     fn is_plain(shape: &Shape, in_collection: bool) -> bool {
         match shape {
@@ -149,14 +148,14 @@ impl ErasedFunction for TypedFunction {
             let argument = error.argument.map(|argument| argument - GENERIC_ARGUMENTS);
             FunctionError { argument: argument.filter(|argument| *argument >= 0), ..error }
         })?;
-        let mut misfits = Vec::new();
-        let value = from_script(&self.returns, &result, Missing::Misfits, &mut misfits);
-        let Some(misfit) = misfits.first() else { return Ok(value) };
+        let mut mismatches = Vec::new();
+        let value = from_script(&self.returns, &result, Missing::IsMismatch, &mut mismatches);
+        let Some(mismatch) = mismatches.first() else { return Ok(value) };
         let text = format!(
-            "script {} answered {} with something else than its schema says: {}",
+            "script {} returned a value from {} that does not match its schema: {}",
             self.file,
             self.name,
-            misfit.clone().within("result")
+            mismatch.clone().within("result")
         );
         Err(FunctionError { text, argument: None })
     }

@@ -1,4 +1,4 @@
-//! Which attributes a component has, and where in what its script gets and answers each of them is.
+//! Maps a component's attributes to the fields of its script's requests and responses.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,19 +15,18 @@ use crate::typed::TypedError;
 use crate::typed::error::SchemaFault;
 use crate::typed::rules::{Node, Rules, with_nested_defaults, with_valid_nulls};
 use crate::typed::schema::{
-    Misfit, Missing, Place, Property, Role, attribute, convert_part, markdown, member, read_object, script_object,
+    Mismatch, Missing, Place, Property, Role, attribute, convert_part, markdown, member, read_object, script_object,
 };
 
-/// The attribute of resources that shows that their write-only props have changed, which nothing else could.
+/// The attribute that makes a change of write-only props visible in a plan.
 pub(in crate::typed) const SECRETS_VERSION: &str = "write_only_props_version";
 
 /// The schemas of a component.
 pub(in crate::typed) struct Outline<'s> {
-    /// The script.
+    /// The script's path in the package.
     pub file: &'s str,
-    /// What it is called.
     pub name: &'s ComponentName,
-    /// The schema of each part, with the member of the description that it is.
+    /// The input schema and the description field that holds it.
     pub props: (&'static str, Option<&'s Json>),
     pub write_only: Option<&'s Json>,
     pub state: Option<&'s Json>,
@@ -47,7 +46,7 @@ pub(in crate::typed) struct Layout {
     kind: ComponentKind,
 }
 
-/// The props, by Terraform's names, that the program has not given although they have a value: the script's own.
+/// The Terraform names of the props that the configuration omits and the script chooses.
 pub(in crate::typed) type LeftOut = BTreeSet<String>;
 
 impl Layout {
@@ -76,7 +75,6 @@ impl Layout {
         Ok(layout)
     }
 
-    /// What it is the layout of.
     pub fn kind(&self) -> ComponentKind {
         self.kind
     }
@@ -118,7 +116,7 @@ impl Layout {
         Ok(())
     }
 
-    /// A name that a tool keeps for itself gets the component's in front there, and one that we keep in both.
+    /// Prefixes reserved names with the component's name: in the host that reserves them, or in both for denobridge's.
     fn rename(&mut self, outline: &Outline<'_>) {
         let (has_id, tracks_secrets) = (self.has_id(), self.tracks_secrets());
         let is_ours = |name: &str| (has_id && name == "id") || (tracks_secrets && name == SECRETS_VERSION);
@@ -191,17 +189,17 @@ impl Layout {
         }
     }
 
-    /// What every object has.
+    /// The attributes that denobridge adds.
     fn own_attributes(&self) -> impl Iterator<Item = Attribute> {
         let id = self.has_id().then(|| Attribute {
             computed: true,
-            description: markdown(Some("What the script calls the object.")),
+            description: markdown(Some("The ID that the script assigned to the object.")),
             ..Attribute::new("id", Type::String)
         });
         let whole = Annotations { whole_number: true, ..Annotations::default() };
         let version = self.tracks_secrets().then(|| Attribute {
             computed: true,
-            description: markdown(Some("Goes up by one whenever a write-only attribute has changed.")),
+            description: markdown(Some("A counter that increments when a write-only attribute changes.")),
             annotations: Some(Arc::new(whole)),
             ..Attribute::new(SECRETS_VERSION, Type::Number)
         });
@@ -227,12 +225,12 @@ impl Layout {
         switch.cloned().unwrap_or_else(|| Value::null(Type::Bool))
     }
 
-    /// Whether changes of write-only props have to be noticed.
+    /// Whether the component is a resource with write-only props.
     pub fn tracks_secrets(&self) -> bool {
         self.has_id() && !self.write_only.is_empty()
     }
 
-    /// The props that the script sets where the program does not.
+    /// The props that the script chooses if the configuration omits them.
     fn shared(&self) -> impl Iterator<Item = &Property> {
         let root = self.rules.root();
         self.props
@@ -246,7 +244,7 @@ impl Layout {
         left.map(|property| property.terraform.to_string()).collect()
     }
 
-    /// Those that an object which was only found has beside its props.
+    /// The server-chosen props that are missing from an imported or listed object's props.
     pub fn left_out_of(&self, props: &Value) -> LeftOut {
         let left = self.shared().filter(|property| props.attribute(&property.script).is_none_or(Value::is_null));
         left.map(|property| property.terraform.to_string()).collect()
@@ -266,53 +264,52 @@ impl Layout {
         if is_empty { Value::null(Type::Dynamic) } else { with_valid_nulls(&self.write_only_rules.root(), &given) }
     }
 
-    /// The state of an object as the script has answered it.
+    /// The object's state in the script's format.
     pub fn state_of(&self, object: &Value) -> Value {
         found(&self.state, object)
     }
 
-    /// The secret part of it.
+    /// The object's sensitive state in the script's format.
     pub fn sensitive_state_of(&self, object: &Value) -> Value {
         found(&self.sensitive, object)
     }
 
-    /// The object with what the script has answered, where the program has not given it. `answers` are the state and its
-    /// secret part.
+    /// Fills unconfigured attributes from `answers`, the returned state and sensitive state.
     pub fn with_answers(
         &self,
         object: Value,
         answers: [&Value; 2],
         left_out: &LeftOut,
         missing: Missing,
-    ) -> (Value, Vec<Misfit>) {
-        let mut misfits = Vec::new();
+    ) -> (Value, Vec<Mismatch>) {
+        let mut mismatches = Vec::new();
         let mut object = object;
         for ((member, properties), answer) in self.answered().into_iter().zip(answers) {
             for property in properties {
                 if self.is_given(property, left_out) {
                     continue;
                 }
-                let value = convert_part(member, &mut misfits, |misfits| {
-                    self::member(property, answer.attribute(&property.script), missing, misfits)
+                let value = convert_part(member, &mut mismatches, |mismatches| {
+                    self::member(property, answer.attribute(&property.script), missing, mismatches)
                 });
                 object = object.with_attribute(Arc::clone(&property.terraform), value);
             }
         }
-        (object, misfits)
+        (object, mismatches)
     }
 
-    /// Whether the program has given a value, which then counts whatever the script answers.
+    /// Whether the value is configured, and so takes precedence over the response.
     pub fn is_given(&self, property: &Property, left_out: &LeftOut) -> bool {
         is_in(&self.props, property) && !left_out.contains(&*property.terraform)
     }
 
-    /// What the script answers, by the names of the generic attributes.
+    /// The output properties, by generic attribute name.
     pub fn answered(&self) -> [(&'static str, &Vec<Property>); 2] {
         [("state", &self.state), ("sensitive_state", &self.sensitive)]
     }
 }
 
-/// The members of an answer that attributes hold. Of what the script had answered nothing is null.
+/// Rebuilds a script's outputs from attributes. Null if the schema declares none.
 fn found(properties: &[Property], object: &Value) -> Value {
     match properties.is_empty() {
         true => Value::null(Type::Dynamic),

@@ -1,4 +1,4 @@
-//! The list of a resource of a package.
+//! Typed list resources.
 
 use std::sync::Arc;
 
@@ -13,12 +13,11 @@ use super::resource::{self, TypedResource};
 use super::{Component, messages};
 use crate::scripted::ScriptList;
 
-/// The list of a resource of a package.
 pub(in crate::typed) struct TypedList {
-    /// What is searched for.
+    /// The search criteria.
     pub component: Component,
     pub schema: Schema,
-    /// The resource whose objects are found.
+    /// The resource type that is listed.
     pub resource: Arc<TypedResource>,
 }
 
@@ -44,7 +43,7 @@ impl ErasedListResource for TypedList {
         let hand_over = async move {
             while let Some(listed) = objects.recv().await {
                 if !found.push(self.translated(listed)).await {
-                    // Dropping our end tells the search that no more is wanted.
+                    // Dropping the receiver stops the search.
                     break;
                 }
             }
@@ -58,8 +57,8 @@ impl TypedList {
     fn translated(&self, listed: Listed) -> Listed {
         let mut diagnostics = self.resource.component.layout.diagnostics(listed.diagnostics);
         let object = listed.object.map(|object| {
-            let (object, misfits) = self.resource.object_of(&object);
-            diagnostics.extend(messages::misfits(&misfits, &self.component.script.file, "list", ""));
+            let (object, mismatches) = self.resource.object_of(&object);
+            diagnostics.extend(messages::mismatches(&mismatches, &self.component.script.file, "list", ""));
             object
         });
         Listed { identity: resource::identity_of(&listed.identity), object, diagnostics, ..listed }

@@ -1,4 +1,4 @@
-//! What generic components say, at the attributes that it is about.
+//! Maps the diagnostics of generic components to typed attributes.
 
 use denobridge_core::cty::{Path, PathStep};
 use denobridge_core::{Diagnostic, Diagnostics};
@@ -6,10 +6,10 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use super::Layout;
 use super::layout::SECRETS_VERSION;
 use crate::scripted;
-use crate::typed::schema::{Misfit, Property, located};
+use crate::typed::schema::{Mismatch, Property, located};
 
 impl Layout {
-    /// The diagnostics of a generic component as those of this one.
+    /// Rewrites the attribute paths of a generic component's diagnostics.
     pub fn diagnostics(&self, diagnostics: Diagnostics) -> Diagnostics {
         let moved = diagnostics.into_iter().map(|diagnostic| {
             let path = self.attribute_path(&diagnostic.attribute);
@@ -19,7 +19,7 @@ impl Layout {
         moved.collect()
     }
 
-    /// The attribute for a place in the object of the generic component. What has none is the object as a whole.
+    /// Converts a generic attribute path to a typed one, or to the root if there is none.
     pub fn attribute_path(&self, path: &Path) -> Path {
         let Some((PathStep::Attribute(first), rest)) = path.steps().split_first() else { return Path::root() };
         let steps: Vec<String> = rest.iter().filter_map(name_of).collect();
@@ -44,12 +44,12 @@ fn name_of(step: &PathStep) -> Option<String> {
     }
 }
 
-/// Says that a script's answer is not what its schema promises. `kept` is what became of the object all the same.
-pub(super) fn misfits(misfits: &[Misfit], file: &str, method: &str, kept: &str) -> Option<Diagnostic> {
-    let told: Vec<String> = match misfits {
+/// The error for a response that violates the schema. `kept` describes what was stored anyway.
+pub(super) fn mismatches(mismatches: &[Mismatch], file: &str, method: &str, kept: &str) -> Option<Diagnostic> {
+    let told: Vec<String> = match mismatches {
         [] => return None,
-        [misfit] => vec![format!("{misfit}.")],
-        several => several.iter().map(|misfit| format!("\n  - {misfit}")).collect(),
+        [mismatch] => vec![format!("{mismatch}.")],
+        several => several.iter().map(|mismatch| format!("\n  - {mismatch}")).collect(),
     };
     let detail = format!(
         "The response of script {file} to \"{method}\" does not match its schema: {}{kept}\n\nhint: correct the returned \
@@ -59,15 +59,16 @@ pub(super) fn misfits(misfits: &[Misfit], file: &str, method: &str, kept: &str) 
     Some(Diagnostic::error("The response does not match the schema", detail))
 }
 
-/// Warns of what a script has answered and no attribute holds.
+/// Warns about response fields that have no attribute.
 pub(super) fn unnamed(names: &[String], file: &str, method: &str) -> Option<Diagnostic> {
     if names.is_empty() {
         return None;
     }
     let detail = format!(
-        "Script {file} answered \"{method}\" with {}, which its schema does not name. No attribute holds it, so it is not \
-         kept.\n\nName it in the schema, or leave it out of the answer.",
+        "Script {file} returned fields from \"{method}\" that its schema does not declare: {}. They are not \
+         stored.\n\n\
+         hint: add the fields to the schema, or remove them from the response",
         names.join(", ")
     );
-    Some(Diagnostic::warning("A part of the answer is not kept", detail))
+    Some(Diagnostic::warning("Undeclared response fields ignored", detail))
 }

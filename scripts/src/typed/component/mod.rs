@@ -1,5 +1,5 @@
-//! Typed components. Each stands before the generic component of its kind ([`crate::scripted`]), which does all the work: it
-//! gets the object that a user of the generic component would write, and what it makes of that becomes attributes.
+//! Typed components. Each converts its attributes to the input of the matching generic component ([`crate::scripted`]),
+//! delegates to it, and converts the result back.
 //!
 //! ```text
 //! attributes ─► layout ─► props, state, … ─► generic component ─► script
@@ -37,17 +37,15 @@ use super::validation::Checker;
 
 /// A component of a package.
 pub(super) struct Component {
-    /// Its script.
     pub script: Arc<Script>,
-    /// Its attributes.
     pub layout: Layout,
-    /// What is checked of its props.
+    /// Validates the props.
     pub props: Option<Checker>,
-    /// What is checked of its write-only props.
+    /// Validates the write-only props.
     pub write_only: Option<Checker>,
 }
 
-/// Makes the checker of a member of the description.
+/// Builds the validator for an optional schema.
 pub(super) fn checker(
     schema: Option<&serde_json::Value>,
     properties: &[Property],

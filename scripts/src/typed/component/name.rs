@@ -1,4 +1,4 @@
-//! What components are called.
+//! Derives the names of components.
 
 use denobridge_sdk_gen::{ComponentKind, native};
 
@@ -8,18 +8,17 @@ use crate::typed::{Description, Kind, TypedError};
 /// The names of a component.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::typed) struct ComponentName {
-    /// What it is.
     pub kind: ComponentKind,
     /// Its type in Terraform: `infra_storage_bucket`.
     pub terraform: String,
     /// The last part of its token in Pulumi: `StorageBucket`, `getZone`.
     pub pulumi: String,
-    /// What it is, in Pascal case: `StorageBucket`, `Zone`.
+    /// The base name in PascalCase: `StorageBucket`, `Zone`.
     pub noun: String,
 }
 
 impl ComponentName {
-    /// The names of a script's component. `prefix` is what types of the package begin with in Terraform.
+    /// The names of a script's component. `prefix` is the package's Terraform type prefix.
     pub fn new(file: &str, description: &Description, prefix: &str) -> Result<Self, TypedError> {
         let (kind, verb) = match description.kind {
             Kind::Resource => (ComponentKind::Resource, None),
@@ -46,13 +45,13 @@ impl ComponentName {
         Ok(Self { kind, terraform: format!("{prefix}_{snake}"), pulumi, noun })
     }
 
-    /// The names of the list of a resource.
+    /// The names of the corresponding list resource.
     pub fn list(&self) -> Self {
         let (kind, pulumi) = (ComponentKind::ListResource, format!("list{}", self.noun));
         Self { kind, pulumi, ..self.clone() }
     }
 
-    /// What stands before a name that one of the tools keeps for itself: in Terraform, and in Pulumi.
+    /// The prefixes for reserved attribute names in Terraform and in Pulumi.
     pub fn prefixes(&self) -> (String, String) {
         let snake = snake_case(&self.noun).unwrap_or_default();
         let camel = camel_case(&snake);
@@ -60,7 +59,7 @@ impl ComponentName {
     }
 }
 
-/// What a kind is called in messages.
+/// The name of a component kind in messages.
 pub(in crate::typed) fn kind_name(kind: ComponentKind) -> &'static str {
     match kind {
         ComponentKind::Resource => "resource",
@@ -72,13 +71,13 @@ pub(in crate::typed) fn kind_name(kind: ComponentKind) -> &'static str {
     }
 }
 
-/// The name of a file without its folders and endings.
+/// A file name without directories or extensions.
 fn stem(file: &str) -> &str {
     let name = file.rsplit('/').next().unwrap_or(file);
     name.split('.').next().unwrap_or(name)
 }
 
-/// `GetZone` is called `Zone`; `Getaway` and `Get` stay what they are.
+/// `GetZone` becomes `Zone`. `Getaway` and `Get` do not match.
 fn without_verb<'n>(name: &'n str, verb: &str) -> Option<&'n str> {
     name.strip_prefix(verb).filter(|rest| rest.starts_with(|first: char| first.is_ascii_uppercase()))
 }

@@ -1,4 +1,4 @@
-//! What data sources and ephemeral resources have in common: props in, a result out.
+//! Prop validation and result conversion, shared by data sources and ephemeral resources.
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::mark_sensitive;
@@ -11,12 +11,12 @@ use crate::typed::schema::{Missing, object_with_defaults};
 use crate::typed::validation;
 
 impl Component {
-    /// What is wrong with what is given for the props, as far as it is known. `config` has the component's attributes.
+    /// Validates the known props. `config` has the component's attributes.
     pub fn check_props(&self, config: &Value) -> Diagnostics {
         self.check_filled(&self.filled(config))
     }
 
-    /// The same for a configuration with its defaults: a schema may require what it has a default for.
+    /// Validates a configuration after defaults are applied, because a required prop may have a default.
     fn check_filled(&self, config: &Value) -> Diagnostics {
         let left_out = self.layout.left_out(config);
         let problems = self.props.as_ref().map(|checker| checker.check(&self.layout.props_of(config, &left_out)));
@@ -25,12 +25,12 @@ impl Component {
         validation::diagnostics(&problems.collect::<Vec<_>>())
     }
 
-    /// The configuration with the defaults of what it leaves out.
+    /// Applies defaults to a configuration.
     fn filled(&self, config: &Value) -> Value {
         object_with_defaults(&self.layout.props, config)
     }
 
-    /// What a user of the generic component would write, and the configuration with its defaults; or what is wrong with that.
+    /// Validates a configuration. Returns the generic component's input and the configuration with defaults.
     pub fn asked(
         &self,
         context: &Context,
@@ -48,27 +48,31 @@ impl Component {
         Ok((self.script.object(context, generic, [("props", props)]), config))
     }
 
-    /// The configuration with the result of the generic component, and what is wrong with that.
+    /// Adds the generic component's result to the configuration, with an error if it violates the schema.
     pub fn with_result(&self, config: Value, result: &Value, method: &str) -> (Value, Option<Diagnostic>) {
         let nothing = Value::null(denobridge_core::cty::Type::Dynamic);
         let part = |name: &str| result.attribute(name).unwrap_or(&nothing);
         let left_out = self.layout.left_out(&config);
-        let (object, misfits) =
-            self.layout.with_answers(config, [part("result"), part("sensitive_result")], &left_out, Missing::Misfits);
-        let misfits: Vec<_> = misfits.into_iter().map(as_result).collect();
-        (object, messages::misfits(&misfits, &self.script.file, method, ""))
+        let (object, mismatches) = self.layout.with_answers(
+            config,
+            [part("result"), part("sensitive_result")],
+            &left_out,
+            Missing::IsMismatch,
+        );
+        let mismatches: Vec<_> = mismatches.into_iter().map(as_result).collect();
+        (object, messages::mismatches(&mismatches, &self.script.file, method, ""))
     }
 }
 
-/// What state is to a resource is the result to the others.
-fn as_result(mut misfit: crate::typed::schema::Misfit) -> crate::typed::schema::Misfit {
+/// Components other than resources call their outputs `result` instead of `state`.
+fn as_result(mut mismatch: crate::typed::schema::Mismatch) -> crate::typed::schema::Mismatch {
     for (state, result) in [("state", "result"), ("sensitive_state", "sensitiveResult")] {
-        if let Some(rest) = misfit.place.strip_prefix(state)
+        if let Some(rest) = mismatch.place.strip_prefix(state)
             && (rest.is_empty() || rest.starts_with(['.', '[']))
         {
-            misfit.place = format!("{result}{rest}");
+            mismatch.place = format!("{result}{rest}");
             break;
         }
     }
-    misfit
+    mismatch
 }

@@ -1,4 +1,4 @@
-//! The script of a component as the generic components know it.
+//! Presents a package's script to the generic components.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use denobridge_deno::Permissions;
 pub(in crate::typed) struct Script {
     /// Its path in the package.
     pub file: String,
-    /// Where Deno finds it.
+    /// Its absolute path or URL.
     pub location: String,
     /// The Deno configuration that it is run with.
     pub config_file: Option<String>,
@@ -25,16 +25,15 @@ pub(in crate::typed) struct Script {
     pub sensitive_fields: Arc<SensitiveFields>,
 }
 
-/// What components get from the configured provider.
+/// The provider data of a configured package.
 pub(in crate::typed) struct PackageData {
-    /// What runs the scripts.
     pub scripts: Arc<Scripts>,
-    /// What each file may do.
+    /// The effective permissions of each file.
     pub permissions: BTreeMap<String, Permissions>,
 }
 
 impl Script {
-    /// The circumstances of an operation as the generic component expects them.
+    /// Adapts a context for the generic component.
     pub fn context(&self, context: &Context) -> Context {
         let data = context.provider_data::<PackageData>();
         context
@@ -43,7 +42,7 @@ impl Script {
             .with_provider_data(data.map(|data| Arc::clone(&data.scripts) as _))
     }
 
-    /// What a user of the generic component with this schema would write: which script it is, and `members`.
+    /// Builds the generic component's input from the script's run settings and `members`.
     pub fn object<'m>(
         &self,
         context: &Context,
@@ -53,7 +52,7 @@ impl Script {
         let text = |text: Option<&String>| text.map_or_else(|| Value::null(Type::String), Value::string);
         let data = context.provider_data::<PackageData>();
         let permissions = data.and_then(|data| data.permissions.get(&self.file).cloned()).unwrap_or_default();
-        // The location is the package's affair: it is told anew each time and kept in no state.
+        // The package supplies the location on every call, so it is never stored in the state.
         let own = [
             ("path", Value::string(&self.location)),
             ("config_file", text(self.config_file.as_ref())),

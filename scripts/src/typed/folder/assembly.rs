@@ -1,4 +1,4 @@
-//! A package of what its scripts have said.
+//! Assembles a package from its manifest and collected schemas.
 
 use std::collections::BTreeMap;
 
@@ -9,30 +9,29 @@ use super::{FolderError, Manifest, Opened, Wishes, check_name, name_of};
 use crate::typed::collect::{Collected, Outcome};
 use crate::typed::{Description, Kind, PackageScript, ScriptPackage};
 
-/// Who speaks in the log.
+/// The module name in log lines.
 const MODULE: &str = "package";
 
-/// The version of a package that has none of its own.
+/// The default package version.
 const NO_VERSION: &str = "0.0.0";
 
-/// All that a package is made of beside what its scripts have said.
+/// The inputs of a package other than its script schemas.
 pub(crate) struct Assembly<'a> {
-    /// Where it is, for messages.
+    /// The package's location, for messages.
     pub place: &'a str,
-    /// What it says of itself.
     pub manifest: Manifest,
-    /// What names it where it has no name of its own.
+    /// The fallback for the package name.
     pub stem: &'a str,
     /// Where Deno finds each script.
     pub locations: BTreeMap<String, String>,
     /// Deno's configuration for them.
     pub config_file: Option<String>,
-    /// The files that must be scripts that describe themselves.
+    /// Explicitly listed files, which must declare a schema.
     pub named: Vec<String>,
 }
 
 impl Assembly<'_> {
-    /// The package, of what was collected.
+    /// Builds the package from collected schemas.
     pub(crate) fn package(
         self,
         call: &Call,
@@ -56,14 +55,14 @@ impl Assembly<'_> {
         Ok(Opened { package, manifest: self.manifest })
     }
 
-    /// As it is wanted, as it calls itself, or as its folder is called.
+    /// The name from the command line, the manifest or the directory, in that order.
     fn name(&self, wanted: Option<&str>) -> Result<String, FolderError> {
         let name = wanted.or(self.manifest.name.as_deref()).map_or_else(|| name_of(self.stem), str::to_owned);
         check_name(&name).map_err(|problem| FolderError::NoName { problem })?;
         Ok(name)
     }
 
-    /// The scripts that describe themselves, with what is asked for each.
+    /// The scripts that declare a schema, with their requested permissions.
     fn scripts(
         &self,
         call: &Call,
@@ -82,13 +81,13 @@ impl Assembly<'_> {
                     problems.push(format!("{file}: {error}"));
                     continue;
                 }
-                Outcome::Undescribed => "has no method `schema`",
-                Outcome::NotAScript => "is no script",
+                Outcome::Undescribed => "does not implement the `schema` method",
+                Outcome::NotAScript => "is not a provider script",
             };
             if self.named.contains(&file) {
                 problems.push(format!("{file} {why}, so it cannot be part of a package"));
             } else {
-                call.log(level, MODULE, &format!("{file} {why}, and is not part of the package"));
+                call.log(level, MODULE, &format!("{file} {why}; skipping"));
                 others.push(format!("\n{file} {why}"));
             }
         }

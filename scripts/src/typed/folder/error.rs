@@ -1,4 +1,4 @@
-//! Why a folder is no package.
+//! Errors from loading a package.
 
 use std::path::PathBuf;
 
@@ -6,91 +6,93 @@ use thiserror::Error;
 
 use super::MANIFEST;
 
-/// See the module.
+/// An error loading a package from a directory or URL.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum FolderError {
-    /// The disk refuses.
-    #[error("{} cannot be read: {reason}", path.display())]
+    /// A file or directory cannot be read.
+    #[error("failed to read {}: {reason}", path.display())]
     Unreadable {
-        /// What.
+        /// The unreadable path.
         path: PathBuf,
-        /// Why not.
+        /// The cause.
         reason: String,
     },
-    /// The manifest makes no sense.
+    /// The manifest is invalid.
     #[error("{place}{}: {problem}", member.as_ref().map(|member| format!(", `{member}`")).unwrap_or_default())]
     Manifest {
-        /// Which file, or where it comes from.
+        /// The manifest's path or URL.
         place: String,
-        /// Which of its members; none for the whole file.
+        /// The invalid field, or `None` for the whole file.
         member: Option<String>,
-        /// What is wrong.
+        /// The cause.
         problem: String,
     },
-    /// A pattern is none.
-    #[error("`scripts` in {MANIFEST} has the pattern {pattern:?}, which is none: {problem}")]
+    /// A glob pattern in `scripts` is invalid.
+    #[error("invalid `scripts` pattern {pattern:?} in {MANIFEST}: {problem}")]
     Pattern {
-        /// As it was given.
+        /// The pattern as written.
         pattern: String,
-        /// What is wrong.
+        /// The cause.
         problem: String,
     },
-    /// What is named is not there.
-    #[error("`scripts` in {MANIFEST} names {named:?}, and {} has no such file", folder.display())]
+    /// An entry in `scripts` matches no file.
+    #[error("`scripts` entry {named:?} in {MANIFEST} does not match any file in {}", folder.display())]
     NoSuchScript {
-        /// Where it was looked for.
+        /// The directory that was searched.
         folder: PathBuf,
-        /// What was named.
+        /// The entry as written.
         named: String,
     },
-    /// Permissions are asked for what is not there.
-    #[error("`permissions` in {MANIFEST} names {file:?}, which is none of the package's scripts: {}", scripts.join(", "))]
+    /// `permissions` refers to a file that is not one of the package's scripts.
+    #[error("`permissions` in {MANIFEST} refers to unknown script {file:?}; expected one of: {}", scripts.join(", "))]
     PermissionsForNothing {
-        /// What was named.
+        /// The entry as written.
         file: String,
-        /// Those that there are.
+        /// The package's scripts.
         scripts: Vec<String>,
     },
-    /// There is no end to it.
-    #[error("{} has more than {most} files that may be scripts; is it the right folder? `scripts` in {MANIFEST} can name some of them", folder.display())]
+    /// The directory contains too many source files.
+    #[error("{} contains more than {most} source files\n\
+     hint: check the path, or list the scripts under `scripts` in {MANIFEST}", folder.display())]
     TooMany {
-        /// Which folder.
+        /// The directory that was searched.
         folder: PathBuf,
-        /// How many are looked at.
+        /// The maximum number of files.
         most: usize,
     },
-    /// Nothing describes itself.
-    #[error("no script in {place} says what it is: a script of a package answers the method `schema`, as those do that are made with schemas and @denobridge/script-sdk{}", others.join(""))]
+    /// No script declares a schema.
+    #[error("no script in {place} declares a schema{}\n\
+     hint: pass schemas to a provider class from @denobridge/script-sdk, or implement the `schema` method", others.join(""))]
     Nothing {
-        /// Where was looked.
+        /// The location that was searched.
         place: String,
-        /// The scripts that do not, a line each.
+        /// One line for each skipped file.
         others: Vec<String>,
     },
-    /// What must describe itself does not, or fails.
+    /// Scripts failed to load, or explicitly listed scripts declare no schema.
     #[error("{}", problems.join("\n"))]
     Scripts {
-        /// One for each script.
+        /// One message for each script.
         problems: Vec<String>,
     },
-    /// What is elsewhere cannot be had, or is not what it was.
+    /// A remote package is unavailable or has changed.
     #[error("{url}: {reason}")]
     Elsewhere {
-        /// Where.
+        /// The package's URL.
         url: String,
-        /// Why not.
+        /// The cause.
         reason: String,
     },
-    /// No script could be asked anything.
+    /// No schema could be collected.
     #[error("{reason}")]
     Unasked {
-        /// Why not.
+        /// The cause.
         reason: String,
     },
-    /// A package needs a name.
-    #[error("the package has no name: {problem}. Write a `name` into {MANIFEST}, or give one with --provider-name")]
+    /// The package has no valid name.
+    #[error("{problem}\nhint: set `name` in {MANIFEST}, or pass --provider-name")]
     NoName {
-        /// Why what was there will not do.
+        /// The reason why the name is invalid.
         problem: String,
     },
 }

@@ -1,4 +1,4 @@
-//! Which files of a folder are its scripts.
+//! Discovers the scripts in a package directory.
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
@@ -8,10 +8,10 @@ use globset::{GlobBuilder, GlobMatcher};
 use super::FolderError;
 use denobridge_deno::library::FOLDER as LIBRARY_FOLDER;
 
-/// How files end that may be scripts.
+/// The file extensions of scripts.
 const ENDINGS: [&str; 4] = [".ts", ".mts", ".js", ".mjs"];
 
-/// More files than this are no package: somebody has named the wrong folder.
+/// More files than this suggest that the user specified the wrong directory.
 const MOST_FILES: usize = 5_000;
 
 /// A file that may be a script.
@@ -19,7 +19,7 @@ const MOST_FILES: usize = 5_000;
 pub(super) struct Candidate {
     /// Its path in the folder, with `/`.
     pub file: String,
-    /// Whether the package names it, so that it must be a script that describes itself.
+    /// Whether the file is listed explicitly, and so must declare a schema.
     pub is_named: bool,
 }
 
@@ -30,7 +30,7 @@ pub(super) enum Missing {
     Skip,
 }
 
-/// The files that may be scripts, in order: those that `named` says, or all that are not excluded by their names.
+/// The sorted candidate files: those that match `named`, or else all whose names are not excluded.
 pub(super) fn candidates(
     folder: &Path,
     named: Option<&[String]>,
@@ -62,7 +62,7 @@ pub(super) fn candidates(
     Ok(files.into_iter().map(|(file, is_named)| Candidate { file, is_named }).collect())
 }
 
-/// Whether something is a pattern and no file's name.
+/// Whether `name` is a glob pattern.
 pub(crate) fn is_pattern(name: &str) -> bool {
     name.contains(['*', '?', '[', '{'])
 }
@@ -73,14 +73,14 @@ fn is_inside(path: &str) -> bool {
 }
 
 fn pattern(name: &str) -> Result<GlobMatcher, FolderError> {
-    // A `*` does not go beyond a folder; `**` does.
+    // `*` does not match `/`, but `**` does.
     let glob = GlobBuilder::new(name).literal_separator(true).backslash_escape(false).build();
     let glob =
         glob.map_err(|error| FolderError::Pattern { pattern: name.to_owned(), problem: error.kind().to_string() })?;
     Ok(glob.compile_matcher())
 }
 
-/// Whether a file or a folder is left out by its name alone.
+/// Whether a file or directory is excluded by its name.
 fn is_hidden(name: &str) -> bool {
     name.starts_with(['_', '.']) || name == "node_modules" || name == LIBRARY_FOLDER
 }
@@ -94,7 +94,7 @@ fn may_be_script(name: &str) -> bool {
     ENDINGS.iter().any(|ending| name.ends_with(ending)) && !name.ends_with(".d.ts") && !name.ends_with(".d.mts")
 }
 
-/// A walk through a folder.
+/// A recursive directory traversal.
 struct Walk<'a> {
     folder: &'a Path,
     files: Vec<String>,
@@ -119,7 +119,7 @@ impl Walk<'_> {
         for entry in std::fs::read_dir(folder).map_err(unreadable)? {
             let entry = entry.map_err(unreadable)?;
             let Ok(name) = entry.file_name().into_string() else { continue };
-            // Of linked folders there may be no end.
+            // Symlinks to directories are skipped because they may form a cycle.
             if entry.file_type().map_err(unreadable)?.is_dir() {
                 if !is_hidden(&name) {
                     open.push((entry.path(), format!("{prefix}{name}/")));

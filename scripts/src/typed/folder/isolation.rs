@@ -14,6 +14,7 @@ use denobridge_core::provider::schema_of;
 
 /// The tool that uses the package. Pulumi has additional rules for names.
 #[derive(Clone, Copy, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum Host {
     Terraform,
     Pulumi,
@@ -21,6 +22,7 @@ pub enum Host {
 
 /// The Pulumi names of the components that each script defines, by file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct Inventory(BTreeMap<String, BTreeSet<String>>);
 
 impl Inventory {

@@ -1,4 +1,4 @@
-//! `denobridge.json`: what a package says of itself, and what it asks for.
+//! Parses `denobridge.json`: a package's metadata and requested permissions.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -8,85 +8,90 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::FolderError;
+use crate::scripted::permission::check_permission;
 
-/// The file's name.
+/// The manifest's file name.
 pub const MANIFEST: &str = "denobridge.json";
 
-/// The key of `permissions` that stands for every script.
+/// The `permissions` key that applies to every script.
 const EVERY_SCRIPT: &str = "*";
 
-/// The permissions that Deno has, as in its flags `--allow-…`.
-const PERMISSIONS: [&str; 9] = ["all", "read", "write", "net", "env", "sys", "run", "ffi", "import"];
-
-/// What a package says of itself. Everything may be left out.
+/// The contents of `denobridge.json`. All fields are optional.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Manifest {
-    /// Where editors find this file's schema; says nothing to us.
+    /// The manifest's JSON Schema, for editors. denobridge ignores it.
     #[serde(rename = "$schema", default, skip_serializing_if = "Option::is_none")]
     pub schema: Option<String>,
-    /// What the package is called.
+    /// The package name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// Three numbers, no `v`.
+    /// A semantic version without a `v` prefix.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
-    /// What it is for, in Markdown.
+    /// A description in Markdown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub description: Option<String>,
-    /// Its home page.
+    /// The home page URL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub homepage: Option<String>,
-    /// Its licence, as an SPDX expression.
+    /// The licence, as an SPDX expression.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub license: Option<String>,
-    /// Where its source is.
+    /// The source repository URL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub repository: Option<String>,
-    /// Who publishes it.
+    /// The publisher's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub publisher: Option<String>,
-    /// Files, or patterns of files, that are its scripts.
+    /// The paths or glob patterns of the scripts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scripts: Option<Vec<String>>,
-    /// JSON Schema of what its provider takes for its scripts.
+    /// JSON Schema of the provider settings that scripts receive.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub config: Option<Json>,
-    /// What its scripts ask for, by file or `*` for all: flags of Deno without their `--allow-`.
+    /// The requested permissions by file, or `*` for all files. Entries are Deno flags without `--allow-`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub permissions: BTreeMap<String, Vec<String>>,
 }
 
 impl Manifest {
-    /// Reads the file in a folder; without one, nothing is said.
+    /// Reads the manifest in `folder`. A missing file yields the default manifest.
     ///
     /// # Errors
-    /// It cannot be read, or says something that makes no sense.
+    /// The file is unreadable or invalid.
     pub fn of_folder(folder: &Path) -> Result<Self, FolderError> {
         let file = folder.join(MANIFEST);
-        match std::fs::read_to_string(&file) {
+        match read_utf8(&file) {
             Ok(text) => Self::parse(&file.display().to_string(), &text),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Self::default()),
             Err(error) => Err(FolderError::Unreadable { path: file, reason: error.to_string() }),
         }
     }
 
-    /// Reads a text that is at `place`.
+    /// Parses a manifest. `place` is its path or URL, for messages.
     ///
     /// # Errors
-    /// It is none, or says something that makes no sense.
+    /// The text is not a valid manifest.
     pub fn parse(place: &str, text: &str) -> Result<Self, FolderError> {
         let wrong = |member: String, problem: String| FolderError::Manifest {
             place: place.to_owned(),
-            // What serde calls the whole, and what it knows no name for.
+            // These are serde's paths for the root and for an unknown location.
             member: Some(member).filter(|member| !["", ".", "?"].contains(&member.as_str())),
             problem,
         };
-        // To serde, a list would do for an object.
-        if !text.trim_start_matches('\u{feff}').trim_start().starts_with('{') {
+        let text = text.trim_start_matches('\u{feff}');
+        if let Some(line) = comment_line(text) {
+            return Err(wrong(
+                String::new(),
+                format!("JSON does not allow comments\nhint: remove the comment on line {line}"),
+            ));
+        }
+        // serde would also accept an array for a struct.
+        if !text.trim_start().starts_with('{') {
             return Err(wrong(String::new(), "must be a JSON object".to_owned()));
         }
-        let mut reader = serde_json::Deserializer::from_str(text.trim_start_matches('\u{feff}'));
+        let mut reader = serde_json::Deserializer::from_str(text);
         let manifest: Self = serde_path_to_error::deserialize(&mut reader)
             .map_err(|error| wrong(error.path().to_string(), error.inner().to_string()))?;
         reader.end().map_err(|error| wrong(String::new(), error.to_string()))?;
@@ -94,7 +99,7 @@ impl Manifest {
         Ok(manifest)
     }
 
-    /// What types alone do not say: the member that is wrong, and how.
+    /// Validates field values. An error holds the field and the message.
     fn check(&self) -> Result<(), (String, String)> {
         if let Some(name) = &self.name {
             check_name(name).map_err(|problem| ("name".to_owned(), problem))?;
@@ -102,7 +107,10 @@ impl Manifest {
         if let Some(version) = &self.version
             && let Err(error) = Version::parse(version)
         {
-            let problem = format!("{version:?} is no version, such as 1.2.0, without a v before it: {error}");
+            let problem = format!(
+                "invalid version {version:?}: {error}\n\
+             hint: use a semantic version without a `v` prefix, such as 1.2.0"
+            );
             return Err(("version".to_owned(), problem));
         }
         if self.config.as_ref().is_some_and(|config| !config.is_object()) {
@@ -111,7 +119,7 @@ impl Manifest {
         if self.scripts.as_ref().is_some_and(Vec::is_empty) {
             return Err((
                 "scripts".to_owned(),
-                "names no script; leave it out for all scripts in the folder".to_owned(),
+                "must not be empty\nhint: omit `scripts` to include all scripts in the directory".to_owned(),
             ));
         }
         for (file, asked) in &self.permissions {
@@ -122,7 +130,7 @@ impl Manifest {
         Ok(())
     }
 
-    /// What is asked for a script of that file.
+    /// The permissions that the package requests for `file`.
     #[must_use]
     pub fn asks(&self, file: &str) -> Vec<String> {
         let mut asks: Vec<String> = Vec::new();
@@ -135,18 +143,35 @@ impl Manifest {
         asks
     }
 
-    /// The files that permissions are asked for by name.
+    /// The files that `permissions` lists explicitly.
     pub(super) fn files_with_permissions(&self) -> impl Iterator<Item = &String> {
         self.permissions.keys().filter(|file| *file != EVERY_SCRIPT)
     }
 }
 
-/// Whether a package can be called that; an error says why not.
+/// Like `read_to_string`, but identifies the UTF-16 that Windows PowerShell writes.
+fn read_utf8(file: &Path) -> std::io::Result<String> {
+    String::from_utf8(std::fs::read(file)?).map_err(|error| match error.as_bytes() {
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => {
+            std::io::Error::other("the file is encoded as UTF-16\nhint: save it as UTF-8")
+        }
+        _ => std::io::Error::other(error),
+    })
+}
+
+/// The line of the first syntax error, if a comment caused it.
+fn comment_line(text: &str) -> Option<usize> {
+    let error = serde_json::from_str::<Json>(text).err()?;
+    let rest = text.lines().nth(error.line().checked_sub(1)?)?.get(error.column().checked_sub(1)?..)?;
+    ["//", "/*", "#"].iter().any(|marker| rest.starts_with(marker)).then(|| error.line())
+}
+
+/// Validates a package name.
 ///
-/// It is part of names in Terraform, in Pulumi, and of files.
+/// The name becomes part of Terraform types, Pulumi tokens and file names.
 ///
 /// # Errors
-/// It cannot.
+/// The name is invalid.
 pub fn check_name(name: &str) -> Result<(), String> {
     let starts_well = name.starts_with(|letter: char| letter.is_ascii_lowercase());
     let letters = name.chars().all(|letter| letter.is_ascii_lowercase() || letter.is_ascii_digit() || letter == '-');
@@ -155,34 +180,18 @@ pub fn check_name(name: &str) -> Result<(), String> {
         return Ok(());
     }
     Err(format!(
-        "{name:?} is no name for a package: it must be letters of a to z, digits and single dashes, and begin with a letter"
+        "invalid package name {name:?}: must start with a letter and contain only lowercase letters, digits and \
+         single hyphens"
     ))
 }
 
-/// The name of a package that has none of its own: that of its folder or file, as far as it fits.
+/// Derives a default package name from a directory or file name.
 #[must_use]
 pub fn name_of(stem: &str) -> String {
     let lower = stem.to_lowercase();
     let words = lower.split(|letter: char| !(letter.is_ascii_lowercase() || letter.is_ascii_digit()));
     let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
     words.join("-")
-}
-
-/// Whether a permission can be asked for in these words.
-///
-/// # Errors
-/// It cannot; says why.
-pub fn check_permission(entry: &str) -> Result<(), String> {
-    let (name, targets) = entry.split_once('=').map_or((entry, None), |(name, targets)| (name, Some(targets)));
-    if !PERMISSIONS.contains(&name) {
-        let bare = name.trim_start_matches("--").trim_start_matches("allow-");
-        let meant = if PERMISSIONS.contains(&bare) { format!("; write {bare:?}") } else { String::new() };
-        return Err(format!("there is no permission {name:?}{meant}; Deno has {}", PERMISSIONS.join(", ")));
-    }
-    match targets {
-        Some("") => Err(format!("{entry:?} names nothing after its =; leave that out to ask for all of it")),
-        _ => Ok(()),
-    }
 }
 
 #[cfg(test)]
@@ -198,18 +207,21 @@ mod tests {
         let told = [
             ("{", "infra/denobridge.json: EOF while parsing an object"),
             ("[]", "infra/denobridge.json: must be a JSON object"),
+            ("// Ours.\n{}", "remove the comment on line 1"),
+            ("{\n\"homepage\": \"https://ä\" /* Ours. */\n}", "remove the comment on line 2"),
+            (r#"{"homepage": "https://a",}"#, "trailing comma"),
             ("{} {}", "trailing characters"),
             ("{\n  \"nmae\": \"infra\"\n}", "infra/denobridge.json, `nmae`: unknown field `nmae`"),
             (r#"{"version": 1}"#, "`version`: invalid type"),
-            (r#"{"name": "Infra"}"#, "`name`: \"Infra\" is no name for a package"),
-            (r#"{"version": "v1.0.0"}"#, "`version`: \"v1.0.0\" is no version"),
+            (r#"{"name": "Infra"}"#, "`name`: invalid package name \"Infra\""),
+            (r#"{"version": "v1.0.0"}"#, "`version`: invalid version \"v1.0.0\""),
             (r#"{"scripts": ["a.ts", 7]}"#, "`scripts[1]`: invalid type"),
-            (r#"{"scripts": []}"#, "`scripts`: names no script"),
+            (r#"{"scripts": []}"#, "`scripts`: must not be empty"),
             (r#"{"config": true}"#, "`config`: must be the JSON Schema of an object"),
-            (r#"{"permissions": {"a.ts": ["--allow-read=/srv"]}}"#, "`permissions.a.ts`: there is no permission"),
-            (r#"{"permissions": {"*": ["--allow-read=/srv"]}}"#, "; write \"read\""),
-            (r#"{"permissions": {"*": ["reed"]}}"#, "there is no permission \"reed\"; Deno has all, read"),
-            (r#"{"permissions": {"*": ["read="]}}"#, "\"read=\" names nothing after its ="),
+            (r#"{"permissions": {"a.ts": ["--allow-read=/srv"]}}"#, "`permissions.a.ts`: unknown permission"),
+            (r#"{"permissions": {"*": ["--allow-read=/srv"]}}"#, "did you mean \"read\""),
+            (r#"{"permissions": {"*": ["reed"]}}"#, "unknown permission \"reed\"; expected one of: all, read"),
+            (r#"{"permissions": {"*": ["read="]}}"#, "\"read=\" has no value after `=`"),
         ];
         for (text, expected) in told {
             assert!(problem(text).contains(expected), "{text}: {}", problem(text));
@@ -223,6 +235,13 @@ mod tests {
         let manifest = Manifest::parse("x", text).unwrap();
         assert_eq!(manifest.asks("bucket.ts"), ["env=HOME", "read=/srv"]);
         assert_eq!(manifest.asks("other.ts"), ["env=HOME"]);
+    }
+
+    #[test]
+    fn a_utf16_manifest_is_identified() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join(MANIFEST), b"\xff\xfe{\0}\0").unwrap();
+        assert!(Manifest::of_folder(folder.path()).unwrap_err().to_string().contains("UTF-16"));
     }
 
     #[test]

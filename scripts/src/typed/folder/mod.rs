@@ -1,5 +1,5 @@
-//! Reading a folder of scripts: which files are its scripts, what they say of themselves, and what `denobridge.json` says of
-//! them together. `docs/packages.md` has the rules.
+//! Loads a package directory: discovers its scripts, collects their schemas and reads `denobridge.json`. See
+//! `docs/packages.md` for the rules.
 
 mod assembly;
 mod error;
@@ -12,10 +12,13 @@ use std::path::{Path, PathBuf};
 
 use denobridge_core::Call;
 
+pub use crate::scripted::permission::check_permission;
 pub(crate) use assembly::Assembly;
 pub use error::FolderError;
+#[doc(hidden)]
 pub use isolation::{Host, Inventory};
-pub use manifest::{MANIFEST, Manifest, check_name, check_permission, name_of};
+pub use manifest::{MANIFEST, Manifest, check_name, name_of};
+#[doc(hidden)]
 pub use tolerant::{Skipped, open_tolerant};
 
 pub(crate) use self::files::is_pattern;
@@ -23,39 +26,39 @@ use self::files::{Candidate, Missing};
 use super::ScriptPackage;
 use super::collect::Collector;
 
-/// What whoever wants the package says about it.
+/// The consumer's options for loading a package.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Wishes {
-    /// What to call it, if not as it calls itself.
+    /// Overrides the package name.
     pub name: Option<String>,
-    /// What its scripts ask for beside what the package says.
+    /// Permissions to request in addition to those in the manifest.
     pub allow: Vec<String>,
-    /// An SDK was made of it already, so that nobody needs to be told what is not part of it.
+    /// Whether an SDK already exists. Skipped files are then only logged at debug level.
     pub is_known: bool,
 }
 
-/// A package that was read.
+/// A loaded package.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Opened {
-    /// What a provider is made of.
+    /// The input for building a provider.
     pub package: ScriptPackage,
-    /// What the package says of itself.
+    /// The package's manifest.
     pub manifest: Manifest,
 }
 
-/// A script or a folder of them, before the scripts are asked.
+/// A script or directory whose schemas have not been collected yet.
 struct Folder {
     root: PathBuf,
     manifest: Manifest,
-    /// What names it where it has no name of its own.
+    /// The fallback for the package name.
     stem: String,
     candidates: Vec<Candidate>,
 }
 
-/// Reads the package at `place`: a folder, its manifest, or one script, which is a package of one.
+/// Loads the package at `place`, which is a directory, a manifest or a single script.
 ///
 /// # Errors
-/// There is none; says what to do about it.
+/// `place` does not contain a valid package.
 pub async fn open(call: &Call, place: &Path, wishes: &Wishes, collector: &Collector) -> Result<Opened, FolderError> {
     let folder = Folder::at(place, Missing::Fail)?;
     let collected = collector.collect(call, &folder.root, None, &folder.files()).await;
@@ -63,7 +66,7 @@ pub async fn open(call: &Call, place: &Path, wishes: &Wishes, collector: &Collec
     folder.assembly(&folder.root.display().to_string()).package(call, collected, wishes)
 }
 
-/// The folder of a package at `place`, in which its files are.
+/// The root directory of the package at `place`.
 #[must_use]
 pub fn root(place: &Path) -> PathBuf {
     let folder = if place.is_dir() { Some(place) } else { place.parent() };
@@ -84,7 +87,7 @@ impl Folder {
             manifest: self.manifest.clone(),
             stem: &self.stem,
             locations: self.files().into_iter().map(location).collect(),
-            // Deno finds it from where the script is.
+            // Deno discovers it from the script's directory.
             config_file: None,
             named: named.map(|candidate| candidate.file.clone()).collect(),
         }
@@ -102,7 +105,7 @@ impl Folder {
         if place.is_dir() {
             let manifest = Manifest::of_folder(&place)?;
             let candidates = files::candidates(&place, manifest.scripts.as_deref(), missing)?;
-            // Of a path that ends with `..`, only the resolved one has a name.
+            // A path that ends in `..` has no file name until it is resolved.
             let resolved = place.canonicalize().unwrap_or_else(|_| place.clone());
             return Ok(Self { stem: stem(resolved.file_name()), root: place, manifest, candidates });
         }

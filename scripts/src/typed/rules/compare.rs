@@ -10,7 +10,7 @@ use super::tree::{ABSENT, Key, elements, keys};
 use super::{Functions, Node};
 use crate::typed::schema::Property;
 
-/// The question that a comparison answers.
+/// The kind of comparison.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Test {
     /// Are both values the same?

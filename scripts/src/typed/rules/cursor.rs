@@ -135,7 +135,7 @@ impl<'s> Cursor<'s> {
             let mut allowed = part.get("const").chain(part.items("enum")).peekable();
             unconstrained &= allowed.peek().is_none() && part.get("type").next().is_none();
             match allowed.peek() {
-                Some(_) => allowed.any(|allowed| values::says_the_same(value, allowed)),
+                Some(_) => allowed.any(|allowed| values::equals_json(value, allowed)),
                 None => part.items("type").any(|name| names.iter().any(|wanted| name == wanted)),
             }
         });

@@ -105,6 +105,6 @@ pub(in crate::typed) fn visible(node: &Node<'_>, shown: &Value, full: &Value) ->
     // Equal children mean that only the kind of collection differs.
     let is_rebuilt =
         keys(&[&value]) == keys(&[shown]) && value.children().next().is_some() && value.children().eq(shown.children());
-    let is_equal = || value.is_wholly_known() && values::says_the_same(shown, &values::to_json(&value));
+    let is_equal = || value.is_wholly_known() && values::equals_json(shown, &values::to_json(&value));
     if is_rebuilt || is_equal() { shown.clone() } else { value }
 }

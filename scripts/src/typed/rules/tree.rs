@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock};
 
 use denobridge_core::cty::{PathStep, Type, Value};
 
-/// Stands for a value that is not there.
+/// Represents a missing value.
 pub(super) static ABSENT: LazyLock<Value> = LazyLock::new(|| Value::null(Type::Dynamic));
 
 /// The position of a value in its parent.

@@ -1,4 +1,4 @@
-//! Attributes of Terraform's schema, with what only Pulumi and our own checks read as annotations.
+//! Builds Terraform attributes, with annotations for Pulumi and for validation.
 
 use std::sync::Arc;
 
@@ -9,21 +9,21 @@ use denobridge_core::schema::{
 
 use super::shape::{Property, Shape};
 
-/// Who sets an attribute.
+/// The source of an attribute's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::typed) enum Role {
-    /// The program, for good.
+    /// Configured and stored.
     Given,
-    /// The program, and nothing keeps it.
+    /// Configured and write-only.
     GivenOnce,
-    /// The script.
+    /// Computed by the script.
     Found {
-        /// Among what must not be shown.
+        /// Declared in the sensitive state.
         sensitive: bool,
     },
-    /// The program, or the script where the program says nothing.
+    /// Configured, or computed by the script if omitted.
     GivenOrFound {
-        /// Among what must not be shown.
+        /// Declared in the sensitive state.
         sensitive: bool,
     },
 }
@@ -62,8 +62,8 @@ pub(in crate::typed) fn attribute(property: &Property, role: Role) -> Attribute 
     attribute
 }
 
-/// The attribute of something that nobody gives back, such as an action: a default is filled in on the way to the script and
-/// shows nowhere.
+/// Clears `computed` for components without a result, such as actions. Their defaults are only applied in the request
+/// to the script.
 pub(in crate::typed) fn only_given(attribute: Attribute) -> Attribute {
     let ty = match attribute.ty {
         AttributeType::Nested(nested) => AttributeType::Nested(NestedObject {
@@ -75,7 +75,7 @@ pub(in crate::typed) fn only_given(attribute: Attribute) -> Attribute {
     Attribute { ty, computed: false, ..attribute }
 }
 
-/// A text in Markdown; empty for none.
+/// A Markdown description, which is empty for `None`.
 pub(in crate::typed) fn markdown(text: Option<&str>) -> Description {
     Description { text: text.unwrap_or_default().to_owned(), kind: DescriptionKind::Markdown }
 }
@@ -85,7 +85,7 @@ fn annotations(property: &Property, role: Role, has_default: bool) -> Annotation
     Annotations {
         script_name: Some(Arc::clone(&property.script)),
         pulumi_name: Some(Arc::clone(&property.pulumi)),
-        // What a script answers is not held to them: a value that is new to us is no reason to lose an object.
+        // Outputs are not validated against the enum, so that a new server value cannot lose an object.
         enum_values: if matches!(role, Role::Found { .. }) { Vec::new() } else { facts.allowed.clone() },
         union_of: match &property.shape {
             Shape::Anything { union_of } => union_of.clone(),
@@ -99,7 +99,7 @@ fn annotations(property: &Property, role: Role, has_default: bool) -> Annotation
     }
 }
 
-/// How what is inside of an attribute is set: it is the program's or the script's as a whole.
+/// The role of nested attributes. A value is either configured or computed as a whole.
 fn inside(role: Role) -> Role {
     match role {
         Role::GivenOrFound { .. } => Role::Given,
@@ -108,7 +108,7 @@ fn inside(role: Role) -> Role {
     }
 }
 
-/// The properties that become attributes of their own, and how they are held.
+/// The nesting mode and properties of a nested attribute.
 fn nested(shape: &Shape) -> Option<(Nesting, &Arc<[Property]>)> {
     match shape {
         Shape::Object(properties) => Some((Nesting::Single, properties)),

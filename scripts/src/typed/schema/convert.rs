@@ -1,4 +1,4 @@
-//! Values between attributes and scripts: names change, and what was not given is not there.
+//! Converts values between attributes and scripts, renaming fields and omitting unset ones.
 
 use std::fmt;
 use std::sync::Arc;
@@ -7,19 +7,19 @@ use denobridge_core::cty::{Type, Value, ValueKind};
 
 use super::shape::{Property, Shape};
 
-/// A value of a script that does not fit its schema. Never quotes it.
+/// A script value that does not match its schema. Never includes the value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::typed) struct Misfit {
-    /// Where, in the script's names: `zone.name`, `ports[0]`.
+pub(in crate::typed) struct Mismatch {
+    /// The path, with the script's names: `zone.name`, `ports[0]`.
     pub place: String,
-    /// What it must be.
+    /// The expected type.
     pub wanted: &'static str,
-    /// What it is; `None` if it is not there.
+    /// The actual type, or `None` if the value is missing.
     pub found: Option<&'static str>,
 }
 
-impl Misfit {
-    /// The same seen from what it is in.
+impl Mismatch {
+    /// Prepends a step to the path.
     pub fn within(mut self, step: &str) -> Self {
         let gap = if self.place.is_empty() || self.place.starts_with('[') { "" } else { "." };
         self.place = format!("{step}{gap}{}", self.place);
@@ -27,26 +27,26 @@ impl Misfit {
     }
 }
 
-impl fmt::Display for Misfit {
+impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let place = if self.place.is_empty() { String::new() } else { format!("`{}` ", self.place) };
         match self.found {
             Some(found) => write!(f, "{place}must be {}, not {found}", self.wanted),
-            None => write!(f, "{place}must be {}, and it is not there", self.wanted),
+            None => write!(f, "{place}is missing (expected {})", self.wanted),
         }
     }
 }
 
-/// What it means that a required member of an object is not there.
+/// How to treat a missing required field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::typed) enum Missing {
-    /// Nothing: it is null.
+    /// Accept it as null.
     IsNull,
-    /// The value does not fit.
-    Misfits,
+    /// Report a mismatch.
+    IsMismatch,
 }
 
-/// The object that a script gets for attributes, of the properties for which `given` is true.
+/// Converts attributes to a script object, including only the properties that `given` accepts.
 pub(in crate::typed) fn script_object(
     properties: &[Property],
     object: &Value,
@@ -69,7 +69,7 @@ pub(in crate::typed) fn script_object(
     Value::object(members).with_marks(object.marks())
 }
 
-/// What a script gets for a value.
+/// Converts an attribute value for a script.
 pub(in crate::typed) fn to_script(shape: &Shape, value: &Value) -> Value {
     match (shape, value.kind()) {
         (_, ValueKind::Null(_)) => value.clone(),
@@ -88,16 +88,16 @@ pub(in crate::typed) fn to_script(shape: &Shape, value: &Value) -> Value {
     }
 }
 
-/// The value of attributes for what a script has answered. What does not fit is null, and among the `misfits`.
+/// Converts a script value to an attribute value. Invalid parts become null and are added to `mismatches`.
 pub(in crate::typed) fn from_script(
     shape: &Shape,
     value: &Value,
     missing: Missing,
-    misfits: &mut Vec<Misfit>,
+    mismatches: &mut Vec<Mismatch>,
 ) -> Value {
     let ty = shape.ty();
-    let misfit = |misfits: &mut Vec<Misfit>| {
-        misfits.push(Misfit { place: String::new(), wanted: shape.words(), found: Some(words(value)) });
+    let mismatch = |mismatches: &mut Vec<Mismatch>| {
+        mismatches.push(Mismatch { place: String::new(), wanted: shape.words(), found: Some(words(value)) });
         Value::null(shape.ty())
     };
     let converted = match (shape, value.kind()) {
@@ -110,14 +110,16 @@ pub(in crate::typed) fn from_script(
         (Shape::Number { whole: true }, ValueKind::Number(number)) if number.is_integer() => return value.clone(),
         (Shape::List(element), ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items)) => {
             let items = items.iter().enumerate().map(|(index, item)| {
-                convert_part(&format!("[{index}]"), misfits, |misfits| from_script(element, item, missing, misfits))
+                convert_part(&format!("[{index}]"), mismatches, |mismatches| {
+                    from_script(element, item, missing, mismatches)
+                })
             });
             Value::list(element.ty(), items.collect::<Vec<_>>())
         }
         (Shape::Map(element), ValueKind::Map(_, entries) | ValueKind::Object(entries)) => {
             let entries = entries.iter().map(|(key, item)| {
-                let value = convert_part(&format!("[{key:?}]"), misfits, |misfits| {
-                    from_script(element, item, missing, misfits)
+                let value = convert_part(&format!("[{key:?}]"), mismatches, |mismatches| {
+                    from_script(element, item, missing, mismatches)
                 });
                 (Arc::clone(key), value)
             });
@@ -126,46 +128,46 @@ pub(in crate::typed) fn from_script(
         (Shape::Object(properties), ValueKind::Map(_, entries) | ValueKind::Object(entries)) => {
             let members = properties.iter().map(|property| {
                 let value = entries.get(&property.script);
-                (Arc::clone(&property.terraform), member(property, value, missing, misfits))
+                (Arc::clone(&property.terraform), member(property, value, missing, mismatches))
             });
             Value::object(members.collect::<Vec<_>>())
         }
-        _ => misfit(misfits),
+        _ => mismatch(mismatches),
     };
     converted.with_marks(value.marks())
 }
 
-/// The value of one attribute for a member of an object.
+/// Converts one field of a script object to an attribute value.
 pub(in crate::typed) fn member(
     property: &Property,
     value: Option<&Value>,
     missing: Missing,
-    misfits: &mut Vec<Misfit>,
+    mismatches: &mut Vec<Mismatch>,
 ) -> Value {
-    convert_part(&property.script, misfits, |misfits| match value.filter(|value| !value.is_null()) {
-        Some(value) => from_script(&property.shape, value, missing, misfits),
+    convert_part(&property.script, mismatches, |mismatches| match value.filter(|value| !value.is_null()) {
+        Some(value) => from_script(&property.shape, value, missing, mismatches),
         None => {
-            if missing == Missing::Misfits && property.required && !property.nullable {
-                misfits.push(Misfit { place: String::new(), wanted: property.shape.words(), found: None });
+            if missing == Missing::IsMismatch && property.required && !property.nullable {
+                mismatches.push(Mismatch { place: String::new(), wanted: property.shape.words(), found: None });
             }
             Value::null(property.shape.ty())
         }
     })
 }
 
-/// Converts a part, whose misfits are then seen from the whole.
+/// Converts a nested value, and prefixes the paths of its mismatches with `step`.
 pub(in crate::typed) fn convert_part(
     step: &str,
-    misfits: &mut Vec<Misfit>,
-    convert: impl FnOnce(&mut Vec<Misfit>) -> Value,
+    mismatches: &mut Vec<Mismatch>,
+    convert: impl FnOnce(&mut Vec<Mismatch>) -> Value,
 ) -> Value {
     let mut found = Vec::new();
     let value = convert(&mut found);
-    misfits.extend(found.into_iter().map(|misfit| misfit.within(step)));
+    mismatches.extend(found.into_iter().map(|mismatch| mismatch.within(step)));
     value
 }
 
-/// The value with the default of every property that has one and that it leaves out.
+/// Fills in the defaults of omitted properties.
 pub(in crate::typed) fn with_defaults(shape: &Shape, value: &Value) -> Value {
     match (shape, value.kind()) {
         (Shape::Object(properties), _) => object_with_defaults(properties, value),
@@ -181,7 +183,7 @@ pub(in crate::typed) fn with_defaults(shape: &Shape, value: &Value) -> Value {
     }
 }
 
-/// The same for an object of these properties; what is null or unknown has none.
+/// Like [`with_defaults`], for an object. A null or unknown object is unchanged.
 pub(in crate::typed) fn object_with_defaults(properties: &[Property], object: &Value) -> Value {
     if object.is_null() || !object.is_known() {
         return object.clone();
@@ -203,7 +205,7 @@ fn words(value: &Value) -> &'static str {
         ValueKind::Unknown(..) => "unknown",
         ValueKind::Bool(_) => "a boolean",
         ValueKind::Number(number) if number.is_integer() => "a number",
-        ValueKind::Number(_) => "a number with a fraction",
+        ValueKind::Number(_) => "a fractional number",
         ValueKind::String(_) => "a string",
         ValueKind::List(..) | ValueKind::Set(..) | ValueKind::Tuple(_) => "an array",
         ValueKind::Map(..) | ValueKind::Object(_) => "an object",

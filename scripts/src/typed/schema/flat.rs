@@ -1,4 +1,4 @@
-//! A schema made flat: its references followed, the parts of `allOf` put together, and null taken out of what it allows.
+//! Flattens a schema: resolves references, merges `allOf` and extracts nullability.
 
 use serde_json::{Map, Value as Json};
 
@@ -9,24 +9,24 @@ use crate::typed::error::SchemaFault;
 /// A schema without references.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Flat {
-    /// Its keywords, among them neither `$ref` nor `allOf`.
+    /// The keywords, without `$ref` and `allOf`.
     pub keywords: Map<String, Json>,
-    /// Null fits too.
+    /// Whether null is allowed.
     pub nullable: bool,
-    /// It refers to itself, which is where reading ends.
+    /// Whether the schema refers to itself, which stops the traversal.
     pub recursive: bool,
     /// The references that led here.
     pub followed: Vec<String>,
 }
 
-/// Makes schemas of one document flat.
+/// Flattens the schemas of one document.
 pub(super) struct Document<'d> {
-    /// What references start from.
+    /// The base for resolving references.
     pub root: &'d Json,
 }
 
 impl Document<'_> {
-    /// `followed` are the references that one is inside of.
+    /// `followed` lists the enclosing references.
     pub fn flat(&self, schema: &Json, followed: &[String], place: &Place<'_>) -> Result<Flat, TypedError> {
         let mut flat = Flat { followed: followed.to_vec(), ..Flat::default() };
         self.add(schema, followed, &mut flat, place)?;
@@ -36,7 +36,7 @@ impl Document<'_> {
         Ok(flat)
     }
 
-    /// `inside` are the references around this part; those of parts beside it do not make it refer to itself.
+    /// `inside` lists only enclosing references, because those of siblings do not indicate recursion.
     fn add(&self, schema: &Json, inside: &[String], flat: &mut Flat, place: &Place<'_>) -> Result<(), TypedError> {
         let keywords = match schema {
             Json::Bool(true) => return Ok(()),
@@ -55,7 +55,7 @@ impl Document<'_> {
             }
         }
         for part in keywords.get("allOf").and_then(Json::as_array).into_iter().flatten() {
-            // Conditions among the parts describe no value.
+            // Conditionals do not describe a type.
             if part.get("if").is_none() {
                 self.add(part, inside, flat, place)?;
             }
@@ -76,7 +76,7 @@ impl Document<'_> {
         self.root.pointer(&pointer).ok_or_else(|| SchemaFault::UnknownReference(reference.to_owned()))
     }
 
-    /// Null may be allowed in several ways; what is left is a schema of its own.
+    /// Removes null from `type`, `enum`, `anyOf` and `oneOf`, and sets `nullable`.
     fn take_null_out(&self, flat: &mut Flat, place: &Place<'_>) -> Result<(), TypedError> {
         if let Some(Json::Array(types)) = flat.keywords.get("type") {
             let mut left: Vec<Json> = types.iter().filter(|name| *name != "null").cloned().collect();
@@ -98,7 +98,7 @@ impl Document<'_> {
                 continue;
             }
             flat.keywords.shift_remove(name);
-            // What is said outside is about the whole, and wins.
+            // Outer keywords apply to the whole value and take precedence.
             let outside = std::mem::take(&mut flat.keywords);
             let inner = self.flat(&left.remove(0), &flat.followed, place)?;
             *flat = Flat { nullable: flat.nullable || inner.nullable, ..inner };
@@ -113,7 +113,7 @@ fn is_null(schema: &Json) -> bool {
     schema.get("type").is_some_and(|name| name == "null") || schema.get("const").is_some_and(Json::is_null)
 }
 
-/// Adds a keyword to others that hold at the same time.
+/// Merges a keyword into others that apply to the same value.
 fn merge(keywords: &mut Map<String, Json>, name: &str, value: &Json) {
     match (name, keywords.get_mut(name), value) {
         ("properties", Some(Json::Object(known)), Json::Object(more)) => {
@@ -126,7 +126,7 @@ fn merge(keywords: &mut Map<String, Json>, name: &str, value: &Json) {
             }
         }
         ("required", Some(Json::Array(known)), Json::Array(more)) => known.extend(more.iter().cloned()),
-        // Whole numbers are numbers.
+        // `integer` is the narrower type.
         ("type", Some(Json::String(known)), Json::String(more)) if known == "integer" && more == "number" => {}
         _ => {
             keywords.insert(name.to_owned(), value.clone());

@@ -17,7 +17,7 @@ use crate::typed::error::SchemaFault;
 use crate::typed::names::{camel_case, snake_case};
 use crate::typed::sdk::EXACT_TYPES;
 
-/// The properties of a schema that must be an object's.
+/// Reads the properties of an object schema.
 pub(in crate::typed) fn read_object(schema: &Json, place: &Place<'_>) -> Result<Vec<Property>, TypedError> {
     let reader = Reader { document: Document { root: schema } };
     let flat = reader.document.flat(schema, &[], place)?;
@@ -30,7 +30,7 @@ pub(in crate::typed) fn read_object(schema: &Json, place: &Place<'_>) -> Result<
 
 /// The structure of any schema, such as that of a parameter.
 pub(in crate::typed) fn read_value(schema: &Json, place: &Place<'_>) -> Result<(Shape, Facts, bool), TypedError> {
-    // Of what nothing is said, nothing is known.
+    // A missing schema allows any value.
     let schema = if schema.is_null() { &Json::Bool(true) } else { schema };
     let part = Reader { document: Document { root: schema } }.value(schema, &[], place)?;
     Ok((part.shape, part.facts, part.nullable))
@@ -40,7 +40,7 @@ struct Reader<'d> {
     document: Document<'d>,
 }
 
-/// What a schema comes to.
+/// A parsed schema.
 struct Part {
     shape: Shape,
     facts: Facts,
@@ -99,10 +99,10 @@ impl Reader<'_> {
         let Some(default) = flat.keywords.get("default").filter(|default| !default.is_null()) else { return Ok(None) };
         let wrong = |reason: String| place.fault(SchemaFault::Default(reason));
         let value = values::from_json(default).map_err(|error| wrong(error.to_string()))?;
-        let mut misfits = Vec::new();
-        let value = from_script(shape, &value, Missing::IsNull, &mut misfits);
-        match misfits.first() {
-            Some(misfit) => Err(wrong(misfit.to_string())),
+        let mut mismatches = Vec::new();
+        let value = from_script(shape, &value, Missing::IsNull, &mut mismatches);
+        match mismatches.first() {
+            Some(mismatch) => Err(wrong(mismatch.to_string())),
             None => Ok(Some(with_defaults(shape, &value))),
         }
     }
@@ -120,7 +120,7 @@ impl Reader<'_> {
         Ok(Part { shape, facts, nullable: flat.nullable })
     }
 
-    /// What `enum` and `const` say.
+    /// Derives the shape from `enum` or `const`.
     fn by_values(&self, flat: &Flat, facts: &mut Facts) -> Option<Shape> {
         let values: Vec<&Json> = match flat.keywords.get("const") {
             Some(value) => vec![value],
@@ -151,7 +151,7 @@ impl Reader<'_> {
         let name = keywords.get("type").and_then(Json::as_str);
         let is_described = keywords.contains_key("properties") || keywords.contains_key("items");
         let branches = [array(keywords, "anyOf"), array(keywords, "oneOf")].concat();
-        // Beside a type, alternatives say something about its values and are validated.
+        // Next to an explicit type, alternatives only affect validation.
         let decides = name.is_none_or(|name| name == "object") && !is_described;
         if decides && !branches.is_empty() {
             return self.alternatives(&branches, flat, facts, place);
@@ -231,27 +231,15 @@ impl Reader<'_> {
     }
 }
 
-/// What can be an attribute of that structure: Terraform has no dynamic parts in collections, and no named attributes in a
-/// collection of collections. Such a whole is anything, with the names that it has in scripts.
+/// Terraform supports neither dynamic values in collections nor nested attributes in collections of collections. Such
+/// an attribute becomes dynamic and keeps the script's field names.
 fn settled(shape: Shape, facts: &mut Facts) -> Shape {
-    match shape {
-        Shape::List(_) | Shape::Map(_) => {
-            let element = match &shape {
-                Shape::List(element) | Shape::Map(element) => element,
-                _ => return shape,
-            };
-            let element = match &**element {
-                Shape::Object(_) => Some(&**element),
-                other => Some(other).filter(|other| !other.has_object()),
-            };
-            if element.is_some_and(|element| !element.has_anything()) {
-                return shape;
-            }
-            facts.sensitive |= shape.has_sensitive();
-            Shape::Anything { union_of: vec![shape.verbatim()] }
-        }
-        other => other,
+    let (Shape::List(element) | Shape::Map(element)) = &shape else { return shape };
+    if (matches!(**element, Shape::Object(_)) || !element.has_object()) && !element.has_anything() {
+        return shape;
     }
+    facts.sensitive |= shape.has_sensitive();
+    Shape::Anything { union_of: vec![shape.verbatim()] }
 }
 
 /// One shape for alternatives: a primitive where all are of that type, and otherwise a union of their types.
@@ -267,7 +255,7 @@ fn union(shapes: Vec<Shape>) -> Shape {
             let mut union_of: Vec<Type> = Vec::new();
             for shape in &shapes {
                 let types = match shape {
-                    // An alternative of which nothing is known leaves nothing to say of the whole.
+                    // One unconstrained alternative makes the union unconstrained.
                     Shape::Anything { union_of } if union_of.is_empty() => return Shape::anything(),
                     Shape::Anything { union_of } => union_of.clone(),
                     other => vec![other.verbatim()],
@@ -283,7 +271,7 @@ fn union(shapes: Vec<Shape>) -> Shape {
     }
 }
 
-/// What a type is about which nothing more is said.
+/// The shape of a bare type name.
 fn simple(name: &str) -> Option<Shape> {
     Some(match name {
         "string" => Shape::Text,
@@ -325,7 +313,7 @@ fn facts(keywords: &Map<String, Json>) -> Facts {
     }
 }
 
-/// The name in Pulumi of a property that is inside of another. What the names at the root may be is the component's affair.
+/// The Pulumi name of a nested property. The component decides top-level names.
 fn inner_name(script: &str) -> Arc<str> {
     if native::is_property_name(Level::Nested, script) {
         return script.into();

@@ -1,4 +1,4 @@
-//! What a schema comes to: the structure that attributes and values have, and what is said about each property.
+//! A parsed schema: the structure of values and the metadata of each property.
 
 use std::sync::Arc;
 
@@ -10,22 +10,22 @@ use crate::typed::names::pascal_case;
 /// The structure of values.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::typed) enum Shape {
-    /// Text.
+    /// A string.
     Text,
-    /// True or false.
+    /// A boolean.
     Flag,
     /// A number.
     Number {
-        /// Without a fraction.
+        /// Whether it must be an integer.
         whole: bool,
     },
     /// An array of one kind of element.
     List(Box<Shape>),
-    /// An object whose names are the program's.
+    /// An object with arbitrary keys.
     Map(Box<Shape>),
-    /// An object whose names are the schema's.
+    /// An object with declared properties.
     Object(Arc<[Property]>),
-    /// Anything that Terraform has no type for. Nothing in it is renamed.
+    /// A dynamic value, for types that Terraform cannot express. Its fields are not renamed.
     Anything {
         /// The types that it may have; empty for any.
         union_of: Vec<Type>,
@@ -39,32 +39,29 @@ pub(in crate::typed) struct Property {
     pub script: Arc<str>,
     /// Its name in Terraform.
     pub terraform: Arc<str>,
-    /// Its name in Pulumi, which is that in scripts unless that cannot be one there.
+    /// Its name in Pulumi: the script's name, unless that is invalid there.
     pub pulumi: Arc<str>,
-    /// What its values are.
     pub shape: Shape,
-    /// The schema requires it to be there.
+    /// The schema requires the property.
     pub required: bool,
     /// The schema allows null.
     pub nullable: bool,
-    /// What else there is to say.
     pub facts: Facts,
 }
 
-/// What a schema says of a value beside its structure.
+/// The metadata of a schema.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(in crate::typed) struct Facts {
-    /// Markdown.
+    /// A description in Markdown.
     pub description: Option<String>,
     /// `Some` when deprecated; the text may be empty.
     pub deprecation: Option<String>,
-    /// It must not be shown.
     pub sensitive: bool,
-    /// A change of it replaces the object.
+    /// Whether a change replaces the object.
     pub replaces: bool,
-    /// Under Pulumi a name is made up where none is given.
+    /// Whether Pulumi auto-generates a name if the value is omitted.
     pub autonamed: bool,
-    /// What it is where nothing is given, with Terraform's names.
+    /// The default value, with Terraform's names.
     pub default: Option<Value>,
     /// The only values that it may have; empty for any.
     pub allowed: Vec<Value>,
@@ -88,29 +85,29 @@ impl Property {
         }
     }
 
-    /// Puts words in front of its name in Terraform, where it is a property of a whole and cannot have its own.
+    /// Prefixes the Terraform name of a top-level property whose name is reserved.
     pub fn prefix_in_terraform(&mut self, words: &str) {
         self.terraform = format!("{words}_{}", self.terraform.trim_start_matches('_')).into();
     }
 
-    /// The same in Pulumi.
+    /// Prefixes the Pulumi name.
     pub fn prefix_in_pulumi(&mut self, words: &str) {
         self.pulumi = format!("{words}{}", pascal_case(&self.script)).into();
     }
 
-    /// Whether programs must give it.
+    /// Whether the configuration must set the property.
     pub fn must_be_given(&self) -> bool {
         self.required && !self.nullable && self.facts.default.is_none()
     }
 
-    /// What stands for it where nothing is given: null where the schema wants it to be there all the same.
+    /// Whether an omitted value is sent as null, because the schema requires the field.
     pub fn is_null_if_absent(&self) -> bool {
         self.required && self.nullable
     }
 }
 
 impl Shape {
-    /// Of anything at all.
+    /// An unconstrained dynamic value.
     pub fn anything() -> Self {
         Self::Anything { union_of: Vec::new() }
     }
@@ -128,23 +125,23 @@ impl Shape {
         }
     }
 
-    /// The type of its values where nothing is renamed, as a member of a union.
+    /// The type without renamed fields, for use in a union.
     pub fn verbatim(&self) -> Type {
         match self {
             Self::List(element) => Type::list(element.verbatim()),
             Self::Map(element) => Type::map(element.verbatim()),
-            // Which members it has is checked by validation.
+            // Validation checks the fields.
             Self::Object(_) => Type::map(Type::Dynamic),
             other => other.ty(),
         }
     }
 
-    /// Whether it is anything somewhere.
+    /// Whether any part is dynamic.
     pub fn has_anything(&self) -> bool {
         self.any(&|shape| matches!(shape, Self::Anything { .. }))
     }
 
-    /// Whether it has an object with names of its own somewhere.
+    /// Whether any part is an object with declared properties.
     pub fn has_object(&self) -> bool {
         self.any(&|shape| matches!(shape, Self::Object(_)))
     }
@@ -158,7 +155,7 @@ impl Shape {
             }
     }
 
-    /// Whether a part of it must not be shown.
+    /// Whether any part is sensitive.
     pub fn has_sensitive(&self) -> bool {
         match self {
             Self::List(element) | Self::Map(element) => element.has_sensitive(),
@@ -178,12 +175,12 @@ impl Shape {
         }
     }
 
-    /// What it is, for messages: `a number`.
+    /// The type's name in messages, such as `a number`.
     pub fn words(&self) -> &'static str {
         match self {
             Self::Text => "a string",
             Self::Flag => "a boolean",
-            Self::Number { whole: true } => "a whole number",
+            Self::Number { whole: true } => "an integer",
             Self::Number { whole: false } => "a number",
             Self::List(_) => "an array",
             Self::Map(_) | Self::Object(_) => "an object",

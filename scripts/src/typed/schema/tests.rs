@@ -174,14 +174,20 @@ fn names_in_three_languages() {
 fn what_cannot_be_is_named() {
     let error = |schema: Json| read(&schema).unwrap_err().to_string();
     let of = |schema: Json| error(json!({ "properties": { "zone": schema } }));
-    insta::assert_snapshot!(error(json!({ "type": "string" })), @"bucket.ts: props: it must be the schema of an object, with `properties`");
-    insta::assert_snapshot!(error(json!({ "properties": { "maxSize": {}, "max_size": {} } })), @r#"bucket.ts: props.max_size: it is "max_size" in Terraform, and so is "maxSize". Rename one of them"#);
-    insta::assert_snapshot!(of(json!({ "properties": { "größe": {} } })), @"bucket.ts: props.zone.größe: Terraform cannot have an attribute of that name: letters of a to z, digits and underscores make one, and no digit begins it");
-    insta::assert_snapshot!(of(json!(false)), @"bucket.ts: props.zone: no value fits this schema");
-    insta::assert_snapshot!(of(json!(5)), @"bucket.ts: props.zone: a schema is an object or `true`");
-    insta::assert_snapshot!(of(json!({ "$ref": "https://example.com/zone.json" })), @r##"bucket.ts: props.zone: `$ref` to "https://example.com/zone.json": only what is in the same schema can be referred to, with "#/$defs/…""##);
-    insta::assert_snapshot!(of(json!({ "$ref": "#/$defs/Zone" })), @r##"bucket.ts: props.zone: `$ref` to "#/$defs/Zone", which is not there"##);
-    insta::assert_snapshot!(of(json!({ "type": "object", "properties": { "size": { "type": "integer" } }, "default": { "size": "big" } })), @"bucket.ts: props.zone: the default does not fit: `size` must be a whole number, not a string");
+    insta::assert_snapshot!(error(json!({ "type": "string" })), @r#"bucket.ts: props: expected an object schema with `properties`: `type` must be "object""#);
+    insta::assert_snapshot!(error(json!({ "properties": { "maxSize": {}, "max_size": {} } })), @r#"
+    bucket.ts: props.max_size: the Terraform name "max_size" conflicts with "maxSize"
+    hint: rename one of the properties
+    "#);
+    insta::assert_snapshot!(of(json!({ "properties": { "größe": {} } })), @"bucket.ts: props.zone.größe: invalid Terraform attribute name: must contain only ASCII letters, digits and underscores, and must not start with a digit");
+    insta::assert_snapshot!(of(json!(false)), @"bucket.ts: props.zone: the schema does not allow any value");
+    insta::assert_snapshot!(of(json!(5)), @"bucket.ts: props.zone: invalid schema: expected an object or `true`");
+    insta::assert_snapshot!(of(json!({ "$ref": "https://example.com/zone.json" })), @r##"
+    bucket.ts: props.zone: external `$ref` "https://example.com/zone.json" is not supported
+    hint: use a local reference such as "#/$defs/…"
+    "##);
+    insta::assert_snapshot!(of(json!({ "$ref": "#/$defs/Zone" })), @r##"bucket.ts: props.zone: `$ref` target "#/$defs/Zone" not found"##);
+    insta::assert_snapshot!(of(json!({ "type": "object", "properties": { "size": { "type": "integer" } }, "default": { "size": "big" } })), @"bucket.ts: props.zone: invalid default value: `size` must be an integer, not a string");
 }
 
 /// A schema with a nested object, a list of them, a map, and anything.
@@ -222,9 +228,9 @@ fn values_change_their_names_and_nothing_else_on_the_way() {
         "mainZone": { "maxSize": 12345678901234567890u64, "owner": null, "zoneName": "a" },
         "zones": [{ "owner": null, "zoneName": "c" }],
     });
-    let mut misfits = Vec::new();
-    let typed = from_script(&shape, &value(&script), Missing::Misfits, &mut misfits);
-    assert_eq!(misfits, []);
+    let mut mismatches = Vec::new();
+    let typed = from_script(&shape, &value(&script), Missing::IsMismatch, &mut mismatches);
+    assert_eq!(mismatches, []);
     assert_eq!(typed.ty().without_optional(), typed.ty());
     assert!(typed.ty().conforms_to(&shape.ty()));
     let main = typed.attribute("main_zone").unwrap();
@@ -263,14 +269,14 @@ fn what_does_not_fit_is_named_and_the_rest_is_kept() {
         "byName": { "k": { "zoneName": [], "owner": null } },
         "labels": [],
     });
-    let mut misfits = Vec::new();
-    let typed = from_script(&shape, &value(&script), Missing::Misfits, &mut misfits);
-    let told: Vec<String> = misfits.iter().map(ToString::to_string).collect();
+    let mut mismatches = Vec::new();
+    let typed = from_script(&shape, &value(&script), Missing::IsMismatch, &mut mismatches);
+    let told: Vec<String> = mismatches.iter().map(ToString::to_string).collect();
     assert_eq!(
         told,
         [
-            "`mainZone.zoneName` must be a string, and it is not there",
-            "`mainZone.maxSize` must be a whole number, not a number with a fraction",
+            "`mainZone.zoneName` is missing (expected a string)",
+            "`mainZone.maxSize` must be an integer, not a fractional number",
             "`mainZone.owner` must be a string, not a number",
             "`zones[1]` must be an object, not a string",
             "`byName[\"k\"].zoneName` must be a string, not an array",

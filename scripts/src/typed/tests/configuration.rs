@@ -50,7 +50,7 @@ async fn what_is_wrong_with_it_is_said_at_its_attribute() {
         )
         .await;
     let told: Vec<String> = said.iter().map(|said| format!("[{}] {}", said.attribute, said.summary)).collect();
-    assert_eq!(told, ["[end_point] Value not allowed", "[deno.transport] Unknown transport"]);
+    assert_eq!(told, ["[end_point] Invalid attribute value", "[deno.transport] Unknown transport"]);
 }
 
 #[tokio::test]
@@ -61,17 +61,17 @@ async fn what_is_not_granted_is_not_in_force_and_the_user_is_told_how_to_grant_i
     let read = format!("read={}", stage.folder.path().display());
     let warnings = stage.configure(&json!({ "permissions": { "allow": [read] } })).await;
     insta::assert_snapshot!(stage.text(&warnings), @r#"
-    warning at []: Permissions are asked for and not granted
-    Scripts of the package infra ask for permissions that its provider's configuration does not grant:
+    warning at []: Requested permissions not granted
+    Package infra requests permissions that the provider configuration does not grant:
       - bucket.ts: write=FOLDER
 
-    To grant them, set in the configuration of the provider:
+    hint: grant the permissions in the provider configuration:
       Terraform, in provider "infra": permissions = { allow = ["read=FOLDER", "write=FOLDER"] }
       Pulumi: pulumi config set infra:permissions '{"allow":["read=FOLDER","write=FOLDER"]}'
     "#);
     let (_, said) = stage.plan(&stage.config(&json!({ "name": "a" })), None).await;
     let said = stage.text(&said);
-    assert!(said.contains("The package infra asks for it (bucket.ts), and it is not granted."), "{said}");
+    assert!(said.contains("Package infra requests this permission for bucket.ts, but it is not granted."), "{said}");
     assert!(said.starts_with("error at []"), "there is no attribute for it: {said}");
 }
 
@@ -85,7 +85,7 @@ async fn a_script_has_nothing_that_its_package_does_not_ask_for() {
     assert!(warnings.is_empty(), "{warnings:#?}");
     let (_, said) = stage.plan(&stage.config(&json!({ "name": "a" })), None).await;
     let said = stage.text(&said);
-    assert!(said.contains("The package infra does not ask for it, so it cannot be granted."), "{said}");
+    assert!(said.contains("Package infra does not request this permission, so it cannot be granted."), "{said}");
 }
 
 #[tokio::test]

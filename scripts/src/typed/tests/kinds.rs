@@ -43,7 +43,7 @@ async fn a_data_source_finds_its_result_in_attributes() {
     let said = zone.validate(&short).await.report.diagnostics;
     assert_eq!(
         stage.text(&said),
-        "error at [zone_name]: Value not allowed\n`zone_name` must have at least 2 characters."
+        "error at [zone_name]: Invalid attribute value\n`zone_name` must have at least 2 characters."
     );
     stage.answers(&json!({ "read": { "result": { "result": { "hostNames": "a" } } } }));
     let said = zone.read(&config).await.report.diagnostics;
@@ -66,7 +66,7 @@ async fn an_ephemeral_resource_is_closed_also_where_its_result_does_not_fit() {
     );
     stage.answers(&json!({ "open": { "result": { "result": {}, "privateData": { "lease": 2 } } } }));
     let said = zone.open(&config).await.report.diagnostics;
-    assert!(stage.text(&said).contains("`result.hostNames` must be an array, and it is not there."), "{said:#?}");
+    assert!(stage.text(&said).contains("`result.hostNames` is missing (expected an array)."), "{said:#?}");
     assert_eq!(stage.calls()[1], r#"close {"privateData":{"lease":2}}"#);
 }
 
@@ -113,7 +113,7 @@ async fn a_list_finds_objects_by_id_and_with_their_attributes() {
 async fn functions_have_types_and_need_no_configuration() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("text.ts");
-    let text = include_str!("../../scripted/testdata/played.ts");
+    let text = include_str!("../../scripted/tests/testdata/played.ts");
     let answers = r#"({ call: { result: { result: params.function === "joinAll" ? params.arguments?.join("-") : params.arguments?.[0] } } })"#;
     let text = text
         .replace("method !== \"health\"", "false")
@@ -152,6 +152,6 @@ async fn functions_have_types_and_need_no_configuration() {
     assert_eq!(same.call(std::slice::from_ref(&point)).await.expect_some(), point);
     let step = host.function("wrong").unwrap().call(&[Value::string("x")]).await;
     step.expect_error(
-        "script text.ts answered wrong with something else than its schema says: `result` must be a whole number",
+        "script text.ts returned a value from wrong that does not match its schema: `result` must be an integer",
     );
 }

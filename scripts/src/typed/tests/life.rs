@@ -148,14 +148,14 @@ async fn an_answer_that_does_not_fit_is_an_error_and_the_object_is_recorded() {
     error at []: The response does not match the schema
     The response of script bucket.ts to "create" does not match its schema: `state.region` must be a string, not a number.
 
-    The object is recorded without it.
+    The object was stored without the invalid values.
 
     hint: correct the returned value or the schema
     ---
-    warning at []: A part of the answer is not kept
-    Script bucket.ts answered "create" with `state.extra`, which its schema does not name. No attribute holds it, so it is not kept.
+    warning at []: Undeclared response fields ignored
+    Script bucket.ts returned fields from "create" that its schema does not declare: `state.extra`. They are not stored.
 
-    Name it in the schema, or leave it out of the answer.
+    hint: add the fields to the schema, or remove them from the response
     "#);
     let state = state.unwrap();
     assert!(state.tainted);
@@ -169,10 +169,7 @@ async fn what_a_script_lacks_of_its_state_is_named() {
     let state = stage.good_apply(&json!({ "bucket_name": "a" }), None).await;
     stage.answers(&json!({ "read": { "result": { "props": { "bucketName": "a" }, "state": { "region": "eu" } } } }));
     let (kept, diagnostics) = stage.refresh(&state).await;
-    assert!(
-        stage.text(&diagnostics).contains("`state.etag` must be a string, and it is not there."),
-        "{diagnostics:#?}"
-    );
+    assert!(stage.text(&diagnostics).contains("`state.etag` is missing (expected a string)."), "{diagnostics:#?}");
     assert_eq!(json_of(&kept.unwrap())["etag"], "e1");
 }
 

@@ -82,7 +82,8 @@ impl Stage {
     }
 
     async fn unconfigured(folder: tempfile::TempDir, package: &ScriptPackage) -> Self {
-        std::fs::write(folder.path().join("played.ts"), include_str!("../../scripted/testdata/played.ts")).unwrap();
+        std::fs::write(folder.path().join("played.ts"), include_str!("../../scripted/tests/testdata/played.ts"))
+            .unwrap();
         let host = Host::start(served(package).unwrap(), HostOptions::default()).await.unwrap();
         Self { folder, host }
     }

@@ -73,15 +73,15 @@ async fn what_does_not_fit_is_refused_by_name() {
     stage.answers(&json!({ "create": { "result": { "id": "b-1", "state": { "made": "yes" } } } }));
     let source = generic(&stage, json!({ "maxSize": "big", "colour": "red" })).await;
     let said = stage.resource().move_from(&source).await.report.diagnostics;
-    insta::assert_snapshot!(stage.text(&said), @r"
-    error at []: The resource cannot be moved
-    An object of denobridge_resource cannot become one of the script bucket.ts. What is stored does not fit the attributes of the new type:
-      - `props.colour` has no attribute.
-      - `props.bucketName` is required, and it is not there.
-      - `props.maxSize` must be a whole number, not a string.
+    insta::assert_snapshot!(stage.text(&said), @"
+    error at []: Failed to move resource
+    Cannot move a denobridge_resource to the resource type defined by bucket.ts. The stored state does not match the schema of the target type:
+      - `props.colour` has no matching attribute.
+      - `props.bucketName` is required but missing.
+      - `props.maxSize` must be an integer, not a string.
       - `state.made` must be a boolean, not a string.
 
-    Apply once with the generic resource and props that fit, then move it.
+    hint: apply the generic resource with props that match the schema, then move it
     ");
 }
 

@@ -159,16 +159,16 @@ fn names_that_meet_are_refused_with_both_places() {
     let data = json!({ "kind": "datasource" });
     assert_eq!(
         refused(&[("a/bucket.ts", resource.clone()), ("b/bucket.ts", resource)]),
-        "a/bucket.ts and b/bucket.ts are both the resource \"infra_bucket\". Give one of them another `name`."
+        "a/bucket.ts and b/bucket.ts both define the resource \"infra_bucket\"\nhint: set a different `name` in one of the scripts"
     );
     assert_eq!(
         refused(&[("get_zone.ts", data.clone()), ("zone.ts", data)]),
-        "get_zone.ts and zone.ts are both the data source \"infra_zone\". Give one of them another `name`."
+        "get_zone.ts and zone.ts both define the data source \"infra_zone\"\nhint: set a different `name` in one of the scripts"
     );
     let function = json!({ "kind": "function", "functions": { "slug": { "parameters": [], "returns": {} } } });
     assert_eq!(
         refused(&[("a.ts", function.clone()), ("b.ts", function)]),
-        "a.ts and b.ts are both the function \"slug\". Give one of them another `name`."
+        "a.ts and b.ts both define the function \"slug\"\nhint: set a different `name` in one of the scripts"
     );
     let part = |props: Json, more: Json| {
         let mut description = json!({ "kind": "resource", "props": { "properties": props } });
@@ -178,19 +178,19 @@ fn names_that_meet_are_refused_with_both_places() {
     let text = json!({ "type": "string" });
     assert_eq!(
         part(json!({ "maxSize": text }), json!({ "state": { "properties": { "max_size": text } } })),
-        "a.ts: state.max_size: it is \"max_size\" in Terraform, and so is \"props.maxSize\". Rename one of them"
+        "a.ts: state.max_size: the Terraform name \"max_size\" conflicts with \"props.maxSize\"\nhint: rename one of the properties"
     );
     assert_eq!(
         part(json!({ "size": text }), json!({ "state": { "properties": { "size": { "type": "integer" } } } })),
-        "a.ts: state.size: it is also props.size, with another type. Give both the same type, or rename one of them"
+        "a.ts: state.size: the type conflicts with props.size\nhint: use the same type for both properties, or rename one"
     );
     assert_eq!(
         part(json!({ "size": text }), json!({ "writeOnlyProps": { "properties": { "size": text } } })),
-        "a.ts: writeOnlyProps.size: it is also in props. A name may be in one of them only"
+        "a.ts: writeOnlyProps.size: the property is already declared in props\nhint: remove or rename one of the declarations"
     );
     assert!(
         part(json!({}), json!({ "writeOnlyProps": { "properties": { "key": { "x-replaces": true } } } }))
-            .starts_with("a.ts: writeOnlyProps.key: `x-replaces` cannot be for a write-only property")
+            .starts_with("a.ts: writeOnlyProps.key: `x-replaces` is not supported on write-only properties")
     );
 }
 

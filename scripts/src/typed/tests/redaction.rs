@@ -1,7 +1,7 @@
 //! Sensitive fields stay out of the trace log.
 
 use super::*;
-use crate::scripted::transcript::Transcript;
+use crate::scripted::tests::transcript::Transcript;
 
 #[tokio::test]
 async fn sensitive_fields_are_redacted_and_keep_their_names() {

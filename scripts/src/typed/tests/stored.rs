@@ -67,7 +67,7 @@ async fn a_new_required_prop_is_set_by_an_update() {
 async fn a_type_change_without_a_new_version_reads_the_value_again() {
     let read = json!({ "read": { "result": { "props": { "ports": [80] } } } });
     let (stage, state, diagnostics) = opened(1, json!({ "id": "x", "owner": "ops", "ports": 80 }), read).await;
-    assert!(stage.text(&diagnostics).contains("warning at []: An attribute has changed its type"), "{diagnostics:#?}");
+    assert!(stage.text(&diagnostics).contains("warning at []: Attribute type changed"), "{diagnostics:#?}");
     assert_eq!(json_of(&state.unwrap()), json!({ "id": "x", "owner": "ops", "ports": [80] }));
 }
 

@@ -1,12 +1,11 @@
-//! What is meant where a value fits none of several schemas: mostly one of them, with a slip.
+//! Finds the union branch that an invalid value was meant to match.
 
 use jsonschema::ValidationError;
 use jsonschema::error::ValidationErrorKind;
 
 use super::steps;
 
-/// What is wrong with the value as the one alternative that it is recognisably meant to be. `None` where that cannot be
-/// told.
+/// The errors of the only plausible branch, or `None` if the branch is ambiguous.
 pub(super) fn meant<'e>(error: &'e ValidationError<'_>) -> Option<&'e [ValidationError<'static>]> {
     let branches = match error.kind() {
         ValidationErrorKind::AnyOf { context } | ValidationErrorKind::OneOfNotValid { context } => context,
@@ -18,8 +17,7 @@ pub(super) fn meant<'e>(error: &'e ValidationError<'_>) -> Option<&'e [Validatio
     candidates.next().is_none().then_some(candidate.as_slice())
 }
 
-/// Whether an error says that another alternative is meant: the type of the whole is another, or a member such as `kind` that
-/// has only one value.
+/// Whether an error rules out its branch: the type or a discriminator such as `kind` differs.
 fn tells_apart(error: &ValidationError<'_>, depth: usize) -> bool {
     let at = steps(error).len();
     match error.kind() {

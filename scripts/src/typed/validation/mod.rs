@@ -1,10 +1,10 @@
-//! What Terraform's types cannot say: patterns, ranges, unions, and whatever else a script's schema asks of its values. It is
-//! checked before anything runs, at the attribute, in words. No value is ever quoted.
+//! Validates constraints that Terraform's types cannot express, such as patterns, ranges and unions. This happens
+//! before any script runs. Errors point to the attribute and never include its value.
 
 mod alternatives;
+mod messages;
 #[cfg(test)]
 mod tests;
-mod words;
 
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::{Diagnostic, Diagnostics};
@@ -17,31 +17,30 @@ use super::error::SchemaFault;
 use super::schema::{Located, Place, Property, Shape, located};
 use crate::scripted::values;
 
-/// Checks what is given for the properties of a schema.
+/// Validates an object against a schema.
 pub(super) struct Checker {
     validator: Validator,
     schema: Json,
     properties: Vec<Property>,
 }
 
-/// Something that is wrong with a value.
+/// A constraint violation.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Problem {
-    /// The attribute.
     pub path: Path,
-    /// What goes on after its name: `must be at least 1`.
+    /// The text that follows the attribute name, such as `must be at least 1`.
     pub rule: String,
 }
 
 impl Problem {
-    /// As the user sees it. Terraform finds the line of an attribute and of what is directly in it.
+    /// Converts to a diagnostic. Terraform only locates an attribute and its direct elements.
     pub fn diagnostic(&self) -> Diagnostic {
         let what = match self.path.is_root() {
             true => "The configuration".to_owned(),
             false => format!("`{}`", self.path),
         };
         let detail = format!("{what} {}.", self.rule);
-        Diagnostic::error("Value not allowed", detail).at(crate::scripted::shown_at(&self.path))
+        Diagnostic::error("Invalid attribute value", detail).at(crate::scripted::shown_at(&self.path))
     }
 }
 
@@ -49,13 +48,14 @@ impl Checker {
     /// `properties` are those that were read from the schema.
     pub fn new(schema: &Json, properties: &[Property], place: &Place<'_>) -> Result<Self, TypedError> {
         let options = jsonschema::options().with_draft(jsonschema::Draft::Draft202012).should_validate_formats(true);
-        let validator = options.should_ignore_unknown_formats(true).build(schema).map_err(|error| {
-            place.fault(SchemaFault::Invalid(format!("{} ({})", error.masked(), error.schema_path())))
-        })?;
+        let validator = options
+            .should_ignore_unknown_formats(true)
+            .build(schema)
+            .map_err(|error| place.fault(SchemaFault::Invalid(messages::invalid_schema(&error))))?;
         Ok(Self { validator, schema: schema.clone(), properties: properties.to_vec() })
     }
 
-    /// What is wrong with what a script would get. Of what is not known yet, and of what depends on it, nothing is said.
+    /// Validates a script's input, skipping constraints that depend on unknown values.
     pub fn check(&self, value: &Value) -> Vec<Problem> {
         let nothing = Value::object::<&str>([]);
         let value = if value.is_null() { &nothing } else { value };
@@ -75,13 +75,13 @@ impl Checker {
             return;
         }
         let located = located(&self.properties, &steps);
-        if is_said_anyway(error.kind(), &located, &self.properties, steps.is_empty()) {
+        if is_already_reported(error.kind(), &located, &self.properties, steps.is_empty()) {
             return;
         }
         if let Some(branch) = alternatives::meant(error) {
             return branch.iter().for_each(|error| self.add(error, unknown, problems));
         }
-        let rule = words::rule(error, &self.schema, located.sensitive);
+        let rule = messages::rule(error, &self.schema, located.sensitive);
         let problem = Problem { path: located.path, rule };
         if !problems.contains(&problem) {
             problems.push(problem);
@@ -89,11 +89,11 @@ impl Checker {
     }
 }
 
-/// Checks one value by itself, such as an argument.
+/// Validates a single value, such as a function argument.
 pub(super) struct ValueChecker(Checker);
 
 impl ValueChecker {
-    /// A value of any schema is checked as the only member of an object.
+    /// Wraps the schema as the only property of an object.
     pub fn new(schema: &Json, place: &Place<'_>) -> Result<Self, TypedError> {
         let mut whole = json!({ "type": "object", "properties": { VALUE: schema } });
         // References start from the root of the document.
@@ -107,7 +107,7 @@ impl ValueChecker {
         Ok(Self(Checker::new(&whole, &[], place)?))
     }
 
-    /// What is wrong with it: where in it, and which rule it breaks.
+    /// Returns the path and constraint of each violation.
     pub fn check(&self, value: &Value) -> Vec<String> {
         let whole = Value::object([(VALUE, value.clone())]);
         let (instance, _) = values::to_json_with_unknowns(&whole, "");
@@ -117,14 +117,14 @@ impl ValueChecker {
                 Err(_) => format!("{place}.{step}"),
             });
             let place = place.trim_start_matches('.');
-            let rule = words::rule(&error, &self.0.schema, false);
+            let rule = messages::rule(&error, &self.0.schema, false);
             if place.is_empty() { rule } else { format!("`{place}` {rule}") }
         });
         said.collect()
     }
 }
 
-/// What a single value is called while it is checked.
+/// The name of the wrapping property.
 const VALUE: &str = "value";
 
 /// All problems as diagnostics.
@@ -132,7 +132,7 @@ pub(super) fn diagnostics(problems: &[Problem]) -> Diagnostics {
     problems.iter().map(Problem::diagnostic).collect()
 }
 
-/// The steps to what is wrong.
+/// The path of the invalid value.
 fn steps(error: &ValidationError<'_>) -> Vec<String> {
     let pointer = error.instance_path().as_str();
     pointer.split('/').skip(1).map(|step| step.replace("~1", "/").replace("~0", "~")).collect()
@@ -142,8 +142,8 @@ fn step(step: &Json) -> String {
     step.as_str().map_or_else(|| step.to_string(), str::to_owned)
 }
 
-/// Whether Terraform or the framework says the same by itself, from the attribute's type or annotations.
-fn is_said_anyway(kind: &ValidationErrorKind, located: &Located<'_>, root: &[Property], is_root: bool) -> bool {
+/// Whether Terraform or the framework already reports this error from the attribute's type or annotations.
+fn is_already_reported(kind: &ValidationErrorKind, located: &Located<'_>, root: &[Property], is_root: bool) -> bool {
     match kind {
         ValidationErrorKind::Required { property } => {
             let properties = match located.shape {

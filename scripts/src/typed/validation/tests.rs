@@ -37,10 +37,10 @@ fn rules_in_words() {
         (json!({ "type": "string", "maxLength": 1 }), json!("ab"), "must have at most 1 character"),
         (json!({ "type": "string", "pattern": "^[a-z]+$" }), json!("A"), "must match the pattern `^[a-z]+$`"),
         (json!({ "type": "string", "format": "ipv4" }), json!("x"), "must be an IPv4 address"),
-        (json!({ "type": "string", "format": "email" }), json!("x"), "must be an e-mail address"),
+        (json!({ "type": "string", "format": "email" }), json!("x"), "must be an email address"),
         (json!({ "type": "integer", "minimum": 1 }), json!(0), "must be at least 1"),
         (json!({ "type": "number", "exclusiveMaximum": 10 }), json!(10), "must be less than 10"),
-        (json!({ "type": "integer" }), json!(1.5), "must be a whole number"),
+        (json!({ "type": "integer" }), json!(1.5), "must be an integer"),
         (json!({ "type": "number", "multipleOf": 0.5 }), json!(0.7), "must be a multiple of 0.5"),
         (
             json!({ "type": "array", "items": { "type": "string" }, "minItems": 1 }),
@@ -50,7 +50,7 @@ fn rules_in_words() {
         (
             json!({ "type": "array", "items": { "type": "string" }, "uniqueItems": true }),
             json!(["a", "a"]),
-            "must not have an element twice",
+            "must not contain duplicate elements",
         ),
         (
             json!({ "type": "object", "additionalProperties": { "type": "string" }, "maxProperties": 0 }),
@@ -60,13 +60,13 @@ fn rules_in_words() {
         (
             json!({ "type": "object", "additionalProperties": {}, "propertyNames": { "maxLength": 1 } }),
             json!({ "ab": 1 }),
-            "has a name that must have at most 1 character",
+            "has an invalid key: the key must have at most 1 character",
         ),
-        (json!({ "type": ["string", "integer"] }), json!(true), "must be a whole number or a string"),
+        (json!({ "type": ["string", "integer"] }), json!(true), "must be an integer or a string"),
         (
             json!({ "anyOf": [{ "type": "string" }, { "type": "integer" }] }),
             json!(true),
-            "must be a string or a whole number",
+            "must be a string or an integer",
         ),
         (
             json!({ "anyOf": [{ "type": "string", "minLength": 3 }, { "type": "integer" }] }),
@@ -74,13 +74,13 @@ fn rules_in_words() {
             "must have at least 3 characters",
         ),
         (json!({ "oneOf": kinds }), json!({ "kind": "disk", "size": 0 }), "must be at least 1"),
-        (json!({ "oneOf": kinds }), json!({ "kind": "net" }), "must have `host`"),
+        (json!({ "oneOf": kinds }), json!({ "kind": "net" }), "is missing the required field `host`"),
         (
             json!({ "oneOf": kinds }),
             json!({ "kind": "tape" }),
             "must be an object with `kind` \"disk\", `size` or an object with `kind` \"net\", `host`",
         ),
-        (json!({ "not": { "type": "string" } }), json!("a"), "is what it must not be"),
+        (json!({ "not": { "type": "string" } }), json!("a"), "must not match the schema in `not`"),
         (json!({ "enum": ["a", 1] }), json!("b"), "must be \"a\" or 1"),
     ];
     for (schema, given, expected) in cases {
@@ -148,7 +148,7 @@ fn what_the_attribute_says_is_not_said_twice() {
     );
     let rules: Vec<String> =
         checker.check(&value(&json!({ "a": "x" }))).into_iter().map(|problem| problem.rule).collect();
-    assert_eq!(rules, ["must have `b`"]);
+    assert_eq!(rules, ["is missing the required field `b`"]);
 }
 
 #[test]
@@ -156,8 +156,9 @@ fn a_schema_that_is_none_is_refused_with_its_file() {
     let schema = json!({ "type": "object", "properties": { "p": { "type": "string", "pattern": "(" } } });
     let place = Place::new("bucket.ts", "props");
     let error = Checker::new(&schema, &[], &place).err().unwrap().to_string();
-    assert!(error.starts_with("bucket.ts: props: the schema is not valid: "), "{error}");
-    let remote = json!({ "$ref": "https://example.com/schema.json" });
+    assert!(error.starts_with("bucket.ts: props: invalid schema: "), "{error}");
+    let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let remote = json!({ "$ref": format!("http://{}/schema.json", server.local_addr().unwrap()) });
     assert!(Checker::new(&remote, &[], &place).is_err(), "nothing is fetched");
 }
 
@@ -167,4 +168,11 @@ fn single_values_are_checked_too() {
     let checker = ValueChecker::new(&schema, &Place::new("f.ts", "functions")).unwrap();
     assert_eq!(checker.check(&value(&json!([1, 10]))), ["`[1]` must be at most 9"]);
     assert_eq!(checker.check(&value(&json!("x"))), ["must be a list"]);
+}
+
+#[test]
+fn a_misspelt_type_is_reported_with_its_path() {
+    let schema = json!({ "properties": { "url": { "type": "strng" } } });
+    let error = Checker::new(&schema, &[], &Place::new("denobridge.json", "config")).err().unwrap().to_string();
+    assert!(error.contains(r#"unknown type "strng" at /properties/url/type"#), "{error}");
 }

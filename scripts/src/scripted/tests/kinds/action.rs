@@ -44,10 +44,10 @@ async fn what_counts_as_done() {
     let (_, _, text) = invoke(json!({ "result": { "diagnostics": warning() } })).await;
     assert_eq!(text, "warning at []: slow\nd");
     let (_, _, text) = invoke(json!({ "result": { "done": false } })).await;
-    insta::assert_snapshot!(text, @r#"
+    insta::assert_snapshot!(text, @"
     error at []: Failed to invoke action
-    Script FOLDER/played.ts did not report the operation as done: it answered `done: false`.
-    "#);
+    Script FOLDER/played.ts did not complete the operation: it returned `done: false`.
+    ");
     let (_, _, text) = invoke(json!({ "result": { "done": false, "diagnostics": error() } })).await;
     assert_eq!(text, "error at [props[\"n\"]]: broken\nd");
 }

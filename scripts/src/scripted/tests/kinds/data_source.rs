@@ -35,7 +35,7 @@ async fn nothing_is_looked_up_before_it_is_known_which_deno_does_it() {
     host.configure(&config).await.expect_ok();
     let source = host.data_source(DATA_SOURCE, "d").unwrap();
     // A script that is not there would be told first.
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/src/scripted/testdata/played.ts");
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/src/scripted/tests/testdata/played.ts");
     let config = source.config(&value(&json!({ "path": script }))).unwrap();
     source.read(&config).await.expect_error("the data source cannot be read");
 }

@@ -96,7 +96,7 @@ async fn a_renewal_that_fails_keeps_the_data_and_is_told_of_at_the_end() {
     let step = host(&stage).close(opened).await;
     insta::assert_snapshot!(stage.text(&step.report.diagnostics), @r#"
     warning at []: Failed to renew
-    The last renewal before the end failed.
+    The last renewal failed before the resource was closed.
 
     Script FOLDER/played.ts reported an error.
 
@@ -111,7 +111,7 @@ async fn an_answer_that_cannot_be_used_is_closed_again() {
     stage.answers(&json!({ "open": { "result": { "renewAt": "soon", "privateData": { "lease": 1 } } } }));
     let (opened, text) = open(&stage).await;
     assert!(opened.is_none());
-    assert!(text.contains("`renewAt` must be a number of seconds since 1970, not a string"), "{text}");
+    assert!(text.contains("`renewAt` must be a Unix timestamp in seconds, not a string"), "{text}");
     assert_eq!(stage.calls()[1..], [r#"close {"privateData":{"lease":1}}"#]);
     stage.answers(&json!({ "open": { "result": { "result": 1, "diagnostics": error() } } }));
     let (opened, text) = open(&stage).await;

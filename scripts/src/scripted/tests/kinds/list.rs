@@ -75,14 +75,14 @@ async fn what_is_found_can_be_imported_by_its_identity() {
 async fn answers_that_cannot_be_used_are_named_and_end_the_search() {
     let stage = Stage::new().await;
     for (answer, message) in [
-        (json!({}), "without `objects`"),
+        (json!({}), "did not return `objects`"),
         (json!({ "objects": {} }), "`objects` must be an array, not an object"),
         (json!({ "objects": [object("a"), 1] }), "`objects[1]` must be an object, not a number"),
         (
             json!({ "objects": [{ "id": true }] }),
             "`objects[0].id` must be a non-empty string or a number, not a boolean",
         ),
-        (json!({ "objects": [], "cursor": 1 }), "which would never end"),
+        (json!({ "objects": [], "cursor": 1 }), "which would cause an infinite loop"),
         (json!({ "objects": [], "diagnostics": error() }), "broken"),
     ] {
         stage.answers(&json!({ "list": { "result": answer } }));

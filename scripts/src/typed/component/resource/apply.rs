@@ -86,9 +86,13 @@ impl TypedResource {
     /// An invalid state fails a create. After an update it is a warning, so that an object can always be corrected.
     fn check_response(&self, result: &Value, left_out: &LeftOut, method: &str, diagnostics: &mut Diagnostics) {
         if !diagnostics.has_errors() {
-            let note = if method == "create" { "\n\nThe object is recorded without it." } else { "" };
-            let error =
-                messages::misfits(&self.state_misfits(result, left_out), &self.component.script.file, method, note);
+            let note = if method == "create" { "\n\nThe object was stored without the invalid values." } else { "" };
+            let error = messages::mismatches(
+                &self.state_mismatches(result, left_out),
+                &self.component.script.file,
+                method,
+                note,
+            );
             diagnostics.extend(if method == "create" { error } else { error.map(as_warning) });
         }
         diagnostics.extend(self.unnamed(result, method));

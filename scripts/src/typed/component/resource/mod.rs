@@ -1,4 +1,4 @@
-//! A resource of a package.
+//! Typed resources.
 
 mod apply;
 mod change;
@@ -27,7 +27,6 @@ use crate::scripted::{self, ScriptResource, attribute as part};
 /// The schema of the generic resource.
 static GENERIC: LazyLock<Schema> = LazyLock::new(|| ScriptResource.schema());
 
-/// A resource of a package.
 pub(in crate::typed) struct TypedResource {
     pub component: Component,
     pub schema: Schema,
@@ -82,7 +81,7 @@ impl ErasedResource for TypedResource {
             ty: Type::String,
             required_for_import: true,
             optional_for_import: false,
-            description: "What the script calls the object.".to_owned(),
+            description: "The ID that the script assigned to the object.".to_owned(),
         };
         Some(IdentitySchema { version: 0, attributes: vec![id] })
     }
@@ -113,7 +112,7 @@ impl ErasedResource for TypedResource {
     }
 }
 
-/// The identity of an object: which script it is of is told by its type.
+/// An object's identity. The resource type already identifies the script.
 pub(super) fn identity_of(object: &Value) -> Value {
     let id = part(object, "id").clone().without_marks_deep();
     Value::object([("id", if id.is_null() { Value::null(Type::String) } else { id })])
@@ -122,8 +121,8 @@ pub(super) fn identity_of(object: &Value) -> Value {
 impl TypedResource {
     fn imported(&self, id: &str, private: &mut PrivateData) -> Outcome {
         if id.is_empty() {
-            let detail = "The id of an import is what the script calls the object; it must not be empty.";
-            return Outcome::failed(Diagnostic::error("Invalid import id", detail));
+            let detail = "The import ID must not be empty. Use the ID that the script assigned to the object.";
+            return Outcome::failed(Diagnostic::error("Invalid import ID", detail));
         }
         match scripted::mark_imported(private) {
             Ok(()) => Outcome::of(empty_block(&self.schema.block).with_attribute("id", Value::string(id))),

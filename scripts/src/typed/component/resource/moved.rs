@@ -1,4 +1,4 @@
-//! Taking over an object of the generic resource.
+//! Moves state from the generic resource to a typed one.
 
 use denobridge_core::cty::{Value, json};
 use denobridge_core::{Diagnostic, Diagnostics};
@@ -8,31 +8,32 @@ use serde_json::{Map, Value as Json};
 
 use super::{TypedResource, part, private};
 use crate::scripted::{self, ScriptResource};
-use crate::typed::schema::Misfit;
+use crate::typed::schema::Mismatch;
 
-/// Makes an object of the generic resource one of this type. The state loses nothing: what does not fit is refused.
+/// Converts a generic object to this type. Fails on a mismatch rather than lose data.
 pub(super) fn take_over(resource: &TypedResource, request: Move<'_>) -> Result<Outcome, Diagnostic> {
     let refused = |reason: String| refusal(resource, &reason);
-    let generic = read(&request.state).map_err(|reason| refused(format!("Its state cannot be read: {reason}.")))?;
+    let generic =
+        read(&request.state).map_err(|reason| refused(format!("Failed to read the stored state: {reason}.")))?;
     let layout = &resource.component.layout;
     let mut reasons: Vec<String> = Vec::new();
     for (member, value) in part(&generic, "props").as_entries().into_iter().flatten() {
         if !value.is_null() && !layout.props.iter().any(|property| property.script == *member) {
-            reasons.push(format!("`props.{member}` has no attribute"));
+            reasons.push(format!("`props.{member}` has no matching attribute"));
         }
     }
     for property in layout.props.iter().filter(|property| property.must_be_given()) {
         if part(part(&generic, "props"), &property.script).is_null() {
-            reasons.push(format!("`props.{}` is required, and it is not there", property.script));
+            reasons.push(format!("`props.{}` is required but missing", property.script));
         }
     }
     let left_out = layout.left_out_of(part(&generic, "props"));
     // The first read supplies the outputs that are missing.
-    let misfits = [resource.prop_misfits(&generic), resource.state_misfits(&generic, &left_out)].concat();
-    reasons.extend(misfits.iter().filter(|misfit| misfit.found.is_some()).map(Misfit::to_string));
+    let mismatches = [resource.prop_mismatches(&generic), resource.state_mismatches(&generic, &left_out)].concat();
+    reasons.extend(mismatches.iter().filter(|mismatch| mismatch.found.is_some()).map(Mismatch::to_string));
     if !reasons.is_empty() {
         let list: String = reasons.iter().map(|reason| format!("\n  - {reason}.")).collect();
-        return Err(refused(format!("What is stored does not fit the attributes of the new type:{list}")));
+        return Err(refused(format!("The stored state does not match the schema of the target type:{list}")));
     }
     private::store_left_out(request.private, &left_out)?;
     if let Ok(source) = PrivateData::decode(&request.source_private) {
@@ -43,17 +44,17 @@ pub(super) fn take_over(resource: &TypedResource, request: Move<'_>) -> Result<O
 
 fn refusal(resource: &TypedResource, reason: &str) -> Diagnostic {
     let detail = format!(
-        "An object of {} cannot become one of the script {}. {reason}\n\nApply once with the generic resource and props \
-         that fit, then move it.",
+        "Cannot move a {} to the resource type defined by {}. {reason}\n\n\
+         hint: apply the generic resource with props that match the schema, then move it",
         scripted::RESOURCE,
         resource.component.script.file
     );
-    Diagnostic::error("The resource cannot be moved", detail)
+    Diagnostic::error("Failed to move resource", detail)
 }
 
-/// A stored state of the generic resource. Older and other providers of that name may have attributes more or less.
+/// Decodes a generic resource's state. Older versions and the Go provider may store different attributes.
 fn read(stored: &Json) -> Result<Value, String> {
-    let Json::Object(members) = stored else { return Err("it is no object".to_owned()) };
+    let Json::Object(members) = stored else { return Err("expected an object".to_owned()) };
     let schema = ScriptResource.schema();
     let known: Map<String, Json> = members
         .iter()

@@ -127,11 +127,11 @@ impl TypedResource {
         state: Option<Value>,
     ) -> Result<Value, Diagnostics> {
         let layout = &self.component.layout;
-        let (state, mut misfits) = (state.unwrap_or_else(|| Value::null(Type::Dynamic)), Vec::new());
-        convert_part("plannedState", &mut misfits, |misfits| {
-            from_script(layout.rules.shape(), &state, Missing::IsNull, misfits)
+        let (state, mut mismatches) = (state.unwrap_or_else(|| Value::null(Type::Dynamic)), Vec::new());
+        convert_part("plannedState", &mut mismatches, |mismatches| {
+            from_script(layout.rules.shape(), &state, Missing::IsNull, mismatches)
         });
-        if let Some(error) = messages::misfits(&misfits, &self.component.script.file, "modifyPlan", "") {
+        if let Some(error) = messages::mismatches(&mismatches, &self.component.script.file, "modifyPlan", "") {
             return Err(error.into());
         }
         let fields = layout.fields(config);

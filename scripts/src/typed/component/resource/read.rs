@@ -14,7 +14,7 @@ use super::super::{PackageData, messages};
 use super::{TypedResource, part, private};
 use crate::scripted::{self, ScriptResource};
 use crate::typed::rules::{Comparer, Functions, Node, refreshed, visible, with_fallback};
-use crate::typed::schema::{Misfit, Missing, convert_part, member};
+use crate::typed::schema::{Mismatch, Missing, convert_part, member};
 
 impl TypedResource {
     pub(super) async fn refresh(&self, context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostics> {
@@ -38,8 +38,8 @@ impl TypedResource {
             return Ok(Outcome { state: Some(state), diagnostics });
         }
         let left_out = if is_imported { layout.left_out_of(part(&found, "props")) } else { left_out };
-        let misfits = [self.prop_misfits(&found), self.state_misfits(&found, &left_out)].concat();
-        diagnostics.extend(messages::misfits(&misfits, &self.component.script.file, "read", "").map(as_warning));
+        let mismatches = [self.prop_mismatches(&found), self.state_mismatches(&found, &left_out)].concat();
+        diagnostics.extend(messages::mismatches(&mismatches, &self.component.script.file, "read", "").map(as_warning));
         diagnostics.extend(self.unnamed(&found, "read"));
 
         let known = if is_imported { &none } else { &state };
@@ -103,23 +103,23 @@ impl TypedResource {
     }
 
     /// The attributes of a listed object, and its values that do not match the schema.
-    pub fn object_of(&self, generic: &Value) -> (Value, Vec<Misfit>) {
+    pub fn object_of(&self, generic: &Value) -> (Value, Vec<Mismatch>) {
         let left_out = self.component.layout.left_out_of(part(generic, "props"));
-        (self.converted(generic), [self.prop_misfits(generic), self.state_misfits(generic, &left_out)].concat())
+        (self.converted(generic), [self.prop_mismatches(generic), self.state_mismatches(generic, &left_out)].concat())
     }
 
-    pub(super) fn prop_misfits(&self, generic: &Value) -> Vec<Misfit> {
-        let mut misfits = Vec::new();
+    pub(super) fn prop_mismatches(&self, generic: &Value) -> Vec<Mismatch> {
+        let mut mismatches = Vec::new();
         for property in &self.component.layout.props {
             let value = part(generic, "props").attribute(&property.script);
-            convert_part("props", &mut misfits, |misfits| member(property, value, Missing::IsNull, misfits));
+            convert_part("props", &mut mismatches, |mismatches| member(property, value, Missing::IsNull, mismatches));
         }
-        misfits
+        mismatches
     }
 
-    pub(super) fn state_misfits(&self, generic: &Value, left_out: &LeftOut) -> Vec<Misfit> {
+    pub(super) fn state_mismatches(&self, generic: &Value, left_out: &LeftOut) -> Vec<Mismatch> {
         let states = [part(generic, "state"), part(generic, "sensitive_state")];
-        self.component.layout.with_answers(Value::null(Type::Dynamic), states, left_out, Missing::Misfits).1
+        self.component.layout.with_answers(Value::null(Type::Dynamic), states, left_out, Missing::IsMismatch).1
     }
 
     /// Warns about fields of the state that no attribute holds.

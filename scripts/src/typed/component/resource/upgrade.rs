@@ -66,14 +66,14 @@ impl TypedResource {
 
     /// The object with the attributes that `migrateState` returned.
     fn migrated(&self, object: &Value, attributes: &Json) -> Result<Value, Diagnostic> {
-        let (layout, mut misfits) = (&self.component.layout, Vec::new());
+        let (layout, mut mismatches) = (&self.component.layout, Vec::new());
         let attributes = with_script_names(Some(layout.rules.shape()), attributes, false);
         // Unchanged dynamic values keep their Terraform types.
         let fields = values::reconcile(&layout.fields(object), &attributes)
             .map_err(|error| Diagnostic::error("Failed to migrate the state", error.to_string()))?;
-        from_script(layout.rules.shape(), &fields, Missing::IsNull, &mut misfits);
+        from_script(layout.rules.shape(), &fields, Missing::IsNull, &mut mismatches);
         let note = "\n\nThe stored state is unchanged.";
-        messages::misfits(&misfits, &self.component.script.file, "migrateState", note)
+        messages::mismatches(&mismatches, &self.component.script.file, "migrateState", note)
             .map_or_else(|| Ok(layout.with_fields(object, &fields)), Err)
     }
 
@@ -83,7 +83,7 @@ impl TypedResource {
              convert stored values, raise `stateVersion` and add a `migrateState` method",
             self.component.script.file
         );
-        Diagnostic::warning("An attribute has changed its type", detail)
+        Diagnostic::warning("Attribute type changed", detail)
     }
 }
 

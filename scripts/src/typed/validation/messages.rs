@@ -1,11 +1,11 @@
-//! The rules of a schema in words.
+//! Error messages for JSON Schema violations.
 
 use jsonschema::ValidationError;
 use jsonschema::error::{TypeKind, ValidationErrorKind as Kind};
 use serde_json::Value as Json;
 
-/// The rule that is broken, to go on after the name of the property. `schema` is the document; names of what is
-/// `sensitive` are not told.
+/// Describes a violation, as text that follows the property name. `schema` is the root document. The field names of a
+/// `sensitive` value are omitted.
 pub(super) fn rule(error: &ValidationError<'_>, schema: &Json, sensitive: bool) -> String {
     match error.kind() {
         Kind::MinLength { limit } => format!("must have at least {}", count(*limit, "character")),
@@ -14,37 +14,49 @@ pub(super) fn rule(error: &ValidationError<'_>, schema: &Json, sensitive: bool) 
         Kind::Format { format } => format!("must be {}", of_format(format)),
         Kind::Minimum { limit } => format!("must be at least {limit}"),
         Kind::Maximum { limit } => format!("must be at most {limit}"),
-        Kind::ExclusiveMinimum { limit } => format!("must be more than {limit}"),
+        Kind::ExclusiveMinimum { limit } => format!("must be greater than {limit}"),
         Kind::ExclusiveMaximum { limit } => format!("must be less than {limit}"),
         Kind::MultipleOf { multiple_of } => format!("must be a multiple of {multiple_of}"),
         Kind::MinItems { limit } => format!("must have at least {}", count(*limit, "element")),
         Kind::MaxItems { limit } => format!("must have at most {}", count(*limit, "element")),
         Kind::AdditionalItems { limit } => format!("must have at most {}", count(*limit as u64, "element")),
-        Kind::UnevaluatedItems { .. } => "has more elements than it may have".to_owned(),
-        Kind::UniqueItems => "must not have an element twice".to_owned(),
-        Kind::Contains => "lacks an element that it must have".to_owned(),
+        Kind::UnevaluatedItems { .. } => "has too many elements".to_owned(),
+        Kind::UniqueItems => "must not contain duplicate elements".to_owned(),
+        Kind::Contains => "does not contain a required element".to_owned(),
         Kind::MinProperties { limit } => format!("must have at least {}", entries(*limit)),
         Kind::MaxProperties { limit } => format!("must have at most {}", entries(*limit)),
         Kind::AdditionalProperties { unexpected } | Kind::UnevaluatedProperties { unexpected } => {
             unexpected_names(unexpected, sensitive)
         }
-        Kind::PropertyNames { error } => format!("has a name that {}", rule(error, schema, sensitive)),
-        Kind::Required { property } => format!("must have `{}`", property.as_str().unwrap_or_default()),
+        Kind::PropertyNames { error } => format!("has an invalid key: the key {}", rule(error, schema, sensitive)),
+        Kind::Required { property } => {
+            format!("is missing the required field `{}`", property.as_str().unwrap_or_default())
+        }
         Kind::Type { kind } => format!("must be {}", of_types(kind)),
         Kind::Constant { expected_value } => format!("must be {expected_value}"),
         Kind::Enum { options } => format!("must be {}", one_of(options)),
         Kind::AnyOf { .. } | Kind::OneOfNotValid { .. } => alternatives(error, schema),
-        Kind::OneOfMultipleValid { .. } => "fits several of the alternatives, of which it must fit one".to_owned(),
-        Kind::Not { .. } => "is what it must not be".to_owned(),
-        Kind::FalseSchema => "must not be given".to_owned(),
+        Kind::OneOfMultipleValid { .. } => "must match exactly one `oneOf` schema, but matches several".to_owned(),
+        Kind::Not { .. } => "must not match the schema in `not`".to_owned(),
+        Kind::FalseSchema => "must not be set".to_owned(),
         Kind::ContentEncoding { content_encoding } => format!("must be encoded as {content_encoding}"),
-        Kind::ContentMediaType { content_media_type } => format!("must be of the media type {content_media_type}"),
-        Kind::FromUtf8 { .. } => "must be encoded text".to_owned(),
-        Kind::Custom { message, .. } => format!("is not allowed: {message}"),
+        Kind::ContentMediaType { content_media_type } => format!("must have the media type {content_media_type}"),
+        Kind::FromUtf8 { .. } => "must decode to valid UTF-8".to_owned(),
+        Kind::Custom { message, .. } => format!("is invalid: {message}"),
         Kind::BacktrackLimitExceeded { .. } | Kind::RegexEngineFailure { .. } => {
-            "could not be checked: its pattern takes too long".to_owned()
+            "could not be validated: the pattern is too complex".to_owned()
         }
-        Kind::Referencing(_) => "could not be checked: its schema refers to what is not there".to_owned(),
+        Kind::Referencing(_) => "could not be validated: the schema has an unresolved reference".to_owned(),
+    }
+}
+
+/// Describes an error in the schema itself.
+pub(super) fn invalid_schema(error: &ValidationError<'_>) -> String {
+    const TYPES: &str = "string, number, integer, boolean, array, object or null";
+    match error.instance_path().as_str() {
+        "" => error.masked().to_string(),
+        path if path.ends_with("/type") => format!("unknown type {} at {path}; expected {TYPES}", error.instance()),
+        path => format!("{} at {path}", error.masked()),
     }
 }
 
@@ -58,18 +70,18 @@ fn entries(limit: u64) -> String {
 
 fn unexpected_names(names: &[String], sensitive: bool) -> String {
     if sensitive {
-        return "has a member that it must not have".to_owned();
+        return "contains an unsupported field".to_owned();
     }
     let names: Vec<String> = names.iter().map(|name| format!("`{name}`")).collect();
-    format!("must not have {}", names.join(", "))
+    format!("contains unsupported fields: {}", names.join(", "))
 }
 
 fn of_format(format: &str) -> String {
     let known = match format {
-        "email" | "idn-email" => "an e-mail address",
-        "uri" | "iri" => "an absolute address, such as https://example.com",
-        "uri-reference" | "iri-reference" => "an address",
-        "date-time" => "a date with time, such as 2025-01-31T12:00:00Z",
+        "email" | "idn-email" => "an email address",
+        "uri" | "iri" => "an absolute URL, such as https://example.com",
+        "uri-reference" | "iri-reference" => "a URL or relative reference",
+        "date-time" => "a timestamp, such as 2025-01-31T12:00:00Z",
         "date" => "a date, such as 2025-01-31",
         "time" => "a time with time zone, such as 12:00:00Z",
         "duration" => "a duration, such as PT1H",
@@ -79,7 +91,7 @@ fn of_format(format: &str) -> String {
         "hostname" | "idn-hostname" => "a host name",
         "regex" => "a regular expression",
         "json-pointer" => "a JSON pointer",
-        other => return format!("of the format {other:?}"),
+        other => return format!("in {other:?} format"),
     };
     known.to_owned()
 }
@@ -96,7 +108,7 @@ fn of_type(name: &str) -> &'static str {
     match name {
         "string" => "a string",
         "boolean" => "true or false",
-        "integer" => "a whole number",
+        "integer" => "an integer",
         "number" => "a number",
         "array" => "a list",
         "object" => "an object",
@@ -108,17 +120,17 @@ fn one_of(options: &Json) -> String {
     or(options.as_array().into_iter().flatten().map(Json::to_string).collect())
 }
 
-/// The alternatives, as far as their schemas can be found.
+/// Lists the allowed alternatives, if their schemas can be resolved.
 fn alternatives(error: &ValidationError<'_>, schema: &Json) -> String {
     let branches = schema.pointer(error.schema_path().as_str()).and_then(Json::as_array);
     let told: Vec<String> = branches.into_iter().flatten().map(|branch| described(branch, schema)).collect();
     if told.is_empty() || told.iter().any(String::is_empty) {
-        return "fits none of the alternatives that the script's schema has for it".to_owned();
+        return "does not match any of the allowed schemas".to_owned();
     }
     format!("must be {}", or(told))
 }
 
-/// A schema in a few words; empty where it cannot be told in so few.
+/// A short description of a schema, or an empty string if it is too complex.
 fn described(branch: &Json, schema: &Json) -> String {
     if let Some(reference) = branch.get("$ref").and_then(Json::as_str) {
         let target = reference.strip_prefix('#').and_then(|pointer| schema.pointer(pointer));

@@ -1,5 +1,5 @@
-//! What to do when a script of a package fails. Who uses the package names no script and no permissions of it; they grant
-//! what the package asks for, or turn to who has made it.
+//! Hints for errors in a package's scripts. Consumers do not configure script paths or permissions: they grant what the
+//! package requests, or contact its author.
 
 use denobridge_core::Diagnostic;
 
@@ -9,17 +9,17 @@ use super::permissions::{Grant, includes, overlooked};
 use crate::scripted::Owner;
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 
-/// A package, as far as advice about its scripts goes.
+/// Builds the hints for one package.
 #[derive(Clone, Debug)]
 pub(super) struct Adviser {
     package: String,
-    /// What Terraform calls its provider.
+    /// The provider's name in Terraform.
     provider: String,
     /// Location, file and requests of each script.
     scripts: Vec<(String, String, Vec<String>)>,
     grant: Grant,
     deny: Vec<String>,
-    /// Whether it is about functions, which have no permissions at all.
+    /// Whether the hints are for functions, which never have permissions.
     of_functions: bool,
 }
 
@@ -41,7 +41,7 @@ impl Adviser {
         Self { deny, ..self }
     }
 
-    /// The same for functions.
+    /// Switches to the hints for functions.
     pub fn of_functions(self) -> Self {
         Self { of_functions: true, ..self }
     }
@@ -60,14 +60,14 @@ impl Adviser {
         let list: String = refused.iter().map(|(file, flags)| format!("\n  - {file}: {}", flags.join(", "))).collect();
         let missing: Vec<String> = refused.into_iter().flat_map(|(_, flags)| flags).collect();
         let detail = format!(
-            "Scripts of the package {} ask for permissions that its provider's configuration does not grant:{list}\n\n{}",
+            "Package {} requests permissions that the provider configuration does not grant:{list}\n\n{}",
             self.package,
             self.how_to_grant(&missing)
         );
-        Some(Diagnostic::warning("Permissions are asked for and not granted", detail))
+        Some(Diagnostic::warning("Requested permissions not granted", detail))
     }
 
-    /// The lines that grant these permissions too.
+    /// A hint with the configuration that adds the missing grants.
     fn how_to_grant(&self, missing: &[String]) -> String {
         let mut allow = self.grant.allow.clone();
         for flag in missing {
@@ -78,8 +78,9 @@ impl Adviser {
         let quoted: Vec<String> = allow.iter().map(|flag| serde_json::Value::from(flag.as_str()).to_string()).collect();
         let (provider, package, list) = (&self.provider, &self.package, quoted.join(", "));
         format!(
-            "To grant them, set in the configuration of the provider:\n  Terraform, in provider \"{provider}\": permissions = \
-             {{ allow = [{list}] }}\n  Pulumi: pulumi config set {package}:permissions '{{\"allow\":[{}]}}'",
+            "hint: grant the permissions in the provider configuration:\n  Terraform, in provider \"{provider}\": \
+             permissions = {{ allow = [{list}] }}\n  Pulumi: pulumi config set {package}:permissions \
+             '{{\"allow\":[{}]}}'",
             quoted.join(",")
         )
     }
@@ -88,8 +89,8 @@ impl Adviser {
         let (_, file, asks) = self.scripts.iter().find(|(location, ..)| location == script)?;
         if self.of_functions {
             return Some(
-                "Functions run before the provider is configured and have no permissions: they can only compute. To look \
-                 something up, a package needs a data source."
+                "Functions run before the provider is configured and have no permissions.\n\n\
+                 hint: use a data source to read external data"
                     .to_owned(),
             );
         }
@@ -97,12 +98,12 @@ impl Adviser {
             return Some(format!("hint: `permissions.deny` in the provider configuration denies {entry:?}"));
         }
         if includes(asks, entry) {
-            let asked = format!("The package {} asks for it ({file}), and it is not granted.", self.package);
-            return Some(format!("{asked} {}", self.how_to_grant(&[entry.to_owned()])));
+            let asked = format!("Package {} requests this permission for {file}, but it is not granted.", self.package);
+            return Some(format!("{asked}\n\n{}", self.how_to_grant(&[entry.to_owned()])));
         }
         Some(format!(
-            "The package {} does not ask for it, so it cannot be granted. Its author has to add {entry:?} to `permissions` of \
-             {file} in denobridge.json.",
+            "Package {} does not request this permission, so it cannot be granted.\n\n\
+             hint: ask the package author to add {entry:?} to the `permissions` of {file} in denobridge.json",
             self.package
         ))
     }
@@ -113,8 +114,8 @@ impl Owner for Adviser {
         match &error.kind {
             ScriptErrorKind::PermissionDenied { denied, .. } => self.denied(&error.script, &denied.allow_entry()),
             ScriptErrorKind::Missing { .. } => Some(format!(
-                "It is a script of the package {}, which is not complete on this machine. Install the package again, or put \
-                 its folder back.",
+                "The installation of package {} is incomplete.\n\n\
+                 hint: reinstall the package or restore its directory",
                 self.package
             )),
             _ => None,
@@ -146,10 +147,10 @@ mod tests {
     fn what_is_not_granted_is_named_with_the_line_that_grants_it() {
         let warning = adviser(&["read"]).refused().unwrap();
         insta::assert_snapshot!(warning.detail, @r#"
-        Scripts of the package my-infra ask for permissions that its provider's configuration does not grant:
+        Package my-infra requests permissions that the provider configuration does not grant:
           - bucket.ts: write=/srv
 
-        To grant them, set in the configuration of the provider:
+        hint: grant the permissions in the provider configuration:
           Terraform, in provider "my_infra": permissions = { allow = ["read", "write=/srv"] }
           Pulumi: pulumi config set my-infra:permissions '{"allow":["read","write=/srv"]}'
         "#);
@@ -168,12 +169,14 @@ mod tests {
     fn a_refusal_says_whether_granting_would_help() {
         let asked = adviser(&[]).denied("/p/bucket.ts", "write=/srv/a").unwrap();
         assert!(
-            asked.starts_with("The package my-infra asks for it (bucket.ts), and it is not granted. To grant"),
+            asked.starts_with(
+                "Package my-infra requests this permission for bucket.ts, but it is not granted.\n\nhint: grant"
+            ),
             "{asked}"
         );
         assert!(asked.contains(r#"{ allow = ["write=/srv/a"] }"#), "{asked}");
         let not_asked = adviser(&[]).denied("/p/zone.ts", "env=HOME").unwrap();
-        assert!(not_asked.contains(r#"has to add "env=HOME" to `permissions` of zone.ts"#), "{not_asked}");
+        assert!(not_asked.contains(r#"to add "env=HOME" to the `permissions` of zone.ts"#), "{not_asked}");
         let function = adviser(&[]).of_functions().denied("/p/zone.ts", "env=HOME").unwrap();
         assert!(function.contains("have no permissions"), "{function}");
     }

@@ -1,4 +1,4 @@
-//! What a script answered, member by member. A member that is absent and one that is null are the same.
+//! Typed access to the fields of a script's response. Absent and null fields are equivalent.
 
 use std::fmt;
 
@@ -9,30 +9,21 @@ use thiserror::Error;
 use super::values::{self, ValueError};
 use denobridge_deno::object_id;
 
-/// Why an answer cannot be used. Never quotes a value.
+/// A response that violates the contract. The message never includes a value.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-pub(super) enum WrongAnswer {
-    /// The answer as a whole is of another type.
-    #[error("the answer must be an object, not {0}")]
+pub(super) enum InvalidResponse {
+    #[error("expected an object, found {0}")]
     NoObject(Kind),
-    /// A member is of another type.
+    /// A field has the wrong type.
     #[error("`{member}` must be {wanted}, not {found}")]
     Member {
-        /// The member, as one would write it in the script.
+        /// The field's path, in JavaScript syntax.
         member: String,
-        /// The type that it must have.
         wanted: &'static str,
-        /// The type that it has.
         found: Kind,
     },
-    /// A member cannot be stored.
     #[error("`{member}` cannot be stored: {error}")]
-    Value {
-        /// The member.
-        member: &'static str,
-        /// What is wrong with it.
-        error: ValueError,
-    },
+    Value { member: &'static str, error: ValueError },
 }
 
 /// The type of a JSON value.
@@ -72,11 +63,11 @@ impl fmt::Display for Kind {
     }
 }
 
-/// The members of an answer.
+/// The fields of a response.
 #[derive(Debug, Default)]
-pub(super) struct Answer(Map<String, Json>);
+pub(super) struct Response(Map<String, Json>);
 
-/// Members of the contract; whatever else is in an answer may be a state or result that was put there by mistake.
+/// Fields that the contract defines. Any other field may be a misplaced part of the state or result.
 const CONTRACT: [&str; 12] = [
     "id",
     "props",
@@ -92,46 +83,48 @@ const CONTRACT: [&str; 12] = [
     "jsonrpc",
 ];
 
-impl Answer {
-    /// Takes an answer apart; null is an answer without members.
-    pub fn read(json: Json) -> Result<Self, WrongAnswer> {
+impl Response {
+    /// Parses a response. Null counts as an empty object.
+    pub fn read(json: Json) -> Result<Self, InvalidResponse> {
         match json {
             Json::Object(members) => Ok(Self(members)),
             Json::Null => Ok(Self(Map::new())),
-            other => Err(WrongAnswer::NoObject(Kind::of(&other))),
+            other => Err(InvalidResponse::NoObject(Kind::of(&other))),
         }
     }
 
-    /// Whether nothing was answered.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// A member of any type.
+    /// A field of any type.
     pub fn get(&self, member: &str) -> Option<&Json> {
         self.0.get(member).filter(|json| !json.is_null())
     }
 
-    /// A member that must be a string.
-    pub fn text(&self, member: &str) -> Result<Option<&str>, WrongAnswer> {
-        self.get(member).map(|json| json.as_str().ok_or_else(|| wrong(member, "a string", json))).transpose()
+    /// A string field.
+    pub fn text(&self, member: &str) -> Result<Option<&str>, InvalidResponse> {
+        self.get(member).map(|json| json.as_str().ok_or_else(|| type_mismatch(member, "a string", json))).transpose()
     }
 
     /// The object's ID. An empty string counts as absent.
-    pub fn id(&self) -> Result<Option<String>, WrongAnswer> {
+    pub fn id(&self) -> Result<Option<String>, InvalidResponse> {
         let id = self.get("id").filter(|json| json.as_str() != Some(""));
-        id.map(|json| object_id::parse(json).ok_or_else(|| wrong("id", "a string or a number", json))).transpose()
+        id.map(|json| object_id::parse(json).ok_or_else(|| type_mismatch("id", "a string or a number", json)))
+            .transpose()
     }
 
-    /// A member that must be true or false.
-    pub fn flag(&self, member: &str) -> Result<Option<bool>, WrongAnswer> {
-        self.get(member).map(|json| json.as_bool().ok_or_else(|| wrong(member, "a boolean", json))).transpose()
+    /// A boolean field.
+    pub fn flag(&self, member: &str) -> Result<Option<bool>, InvalidResponse> {
+        self.get(member).map(|json| json.as_bool().ok_or_else(|| type_mismatch(member, "a boolean", json))).transpose()
     }
 
-    /// What is said to the user, and what is wrong with the rest of what was to be said.
-    pub fn diagnostics(&self) -> (Vec<Reported>, Vec<WrongAnswer>) {
+    /// The valid diagnostics, and an error for each malformed one.
+    pub fn diagnostics(&self) -> (Vec<Reported>, Vec<InvalidResponse>) {
         let Some(json) = self.get("diagnostics") else { return (Vec::new(), Vec::new()) };
-        let Some(items) = json.as_array() else { return (Vec::new(), vec![wrong("diagnostics", "an array", json)]) };
+        let Some(items) = json.as_array() else {
+            return (Vec::new(), vec![type_mismatch("diagnostics", "an array", json)]);
+        };
         let mut said = (Vec::new(), Vec::new());
         for (index, item) in items.iter().enumerate() {
             match Reported::read(index, item) {
@@ -142,9 +135,9 @@ impl Answer {
         said
     }
 
-    /// Puts right what the published TypeScript library makes of a result that has diagnostics beside it: it sends the
-    /// whole as it is, without splitting `sensitive` off the state or result, and that of an update or a data source
-    /// without the member around it. `open` and `secret` are the names of the two parts in the contract.
+    /// Works around the Go provider's TypeScript library. When a result has diagnostics, that library does not split
+    /// off `sensitive`, and omits the wrapping field for updates and data sources. `open` and `secret` are the
+    /// contract's field names for the two parts.
     pub fn repair(&mut self, open: &str, secret: &str) {
         if self.get("diagnostics").is_none() {
             return;
@@ -164,56 +157,56 @@ impl Answer {
         }
     }
 
-    /// A member as a value that takes the place of `prior`.
-    pub fn value(&self, member: &'static str, prior: &Value) -> Result<Value, WrongAnswer> {
+    /// Converts a field to a value, keeping the types of `prior` where possible.
+    pub fn value(&self, member: &'static str, prior: &Value) -> Result<Value, InvalidResponse> {
         let Some(json) = self.get(member) else { return Ok(Value::null(Type::Dynamic)) };
         let value = if prior.is_known() { values::reconcile(prior, json) } else { values::from_json(json) };
-        value.map_err(|error| WrongAnswer::Value { member, error })
+        value.map_err(|error| InvalidResponse::Value { member, error })
     }
 }
 
-fn wrong(member: impl Into<String>, wanted: &'static str, found: &Json) -> WrongAnswer {
-    WrongAnswer::Member { member: member.into(), wanted, found: Kind::of(found) }
+pub(super) fn type_mismatch(member: impl Into<String>, wanted: &'static str, found: &Json) -> InvalidResponse {
+    InvalidResponse::Member { member: member.into(), wanted, found: Kind::of(found) }
 }
 
 /// A diagnostic as a script reported it.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Reported {
-    /// Text of the script's choice; the contract knows `error` and `warning`.
+    /// Any string, although the contract only defines `error` and `warning`.
     pub severity: String,
     pub summary: String,
     pub detail: String,
-    /// Where, as names and positions; empty for the whole.
+    /// Field names and indexes. Empty for the whole object.
     pub prop_path: Vec<Json>,
 }
 
 impl Reported {
-    fn read(index: usize, json: &Json) -> Result<Self, WrongAnswer> {
+    fn read(index: usize, json: &Json) -> Result<Self, InvalidResponse> {
         let member = |name: &str| format!("diagnostics[{index}]{}{name}", if name.is_empty() { "" } else { "." });
-        let Json::Object(members) = json else { return Err(wrong(member(""), "an object", json)) };
+        let Json::Object(members) = json else { return Err(type_mismatch(member(""), "an object", json)) };
         let text = |name: &str| match members.get(name) {
             None | Some(Json::Null) => Ok(String::new()),
             Some(Json::String(text)) => Ok(text.clone()),
-            Some(other) => Err(wrong(member(name), "a string", other)),
+            Some(other) => Err(type_mismatch(member(name), "a string", other)),
         };
         let prop_path = match members.get("propPath") {
             None | Some(Json::Null) => Vec::new(),
             Some(Json::Array(steps)) => {
                 let is_step = |step: &&Json| !step.is_string() && !step.is_u64();
                 if let Some(step) = steps.iter().find(is_step) {
-                    return Err(wrong(member("propPath[]"), "a string", step));
+                    return Err(type_mismatch(member("propPath[]"), "a string", step));
                 }
                 steps.clone()
             }
-            Some(other) => return Err(wrong(member("propPath"), "an array of strings", other)),
+            Some(other) => return Err(type_mismatch(member("propPath"), "an array of strings", other)),
         };
         let (mut summary, mut detail) = (text("summary")?, text("detail")?);
         if summary.is_empty() {
-            // A title is what the user sees first, so there is always one.
+            // Users see the summary first, so it must not be empty.
             summary = std::mem::take(&mut detail);
         }
         if summary.is_empty() {
-            summary = "The script reported a problem and did not say which".to_owned();
+            summary = "The script reported a diagnostic without a message".to_owned();
         }
         Ok(Self { severity: text("severity")?, summary, detail, prop_path })
     }
@@ -224,18 +217,18 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn read(json: Json) -> Answer {
-        Answer::read(json).unwrap()
+    fn read(json: Json) -> Response {
+        Response::read(json).unwrap()
     }
 
     #[test]
     fn wrong_types_are_named_with_their_member() {
-        let message = |error: WrongAnswer| error.to_string();
-        assert_eq!(message(Answer::read(json!([1])).unwrap_err()), "the answer must be an object, not an array");
-        let answer = read(json!({"id": 5, "exists": "no", "diagnostics": [{"summary": []}]}));
-        assert_eq!(message(answer.text("id").unwrap_err()), "`id` must be a string, not a number");
-        assert_eq!(message(answer.flag("exists").unwrap_err()), "`exists` must be a boolean, not a string");
-        let error = answer.diagnostics().1.remove(0);
+        let message = |error: InvalidResponse| error.to_string();
+        assert_eq!(message(Response::read(json!([1])).unwrap_err()), "expected an object, found an array");
+        let response = read(json!({"id": 5, "exists": "no", "diagnostics": [{"summary": []}]}));
+        assert_eq!(message(response.text("id").unwrap_err()), "`id` must be a string, not a number");
+        assert_eq!(message(response.flag("exists").unwrap_err()), "`exists` must be a boolean, not a string");
+        let error = response.diagnostics().1.remove(0);
         assert_eq!(message(error), "`diagnostics[0].summary` must be a string, not an array");
         let error = read(json!({"diagnostics": {}})).diagnostics().1.remove(0);
         assert_eq!(message(error), "`diagnostics` must be an array, not an object");
@@ -278,12 +271,12 @@ mod tests {
     #[test]
     fn what_is_right_is_left_alone() {
         let given = json!({"state": {"sensitive": 1}, "sensitiveState": {"t": 2}, "diagnostics": []});
-        let mut answer = read(given.clone());
-        answer.repair("state", "sensitiveState");
-        assert_eq!(Json::Object(answer.0), given);
+        let mut response = read(given.clone());
+        response.repair("state", "sensitiveState");
+        assert_eq!(Json::Object(response.0), given);
         let given = json!({"state": {"sensitive": 1}});
-        let mut answer = read(given.clone());
-        answer.repair("state", "sensitiveState");
-        assert_eq!(Json::Object(answer.0), given);
+        let mut response = read(given.clone());
+        response.repair("state", "sensitiveState");
+        assert_eq!(Json::Object(response.0), given);
     }
 }

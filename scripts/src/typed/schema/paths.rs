@@ -1,4 +1,4 @@
-//! From places in what a script gets or answers to places in attributes.
+//! Converts paths in script values to attribute paths.
 
 use std::sync::Arc;
 
@@ -6,20 +6,19 @@ use denobridge_core::cty::{Path, PathStep};
 
 use super::shape::{Property, Shape};
 
-/// A place in attributes.
+/// A resolved attribute path.
 #[derive(Clone, Debug, Default)]
 pub(in crate::typed) struct Located<'p> {
-    /// The way there.
     pub path: Path,
-    /// The property that is there, if it is one.
+    /// The property at the path, if any.
     pub property: Option<&'p Property>,
-    /// What is there; `None` where no more is known.
+    /// The type at the path, if known.
     pub shape: Option<&'p Shape>,
-    /// It, or something around it, must not be shown.
+    /// Whether the value or one of its parents is sensitive.
     pub sensitive: bool,
 }
 
-/// Finds the attribute for names and positions as a script has them.
+/// Resolves a script's field names and indexes.
 pub(in crate::typed) fn located<'p>(properties: &'p [Property], steps: &[String]) -> Located<'p> {
     let Some((first, rest)) = steps.split_first() else { return Located::default() };
     let mut located = Located::default();
@@ -51,7 +50,7 @@ fn enter<'p>(properties: &'p [Property], name: &str, located: &mut Located<'p>) 
             located.sensitive |= property.facts.sensitive;
             (located.property, located.shape) = (Some(property), Some(&property.shape));
         }
-        // What no attribute stands for is shown at what it is in.
+        // A field without an attribute is reported at its parent.
         None => (located.property, located.shape) = (None, None),
     }
 }

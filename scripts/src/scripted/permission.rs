@@ -1,0 +1,25 @@
+//! Validates the syntax of permission entries.
+
+/// Deno's permission kinds, as in its `--allow-…` flags.
+const PERMISSIONS: [&str; 9] = ["all", "read", "write", "net", "env", "sys", "run", "ffi", "import"];
+
+/// Validates the syntax of a permission request.
+///
+/// # Errors
+/// The kind is unknown, or the list after `=` is empty.
+pub fn check_permission(entry: &str) -> Result<(), String> {
+    let (name, targets) = entry.split_once('=').map_or((entry, None), |(name, targets)| (name, Some(targets)));
+    if !PERMISSIONS.contains(&name) {
+        let bare = name.trim_start_matches("--").trim_start_matches("allow-");
+        let meant = denobridge_core::suggest::similar(bare, PERMISSIONS.into_iter());
+        let meant = meant.map(|kind| format!("\nhint: did you mean {kind:?}?")).unwrap_or_default();
+        return Err(format!("unknown permission {name:?}; expected one of: {}{meant}", PERMISSIONS.join(", ")));
+    }
+    match targets {
+        Some("") => Err(format!(
+            "permission {entry:?} has no value after `=`\n\
+         hint: add a value, or remove `=` to request unrestricted access"
+        )),
+        _ => Ok(()),
+    }
+}

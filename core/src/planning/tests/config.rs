@@ -59,12 +59,12 @@ fn everything_that_is_wrong_is_reported_with_its_place() {
     ]);
     let found = problems(&schema, &written);
     let expected = [
-        r#"path: the argument "path" is required, but the value is null"#,
+        r#"path: the argument "path" is required, but it is not set"#,
         r#"id: "id" is computed by the provider and cannot be set"#,
         r#"permissions.all: inappropriate value for attribute "all""#,
         r#"permissions.alow: an argument named "alow" is not expected here"#,
         r#"nic[1].port: inappropriate value for attribute "port""#,
-        r#"nic[2].port: the argument "port" is required, but the value is null"#,
+        r#"nic[2].port: the argument "port" is required, but it is not set"#,
         r#"nic: no more than 2 "nic" blocks are allowed, but there are 3"#,
         r#"props: an argument named "props" is not expected here"#,
     ];

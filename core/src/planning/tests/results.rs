@@ -172,7 +172,7 @@ fn a_violation_as_a_diagnostic_names_resource_path_and_rule() {
     let diagnostic = found[0].to_diagnostic("denobridge_resource.x");
     assert_eq!(diagnostic.summary, "Provider returned invalid result object after apply");
     assert_eq!(diagnostic.attribute.to_string(), "name");
-    for part in ["denobridge_resource.x", "name:", "R10"] {
+    for part in ["denobridge_resource.x", "name:", "bug in the provider"] {
         assert!(diagnostic.detail.contains(part), "{part} in {}", diagnostic.detail);
     }
 }

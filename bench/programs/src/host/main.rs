@@ -17,8 +17,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use denobridge_bench::account;
-use denobridge_bench::load::{self, Measured};
+use denobridge_bench_programs::account;
+use denobridge_bench_programs::load::{self, Measured};
 use serde_json::{Value, json};
 
 use crate::plugin::Plugin;

@@ -21,8 +21,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
-use denobridge_bench::account;
-use denobridge_bench::load::{self, Measured};
+use denobridge_bench_programs::account;
+use denobridge_bench_programs::load::{self, Measured};
 use serde_json::{Map, Value, json};
 
 use crate::plugin::Plugin;

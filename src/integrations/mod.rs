@@ -183,7 +183,12 @@ mod tests {
         assert_eq!((patience(None), patience(Some(""))), (Ok(DEFAULT_PATIENCE), Ok(DEFAULT_PATIENCE)));
         assert_eq!(patience(Some("90")), Ok(Duration::from_secs(90)));
         for wrong in ["0", "-1", "1.5", "soon"] {
-            assert!(patience(Some(wrong)).unwrap_err().starts_with("DENOBRIDGE_RUN_TIMEOUT is "), "{wrong}");
+            assert!(
+                patience(Some(wrong))
+                    .unwrap_err()
+                    .starts_with("invalid DENOBRIDGE_RUN_TIMEOUT: expected a positive integer"),
+                "{wrong}"
+            );
         }
     }
 }

@@ -224,14 +224,14 @@ async fn a_provider_must_be_the_recorded_one_wherever_the_sdk_is_used() {
     let original = machine.files("cache")[&name].clone();
     std::fs::write(&installed, &content).unwrap();
     let said = machine.succeeds(machine.pulumi("project", &["preview"])).await;
-    assert!(said.contains("was installed again, since it was not as it had been installed"), "{said}");
+    assert!(said.contains("because the cached copy was modified"), "{said}");
     assert_eq!(std::fs::read(&installed).unwrap(), original);
 
     // On another machine, the registry serves a different, validly signed archive for the same version.
     std::fs::remove_dir_all(machine.path("cache")).unwrap();
     machine.publish(&time_provider().file("more", b"more"));
     let said = machine.fails(machine.pulumi("project", &["preview"])).await;
-    let told = Regex::new(r"\[REGISTRY\]/acme/time .* is not the one that was recorded.*").unwrap();
+    let told = Regex::new(r"\[REGISTRY\]/acme/time .* does not match the recorded checksums.*\s+hint: .*").unwrap();
     insta::assert_snapshot!(told.find(&said).map_or(said.as_str(), |told| told.as_str()));
 }
 

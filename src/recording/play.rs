@@ -140,15 +140,18 @@ fn compared(recorded: &Result<Json, Json>, now: &Result<Json, Json>) -> Vec<Diff
         Err(error) => json!({"error": error}),
     };
     let mut found = differences(&as_one(recorded), &as_one(now));
-    found.retain(|difference| !is_schema_addition(difference));
+    found.retain(|difference| !is_compatible_schema_change(difference));
     found
 }
 
-/// A later version may add properties and types to a schema without breaking programs.
-fn is_schema_addition(difference: &Difference) -> bool {
+/// A later version may add properties and types to a schema, or reword its descriptions, without breaking programs.
+fn is_compatible_schema_change(difference: &Difference) -> bool {
     difference.path.contains("response.schema.")
-        && difference.recorded.is_none()
-        && difference.now.as_ref().is_some_and(Json::is_object)
+        && match (&difference.recorded, &difference.now) {
+            (None, Some(Json::Object(_))) => true,
+            (Some(Json::String(_)), Some(Json::String(_))) => difference.path.to_lowercase().ends_with("description"),
+            _ => false,
+        }
 }
 
 fn this_plugin() -> PluginIdentity {

@@ -22,7 +22,7 @@ const COMPONENT_NAMES: [(ComponentKind, &str, &str); 6] = [
 
 pub(crate) fn describe(package: &mut PackageOptions, download_url: Option<&str>) {
     package.display_name = Some("Deno scripts".to_owned());
-    package.description = Some("Manage anything with TypeScript: a script run by Deno is a resource.".to_owned());
+    package.description = Some("Manage infrastructure with Deno scripts.".to_owned());
     package.keywords = vec!["category/utility".to_owned(), "kind/native".to_owned()];
     package.plugin_download_url = download_url.map(str::to_owned);
     package.license = Some(env!("CARGO_PKG_LICENSE").to_owned());

@@ -54,7 +54,7 @@ struct Parameters {
     /// Request a script permission in addition to those in denobridge.json, such as read=/srv. May be repeated.
     #[arg(long, value_name = "PERMISSION")]
     allow: Vec<String>,
-    /// Schema fixes to apply over Pulumi's terraform-provider plugin: `all`, `none`, or comma-separated names.
+    /// The repairs to apply to the generated Pulumi schema: `all`, `none`, or comma-separated names.
     #[arg(long, value_name = "NAMES", value_delimiter = ',', default_value = "all")]
     repairs: Vec<String>,
     /// Ignored; accepted for compatibility. Documentation comes from the provider schema.

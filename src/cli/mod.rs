@@ -36,7 +36,7 @@ enum Command {
     Try(Box<try_script::Arguments>),
     /// Test a package's resources for permanent diffs and unexpected replacements.
     ///
-    /// Takes the `examples` of each props schema through create, empty plan, refresh, update, import and destroy. This
+    /// Creates, refreshes, updates, imports and destroys each resource, using the `examples` in its props schema. This
     /// creates real objects, and deletes them afterwards.
     Check(Box<check::Arguments>),
     /// Create a package or a script, or update a project's copy of the script library.

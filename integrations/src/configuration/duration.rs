@@ -26,15 +26,21 @@ pub enum BadDuration {
 pub(super) fn parse(text: &str) -> Result<Duration, BadDuration> {
     let text = text.trim();
     let is_numeric = |c: char| c.is_ascii_digit() || c == '.';
+    if !text.starts_with(is_numeric) {
+        return Err(BadDuration::Form);
+    }
     // humantime also accepts spaces and other units.
-    if text.starts_with(is_numeric) && !text.split(is_numeric).all(|unit| ["", "ms", "s", "m", "h"].contains(&unit)) {
+    if !text.split(is_numeric).all(|unit| ["", "ms", "s", "m", "h"].contains(&unit)) {
         return Err(BadDuration::Unit);
     }
-    let total = match text.strip_suffix('h').filter(|hours| hours.chars().all(is_numeric)) {
+    let total = text.split_inclusive('h').try_fold(Duration::ZERO, |total, part| {
         // humantime rejects fractional hours that are not whole seconds, such as `0.333h`.
-        Some(hours) => parse_duration(&format!("{hours}s")).map(|seconds| seconds.saturating_mul(3_600)),
-        None => parse_duration(text),
-    };
+        let part = match part.strip_suffix('h').filter(|hours| hours.chars().all(is_numeric)) {
+            Some(hours) => parse_duration(&format!("{hours}s"))?.saturating_mul(3_600),
+            None => parse_duration(part)?,
+        };
+        Ok(total.saturating_add(part))
+    });
     let total = total.map_err(|error| match error {
         DurationError::UnknownUnit { .. } => BadDuration::Unit,
         DurationError::NumberOverflow => BadDuration::TooLong,
@@ -55,7 +61,7 @@ mod tests {
         assert_eq!(milliseconds("1m30s"), Ok(90_000));
         assert_eq!(milliseconds("1.5s"), Ok(1_500));
         assert_eq!(milliseconds("1h"), Ok(3_600_000));
-        assert_eq!(milliseconds("0.333h"), Ok(1_198_800));
+        assert_eq!(milliseconds("0.333h1s"), Ok(1_199_800));
     }
 
     #[test]

@@ -19,7 +19,7 @@ fn said(status: Status, action: Option<RequestedAction>) -> Result<HookResult, F
     Ok(HookResult { status, message: None, messages: None, metadata: None, action })
 }
 
-/// The table of `docs/integrations/protocol.md`: for each of pass, warn, fail, halt and a fault, what becomes of it.
+/// The table of `docs/reference/integration-protocol.md`: for each of pass, warn, fail, halt and a fault, what becomes of it.
 #[test]
 fn m24_m26_the_table_of_effects() {
     use Effect::{Denied, DeniedAndHalt, Error, Noted, Verdict, Warning, WarningAndHalt};

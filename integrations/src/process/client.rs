@@ -157,7 +157,7 @@ impl Client {
             }
         }
         let (cause, hint) = self.lifecycle().agreement.as_ref()?.why_unusable()?;
-        let messages = vec![format!("the hard integration has no usable hook: {cause}"), format!("hint: {hint}")];
+        let messages = vec![format!("the integration cannot be enforced: {cause}"), format!("hint: {hint}")];
         Some(HookResult { status: Status::Fail, messages: Some(messages), ..empty_pass() })
     }
 

@@ -382,8 +382,8 @@ impl RunStages {
         for absent in all.filter(|one| one.fail_mode == FailMode::Hard && !is_met(&one.name)) {
             (self.tell)(&Diagnostic::warning(
                 format!("[{}] was not enforced: no provider in its scope connected during this run", absent.name),
-                "hint: check the integration's `scope`, that the providers are wrapped, and that the command \
-                 does not clear environment variables",
+                "hint: check that the integration's `scope` is correct, that the providers are wrapped, and that the command \
+                 does not clear environment variables. To check unwrapped Terraform providers, use a saved plan.",
             ));
         }
     }

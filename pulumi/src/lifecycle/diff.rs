@@ -128,8 +128,8 @@ impl EngineRequest {
             let blocks = unknowns::uncounted_blocks(&self.schema()?.block, &plan.config);
             for field in blocks.filter_map(|nested| self.fields().by_terraform(&nested.name)) {
                 self.warn_once(&format!(
-                    "`{}` is unknown, so the update of {:?} may turn out to be a replacement.\n\
-                     hint: the `protect` option makes a replacement fail instead",
+                    "`{}` is unknown, so the update of {:?} may require a replacement.\n\
+                     hint: set the `protect` option to prevent a replacement",
                     field.pulumi, self.subject.name
                 ));
             }

@@ -41,7 +41,7 @@ impl EngineRequest {
         if self.is_bridged() {
             if let Some(limit) = self.limit_reached() {
                 if self.verb() == "read" {
-                    return Err(self.stopped("the read was abandoned"));
+                    return Err(self.stopped("stopped waiting for the read to finish"));
                 }
                 self.warn_once(&format!("{limit}; waiting for the provider's response so that it can be recorded"));
             }

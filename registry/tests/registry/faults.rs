@@ -180,7 +180,7 @@ async fn a_proxy_is_asked_for_everything_but_ourselves_and_exceptions() {
     assert_eq!(proxy.asked().len(), asked);
     machine.set("NO_PROXY", ".example").set("TF_REGISTRY_CLIENT_TIMEOUT", "1");
     let told = machine.told("registry.example/acme/random", "9.0.0").await;
-    assert!(told.starts_with("failed to fetch https://registry.example/") || told.contains("did not answer"), "{told}");
+    assert!(told.starts_with("failed to fetch https://registry.example/"), "{told}");
     assert_eq!(proxy.asked().len(), asked);
 }
 

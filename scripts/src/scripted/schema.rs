@@ -181,7 +181,7 @@ fn remote() -> Vec<Attribute> {
             sensitive: true,
             ..optional(
                 Attribute::new("token", Type::String),
-                "The bearer token for the remote server. It is only sent to `url`.",
+                "The bearer token that the remote server requires. It is only sent to `url`.",
             )
         },
     ]

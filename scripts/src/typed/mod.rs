@@ -16,7 +16,6 @@ mod description;
 mod error;
 pub mod folder;
 mod hints;
-#[doc(hidden)]
 pub mod location;
 mod names;
 mod package;

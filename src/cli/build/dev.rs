@@ -22,7 +22,7 @@ use crate::typed::{Collector, CollectorOptions, LivePackage, told_permissions};
 pub struct Arguments {
     #[command(flatten)]
     package: PackageArguments,
-    /// The filesystem mirror to install into. Terraform and OpenTofu search the default in their working directory.
+    /// The filesystem mirror to install into. Terraform and OpenTofu search the default location automatically.
     #[arg(long, value_name = "FOLDER", default_value = "terraform.d/plugins")]
     mirror: PathBuf,
 }

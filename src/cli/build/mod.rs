@@ -98,7 +98,7 @@ enum BuildError {
     Release(#[from] denobridge_release::Error),
     #[error("failed to generate the Pulumi package: {0}")]
     Pulumi(String),
-    #[error("a mirror cannot hold a release and live scripts with the same version\nhint: pass another --version, or remove {}", .0.join(" and "))]
+    #[error("`denobridge build` and `denobridge dev` cannot install the same version into one mirror\nhint: pass another --version, or remove {}", .0.join(" and "))]
     MirrorConflict(Vec<String>),
     #[error("failed to get the provider schema: {0}")]
     Schema(String),

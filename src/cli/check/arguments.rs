@@ -18,19 +18,19 @@ pub(crate) struct Arguments {
     /// Check only this resource, by file name or Terraform type; repeatable
     #[arg(long, value_name = "NAME")]
     pub(super) resource: Vec<String>,
-    /// Props to create, instead of the `examples` of the props schema; needs a single resource
+    /// The initial props, overriding the `examples` of the props schema; needs a single resource
     #[arg(long, value_name = "JSON")]
     props: Option<String>,
     /// Read --props from a file
     #[arg(long, value_name = "FILE")]
     props_file: Option<PathBuf>,
-    /// Props to update to after --props; repeatable
+    /// Props to apply as an update after --props; repeatable
     #[arg(long, value_name = "JSON", requires = "example")]
     then: Vec<String>,
     /// The provider settings that the package declares, as a JSON object
     #[arg(long, value_name = "JSON")]
     pub(super) config: Option<String>,
-    /// More provider settings, which are redacted from the output
+    /// Sensitive provider settings, which are redacted from the output
     #[arg(long, value_name = "JSON")]
     pub(super) sensitive_config: Option<String>,
     /// Grant some of the permissions that the package requests, such as read,net=example.com; repeatable

@@ -80,7 +80,7 @@ impl<'a, 'p> Lifecycle<'a, 'p> {
 
         let step = self.resource.refresh(&state).await;
         let Some(refreshed) = self.reporter.succeeded("refresh", &step.report).then_some(step.value)? else {
-            let hint = "return the id that `read` expects from `create`, and wait until the object is visible";
+            let hint = "`create` must wait until the object exists and return an ID that `read` accepts";
             self.reporter.fail("`read` reports that the object does not exist", hint);
             return None;
         };

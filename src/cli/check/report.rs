@@ -104,7 +104,7 @@ impl<'a, 'p> Reporter<'a, 'p> {
             let is_prop = path.first_attribute().is_some_and(|root| self.props(config).attribute(root).is_some());
             if is_prop && is_unchanged(path, previous, config) {
                 self.fail(
-                    &format!("unexpected replacement: `{name}` forces it, but is the same in both examples"),
+                    &format!("unexpected replacement: `{name}` forces replacement even though it is the same in both examples"),
                     r#"add "x-stable": true if the server chooses the value, or "x-equality" if it rewrites it"#,
                 );
             } else if is_prop && !self.subject.prop_declares(name.first_attribute().unwrap_or_default(), "x-replaces") {
@@ -201,7 +201,7 @@ fn fix(cause: Cause) -> String {
             "return this prop from `read`, or move it under `writeOnly` if the server never returns it"
         }
         Cause::NotUpdated => r#"`update` did not apply this change; apply it there, or add "x-replaces": true"#,
-        Cause::Unexplained => r#"if both values mean the same, add "x-equality": (left, right) => boolean"#,
+        Cause::Unexplained => r#"if the values are equivalent, add "x-equality": (left, right) => boolean"#,
     };
     fix.to_owned()
 }

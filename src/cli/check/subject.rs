@@ -67,7 +67,7 @@ fn select(mut subjects: Vec<Subject>, names: &[String], examples: Vec<Json>) -> 
     subjects.retain(|subject| names.is_empty() || names.iter().any(|name| subject.is_named(name)));
     if !examples.is_empty() {
         let [subject] = subjects.as_mut_slice() else {
-            return Err(format!("--props needs a single resource\n  {hint}"));
+            return Err(format!("--props requires exactly one resource to be selected\n  {hint}"));
         };
         subject.examples = examples;
     }

@@ -131,13 +131,14 @@ impl Tool {
                     "Add the provider to your configuration, then run `{command} init`:\n\n  terraform {{\n    \
                      required_providers {{\n      denobridge = {{\n        source  \
                      = \"brad-jones/denobridge\"\n        version = \"{version}\"\n      }}\n    }}\n  }}\n\nIf \
-                     the configuration used another build before, run `{command} init -upgrade` to update the \
-                     lock file.\n"
+                     the configuration used another build before, first delete the provider's entry from the \
+                     lock file and its copy in .terraform/providers.\n"
                 )
             }
             Self::Pulumi => {
-                "In Pulumi YAML, declare a resource of type `denobridge:Script`. In other languages, run `pulumi \
-                 package add denobridge` first.\n"
+                "To add a package or a Terraform provider, run `pulumi package add denobridge -- PATH_OR_ADDRESS`.\n\
+                 To run a generic script in Pulumi YAML, declare a resource of type `denobridge:Script`. In other \
+                 languages, run `pulumi package add denobridge` first.\n"
                     .to_owned()
             }
         }

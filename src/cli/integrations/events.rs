@@ -105,7 +105,8 @@ fn read_line(text: &[u8]) -> Result<Option<Event>, String> {
     }
     let name = line.get("hook").and_then(Json::as_str);
     let name = name.ok_or("expected `hook` to be a string such as \"pre_plan_resource\"")?;
-    let hook = Hook::parse(name).ok_or_else(|| format!("unknown hook {name:?} (see docs/integrations/protocol.md)"))?;
+    let hook = Hook::parse(name)
+        .ok_or_else(|| format!("unknown hook {name:?} (see docs/reference/integration-protocol.md)"))?;
     let label = line.get("subject").and_then(Json::as_str).map(str::to_owned);
     let params = line.get("params").unwrap_or(&Json::Null);
     Event::of(hook, label, params).map(Some).map_err(|()| {

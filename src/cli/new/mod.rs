@@ -27,7 +27,7 @@ pub struct Arguments {
     /// The folder to write to.
     #[arg(long, global = true, value_name = "FOLDER", default_value = ".")]
     dir: PathBuf,
-    /// Import the library as `@denobridge/script-sdk` instead of by path. Kept for compatibility: nothing comes from JSR.
+    /// Import the library as `@denobridge/script-sdk` instead of by path. The library is not downloaded from JSR.
     #[arg(long, global = true)]
     jsr: bool,
 }
@@ -47,7 +47,7 @@ enum Kind {
     Ephemeral(Script),
     /// Create an action script and its test.
     Action(Script),
-    /// Create a script of functions and its test.
+    /// Create a provider function script and its test.
     Function(Script),
     /// Write or update denobridge-sdk/, the script library and config type for editors and `deno test`.
     Sdk,

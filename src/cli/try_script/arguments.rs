@@ -59,7 +59,7 @@ pub(crate) struct Arguments {
     /// Read --props from a file
     #[arg(long, value_name = "FILE")]
     props_file: Option<PathBuf>,
-    /// Props to update to after creation; repeatable
+    /// Props to apply as an update after creation; repeatable
     #[arg(long, value_name = "JSON", conflicts_with_all = ["state", "step"])]
     then: Vec<String>,
     /// Props that are passed to the script but never stored, as a JSON object
@@ -74,7 +74,7 @@ pub(crate) struct Arguments {
     /// The provider settings to pass to the script, as JSON
     #[arg(long, value_name = "JSON")]
     config: Option<String>,
-    /// More provider settings, which are redacted from the output
+    /// Sensitive provider settings, which are redacted from the output
     #[arg(long, value_name = "JSON")]
     sensitive_config: Option<String>,
     /// Store the state in this file and run one operation per invocation

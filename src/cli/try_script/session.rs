@@ -78,7 +78,7 @@ impl<'s> Session<'s> {
                  configuration, or `modifyPlan` always requests a change",
             );
             if self.is_typed {
-                self.printer.note("hint: `denobridge check` names the schema keyword that fixes each difference");
+                self.printer.note("hint: run `denobridge check` to find the schema keyword that fixes each difference");
             }
         }
     }

@@ -61,7 +61,7 @@ impl StateFile {
             Err(error) => return Err(format!("failed to read the state file {}: {error}", self.shown())),
         };
         let stored = parse(&text)
-            .map_err(|error| format!("{} is not a state file of `denobridge try`: {error}", self.shown()))?;
+            .map_err(|error| format!("{} is not a valid `denobridge try` state file: {error}", self.shown()))?;
         Ok(Some(stored))
     }
 
@@ -182,6 +182,6 @@ mod tests {
         let path = folder.path().join("terraform.tfstate");
         fs::write(&path, "{\"version\": 4}").unwrap();
         let error = StateFile::new(path).read().unwrap_err();
-        assert!(error.contains("terraform.tfstate is not a state file of `denobridge try`"), "{error}");
+        assert!(error.contains("terraform.tfstate is not a valid `denobridge try` state file"), "{error}");
     }
 }

@@ -169,7 +169,8 @@ fn component_target(run: &Run<'_>, host: Host, kind: Kind) -> Result<Target, Str
         Kind::List => &all.list_resources,
         Kind::Resource | Kind::Function => &all.resources,
     };
-    let (type_name, schema) = schemas.first_key_value().ok_or("the script declares no component")?;
+    let (type_name, schema) =
+        schemas.first_key_value().ok_or("the script does not declare a resource or other component")?;
     let configuration = |props: &Json| {
         let props = input::fields(props).chain(input::fields(&run.inputs.write_only)).collect();
         input::value(&names::configuration(&schema.block, &props))

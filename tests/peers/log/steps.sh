@@ -20,5 +20,5 @@ for provider in everything classic; do
   unset PULUMI_TF_DEBUG_GRPC
   # Resources are worked on at the same time.
   run env -i "$PROGRAMS/denobridge" replay "$SANDBOX/$provider.log" >played.txt
-  sed 's/(of what.*//' played.txt | sort | uniq -c
+  sed 's/(unused provider responses.*//' played.txt | sort | uniq -c
 done

@@ -1,1 +1,1 @@
-"""Runs generated sequences under Terraform and Pulumi and compares the results. See docs/differential-testing.md."""
+"""Runs generated sequences under Terraform and Pulumi and compares the results. See docs/contributing/differential-testing.md."""

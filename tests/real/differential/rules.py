@@ -1,7 +1,7 @@
 """The differences that the Pulumi engine forces on any provider.
 
 After a successful update, the servers may differ only by an object that Terraform lost.
-Each rule is listed in docs/differential-testing.md.
+Each rule is listed in docs/contributing/differential-testing.md.
 """
 
 import re

@@ -44,9 +44,9 @@ pub(super) fn set_aside(command: &PlanCommand) -> Option<Diagnostic> {
     let (file, mut target) = (command.file(), command.path().into_os_string());
     target.push(SUFFIX);
     let summary = match fs::rename(command.path(), target) {
-        Ok(()) => format!("renamed the refused plan to {file}{SUFFIX}"),
+        Ok(()) => format!("renamed the rejected plan to {file}{SUFFIX}"),
         Err(error) if error.kind() == ErrorKind::NotFound => return None,
-        Err(error) => format!("cannot rename the refused plan {file}: {error}"),
+        Err(error) => format!("failed to rename the rejected plan {file}: {error}"),
     };
     Some(Diagnostic::warning(summary, ""))
 }

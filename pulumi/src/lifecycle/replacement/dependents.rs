@@ -117,7 +117,7 @@ impl EngineRequest {
         inputs.extend(uncertain.iter().map(|name| (name.clone(), PropertyValue::Unknown)));
         if !uncertain.is_empty() && self.would_replace(edit.outputs, inputs, edit.ignored).await.unwrap_or(true) {
             self.warn_once(&format!(
-                "{:?} is not deleted before the resource that it depends on is replaced, because denobridge cannot \
+                "{:?} will not be deleted before its dependency is replaced, because denobridge cannot \
                  determine whether `{}` changes.\nhint: if it must be deleted first, add that resource to its \
                  `replaceWith` option and deploy the option before the replacement",
                 self.subject.name,

@@ -1,4 +1,4 @@
-//! Replacements. `docs/replacements.md` describes the design and its limits.
+//! Replacements. `docs/concepts/replacements.md` describes the design and its limits.
 //!
 //! - [`order`] decides whether the old object is deleted first.
 //! - [`dependents`] keeps a delete-first replacement from spreading to dependents whose inputs do not change.

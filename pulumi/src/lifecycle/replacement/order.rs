@@ -31,7 +31,7 @@ impl EngineRequest {
 
     /// Warns, once per provider, about dependents that denobridge can neither see nor protect.
     pub(in crate::lifecycle) fn warn_of_other_plugins(&self) {
-        let warning = "replacements delete first by default, as in Terraform. Pulumi may then also replace dependents \
+        let warning = "by default, a replacement deletes the old object first, as in Terraform. Pulumi may then also replace dependents \
             that denobridge does not manage.\nhint: to keep such a dependent, set `deleteBeforeReplace: false` on its \
             dependency, but only if the old and new objects can coexist";
         self.engine_log().warn_once("", format!("provider {}: {warning}", self.package.served.name));

@@ -1,5 +1,5 @@
 //! Loads a package directory: discovers its scripts, collects their schemas and reads `denobridge.json`. See
-//! `docs/packages.md` for the rules.
+//! `docs/reference/packages.md` for the rules.
 
 mod assembly;
 mod error;
@@ -60,6 +60,7 @@ struct Folder {
 /// # Errors
 /// `place` does not contain a valid package.
 pub async fn open(call: &Call, place: &Path, wishes: &Wishes, collector: &Collector) -> Result<Opened, FolderError> {
+    place.metadata().map_err(|error| FolderError::Unreadable { path: place.to_owned(), reason: error.to_string() })?;
     let folder = Folder::at(place, Missing::Fail)?;
     let collected = collector.collect(call, &folder.root, None, &folder.files()).await;
     let collected = collected.map_err(|error| FolderError::Unasked { reason: error.to_string() })?;

@@ -20,7 +20,7 @@ ln -s "$(readlink -f "$PROGRAMS/denobridge")" "$SANDBOX/bin/denobridge"
 export PATH=$SANDBOX/bin:${PATH#"$PROGRAMS":}
 same_everywhere() { sed "s|$tag|[TAG]|g; s|$archive|[ARCHIVE]|g; s|[0-9a-f]\{64\}|[SHA-256]|g"; }
 ask() { denobridge try "$SCRIPTS/answers.ts" --kind datasource --props "{\"number\": $1}" 2>&1; }
-error() { ask 1 | sed -n '/^error/,/^  \(Without\|Nothing of it\)/p' | same_everywhere; }
+error() { ask 1 | sed -n '/^error/,/^  hint:/p' | same_everywhere; }
 
 step "sixteen at once, and one download"
 export DENOBRIDGE_CACHE=$SANDBOX/cache
@@ -35,7 +35,7 @@ grep -c "GET .*zip HTTP" requests
 ls -A "$SANDBOX/cache/deno" | same_everywhere
 
 step "doctor knows it"
-denobridge doctor | sed -n 's/^\(.... *Deno  *\).*cache/\1[CACHE]/p' | same_everywhere
+denobridge doctor | sed -n 's/^\(.... *Deno   *\).*cache/\1[CACHE]/p' | same_everywhere
 
 step "what is damaged on its way is not kept"
 export DENOBRIDGE_CACHE=$SANDBOX/other
@@ -52,4 +52,4 @@ step "what is there needs no network"
 DENOBRIDGE_CACHE=$SANDBOX/cache ask 17 | grep -cF 'number\":17'
 
 step "doctor without a Deno"
-denobridge doctor | sed -n '/^.... *Deno  /,/^.... *Deno.s cache/p' | same_everywhere
+denobridge doctor | sed -n '/^.... *Deno  /,/^.... *Deno cache/p' | same_everywhere

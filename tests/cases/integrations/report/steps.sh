@@ -11,7 +11,7 @@ for launcher in "env" "denobridge run --"; do
   read -ra apply <<< "$launcher terraform apply -auto-approve"
 
   step "$launcher: a misspelt hook"
-  HOOK=preApply refused "${apply[@]}" | grep -o 'the hard integration has no usable hook'
+  HOOK=preApply refused "${apply[@]}" | grep -o 'the integration cannot be enforced'
   on_disk record.json
   rows
   rm -r report

@@ -108,7 +108,7 @@ kill -KILL "$wrapper"
 wait "$wrapper" 2> /dev/null
 gone "$integration" "the integration"
 gone "$terraform" "terraform"
-tr '\n' ' ' < said.txt | grep -oE 'the program around this run \(.denobridge run.\) has *ended' | tr -s ' ' | sort -u
+tr '\n' ' ' < said.txt | grep -oE 'lost the connection to .denobridge run.: connection *closed' | tr -s ' ' | sort -u
 rm -r asked.txt report
 
 step "pulumi: the plan is complete before the update begins"

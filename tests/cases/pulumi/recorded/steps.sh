@@ -29,7 +29,7 @@ step "what is asked otherwise is told, with its place"
 sed '/"kind":"seam"/s/"value":{"\$type":"number","\$value":1.5}/"value":{"$type":"number","$value":2}/g; /"kind":"seam"/s/"value":1.5/"value":2/g' "$SANDBOX/run.jsonl" > other.jsonl
 cmp -s "$SANDBOX/run.jsonl" other.jsonl && fail "nothing was changed"
 refused replay other.jsonl > other.txt
-grep -m1 'was not asked like this' other.txt
+grep -m1 'request.* differs from the recording' other.txt
 grep -m1 'recorded 2, now 1.5' other.txt
 
 step "what is answered otherwise is told too"

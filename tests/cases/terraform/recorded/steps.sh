@@ -22,12 +22,12 @@ rm -r "$SCRIPTS"
 step "it is played without the script"
 replay "$SANDBOX/run.jsonl" > all.txt || fail "$(cat all.txt)"
 grep '^  ' all.txt | sort -u
-grep -q '[1-9][0-9]* as recorded, 0 different$' all.txt || fail "$(cat all.txt)"
+grep -q '[1-9][0-9]* matched, 0 different$' all.txt || fail "$(cat all.txt)"
 
 step "an answer that is no answer of this provider is told, with its place"
 sed '/"procedure":"ApplyResourceChange"/s/\("response":.*"write_only_props_version":\)1/\1"one"/' "$SANDBOX/run.jsonl" > other.jsonl
 cmp -s "$SANDBOX/run.jsonl" other.jsonl && fail "nothing was changed"
-refused replay other.jsonl | grep -m1 'cannot be read' | grep -o '"detail":.*'
+refused replay other.jsonl | grep -m1 'failed to decode the recorded' | grep -o '"detail":.*'
 
 # What a plugin writes to standard error is in Terraform's log.
 logged() { (TF_LOG=debug terraform plan -no-color 2>&1 || true) | grep -o "$1" | sort -u; }
@@ -37,8 +37,8 @@ export DENOBRIDGE_RECORD="$SANDBOX/small.jsonl" DENOBRIDGE_RECORD_MAX_BYTES=2000
 cp -R "$PROJECT/tests/scripts" "$SCRIPTS"
 quiet terraform apply -auto-approve
 [ "$(stat -c %s "$SANDBOX/small.jsonl")" -le 2000 ] || fail "it is larger"
-logged 'the recording .* is not complete: .*allows'
+logged 'the recording .* is incomplete: .*bytes'
 
 step "settings that make no sense are refused"
-DENOBRIDGE_RECORD_MAX_BYTES=lots logged 'DENOBRIDGE_RECORD_MAX_BYTES is .*'
-DENOBRIDGE_RECORD="$SANDBOX/nowhere/run.jsonl" logged 'DENOBRIDGE_RECORD names .*'
+DENOBRIDGE_RECORD_MAX_BYTES=lots logged 'invalid DENOBRIDGE_RECORD_MAX_BYTES: .*'
+DENOBRIDGE_RECORD="$SANDBOX/nowhere/run.jsonl" logged 'failed to open the DENOBRIDGE_RECORD file .*'

@@ -1,5 +1,5 @@
 //! The lifecycle and failure handling of a real integration process. Tests are named after the items of
-//! `docs/integrations/CHECKLIST.md`.
+//! `integrations/CHECKLIST.md`.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -72,7 +72,7 @@ async fn an_unknown_number_of_blocks_warns_of_a_possible_replacement() {
     let stored = sdk.deployed("t", json!({"name": "a"})).await;
     let mut run = sdk.run().await;
     run.register(&stored, &json!({"name": "a", "rules": UNKNOWN})).await;
-    assert!(run.0.logged("may turn out to be a replacement").await.message.starts_with("`rules`"));
+    assert!(run.0.logged("may require a replacement").await.message.starts_with("`rules`"));
 }
 
 #[tokio::test]

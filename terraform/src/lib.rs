@@ -1,5 +1,5 @@
 //! Both sides of the Terraform plugin protocol. [`serve()`] exposes a `Provider` to Terraform and OpenTofu, and
-//! [`launch`] runs a third-party plugin as a `Provider`.
+//! [`launch()`] runs a third-party plugin as a `Provider`.
 //!
 //! ```no_run
 //! # async fn example(provider: std::sync::Arc<dyn denobridge_core::Provider>) -> Result<(), denobridge_terraform::ServeError> {
@@ -9,7 +9,7 @@
 //! # }
 //! ```
 //!
-//! [`tap`] is a gRPC proxy between a host and a provider. It forwards messages unchanged and passes copies to an
+//! [`tap()`] is a gRPC proxy between a host and a provider. It forwards messages unchanged and passes copies to an
 //! observer. [`recording`] records and replays provider calls.
 //!
 //! Protobuf types stay in this crate. `wire6` converts them to and from `Provider` types for the server, `wire6::host`

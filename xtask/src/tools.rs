@@ -1,6 +1,6 @@
 //! Installs the programs that the tests, the demo and the benchmarks run into the git-ignored `.tools/`.
 //!
-//! Versions are pinned in [`catalog`] and under `tests/tools/`. Each tool's stamp is written last, so the next run repeats an
+//! Versions are pinned in `catalog.rs` and under `tests/tools/`. Each tool's stamp is written last, so the next run repeats an
 //! interrupted installation.
 
 mod catalog;

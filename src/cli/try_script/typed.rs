@@ -120,7 +120,7 @@ fn provider(
         ),
         (
             manifest.is_none() && has_props && run.arguments.import.is_some(),
-            "a typed resource is imported by id alone, without --props",
+            "--props cannot be used with --import for a script with a schema",
         ),
     ];
     if let Some((_, reason)) = unsupported.iter().find(|(applies, _)| *applies) {

@@ -1,1 +1,1 @@
-"""Runs generated sequences under Terraform and Pulumi and compares the results. See docs/contributing/differential-testing.md."""
+"""Compares Terraform and Pulumi on generated sequences. See docs/contributing/differential-testing.md."""

@@ -59,13 +59,13 @@ pub enum Tool {
     BenchProvider,
     /// Pulumi's own bridge, for benchmarks and migration tests.
     GoBridge,
-    /// One of [`PROVIDERS`].
+    /// One of `PROVIDERS`.
     Provider(&'static str),
     /// The AWS provider version that the recorded schemas and the bridge benchmark use.
     AwsProviderV3,
     /// An AWS provider version built with terraform-plugin-sdk v1.
     AwsProviderV2,
-    /// The `bin` directory of [`CONDA_ENVIRONMENT`]: servers and ShellCheck.
+    /// The `bin` directory of `CONDA_ENVIRONMENT`: servers and ShellCheck.
     CondaEnvironment,
     /// The interpreter of a virtual environment with moto, pytest, Ruff and mypy.
     Python,

@@ -1,4 +1,4 @@
-//! Compiles the hosts' sides of the protocols, apart from the code that they measure.
+//! Generates gRPC code for the benchmark hosts, independent of the code that they measure.
 
 use std::error::Error;
 

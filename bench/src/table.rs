@@ -1,39 +1,54 @@
-//! The table that a bench prints: figures in columns, ratios with their targets below.
+//! The report of a workload: a table of medians, followed by the targets.
 
 use std::fmt;
 
-/// Figures by row and column, and what they are held against.
+use anyhow::Result;
+
+use crate::samples::Samples;
+
 pub struct Table {
     title: String,
-    columns: Vec<String>,
-    rows: Vec<(String, Vec<String>)>,
+    /// The measurement that each column shows.
+    paths: Vec<String>,
+    /// The first row holds the headings, and the first cell of each row holds its name.
+    rows: Vec<Vec<String>>,
     targets: Vec<Target>,
 }
 
 struct Target {
-    what: String,
+    name: String,
     measured: f64,
     limit: f64,
 }
 
 impl Table {
-    /// An empty table.
-    pub fn new(title: String, columns: &[&str]) -> Self {
-        let columns = columns.iter().map(|&column| column.to_owned()).collect();
-        Self { title, columns, rows: Vec::new(), targets: Vec::new() }
+    /// Creates a table. Each column has a heading and a path for [`Samples::median`].
+    pub fn new(title: &str, columns: &[(&str, &str)]) -> Self {
+        let headings = std::iter::once("").chain(columns.iter().map(|column| column.0)).map(str::to_owned).collect();
+        let paths = columns.iter().map(|column| column.1.to_owned()).collect();
+        Self { title: title.to_owned(), paths, rows: vec![headings], targets: Vec::new() }
     }
 
-    /// Adds a row; one cell for each column.
-    pub fn row(&mut self, name: &str, cells: Vec<String>) {
-        self.rows.push((name.to_owned(), cells));
+    pub fn row(&mut self, name: &str, samples: &Samples) -> Result<()> {
+        self.nested_row(name, samples, "")
     }
 
-    /// Adds a figure that must not exceed a limit.
-    pub fn target(&mut self, what: String, measured: f64, limit: f64) {
-        self.targets.push(Target { what, measured, limit });
+    /// Adds a row for the measurements in the object `part`.
+    pub fn nested_row(&mut self, name: &str, samples: &Samples, part: &str) -> Result<()> {
+        let mut row = vec![name.to_owned()];
+        for path in &self.paths {
+            row.push(rounded(samples.median(format!("{part}/{path}").trim_start_matches('/'))?));
+        }
+        self.rows.push(row);
+        Ok(())
     }
 
-    /// How many figures exceed their limits.
+    /// Adds a value that must not exceed `limit`.
+    pub fn target(&mut self, name: &str, measured: f64, limit: f64) {
+        self.targets.push(Target { name: name.to_owned(), measured, limit });
+    }
+
+    /// The number of missed targets.
     pub fn missed(&self) -> usize {
         self.targets.iter().filter(|target| !target.is_met()).count()
     }
@@ -45,29 +60,28 @@ impl Target {
     }
 }
 
+/// Formats a value with about three significant digits.
+fn rounded(value: f64) -> String {
+    let decimals = [1.0, 10.0, 100.0].into_iter().filter(|&bound| value.fract() != 0.0 && value < bound).count();
+    format!("{value:.decimals$}")
+}
+
 impl fmt::Display for Table {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(out, "{}", self.title)?;
-        let name_width = self.rows.iter().map(|(name, _)| name.chars().count()).max().unwrap_or(0);
-        let width_of = |index: usize| {
-            let cells = self.rows.iter().filter_map(|(_, cells)| cells.get(index));
-            cells.chain(self.columns.get(index)).map(|cell| cell.chars().count()).max().unwrap_or(0)
-        };
-        write!(out, "{:name_width$}", "")?;
-        for (index, column) in self.columns.iter().enumerate() {
-            write!(out, "  {column:>width$}", width = width_of(index))?;
-        }
-        writeln!(out)?;
-        for (name, cells) in &self.rows {
-            write!(out, "{name:name_width$}")?;
-            for (index, cell) in cells.iter().enumerate() {
-                write!(out, "  {cell:>width$}", width = width_of(index))?;
+        for row in &self.rows {
+            for (index, cell) in row.iter().enumerate() {
+                let width = self.rows.iter().map(|row| row[index].chars().count()).max().unwrap_or(0);
+                match index {
+                    0 => write!(out, "{cell:width$}")?,
+                    _ => write!(out, "  {cell:>width$}")?,
+                }
             }
             writeln!(out)?;
         }
-        for target in &self.targets {
+        for target @ Target { name, measured, limit } in &self.targets {
             let verdict = if target.is_met() { "met" } else { "MISSED" };
-            writeln!(out, "{}: {:.2}, target at most {:.2}: {verdict}", target.what, target.measured, target.limit)?;
+            writeln!(out, "{name}: {}, target at most {limit}: {verdict}", rounded(*measured))?;
         }
         Ok(())
     }
@@ -75,25 +89,28 @@ impl fmt::Display for Table {
 
 #[cfg(test)]
 mod tests {
-    use super::Table;
+    use serde_json::json;
+
+    use super::*;
 
     #[test]
-    fn columns_line_up_and_targets_are_judged() {
-        let mut table = Table::new("figures".to_owned(), &["cpu", "wall"]);
-        table.row("ours", vec!["1".to_owned(), "10".to_owned()]);
-        table.row("the peer", vec!["22.5".to_owned(), "3".to_owned()]);
-        table.target("cpu".to_owned(), 0.5, 0.75);
-        table.target("wall".to_owned(), 3.0, 1.0);
-        let expected = "figures\n           cpu  wall\nours         1    10\nthe peer  22.5     3\n\
-                        cpu: 0.50, target at most 0.75: met\nwall: 3.00, target at most 1.00: MISSED\n";
+    fn columns_are_aligned_and_targets_are_checked() {
+        let samples = Samples(vec![json!({"cpu": 1, "read": {"cpu": 22.54}})]);
+        let mut table = Table::new("Title", &[("CPU", "cpu")]);
+        table.row("start", &samples).unwrap();
+        table.nested_row("read", &samples, "read").unwrap();
+        table.target("CPU", 0.0421, 0.05);
+        table.target("memory", 3.0, 1.0);
+        let expected = "Title\n        CPU\nstart     1\nread   22.5\n\
+                        CPU: 0.042, target at most 0.05: met\nmemory: 3, target at most 1: MISSED\n";
         assert_eq!(table.to_string(), expected);
         assert_eq!(table.missed(), 1);
     }
 
     #[test]
-    fn a_figure_that_could_not_be_measured_is_missed() {
-        let mut table = Table::new(String::new(), &[]);
-        table.target("nothing".to_owned(), f64::NAN, 1.0);
+    fn an_undefined_ratio_misses_its_target() {
+        let mut table = Table::new("", &[]);
+        table.target("ratio", f64::NAN, 1.0);
         assert_eq!(table.missed(), 1);
     }
 }

@@ -96,6 +96,7 @@ impl Workshop<'_> {
         process::forget_variables(&mut command, &["PULUMI_", "DENOBRIDGE_"]);
         command.current_dir(&self.folder).env("PATH", self.tools.path_variable(&[&self.path("bin")])?);
         command.env("PULUMI_HOME", self.path("home")).env("PULUMI_CONFIG_PASSPHRASE", "languages");
+        command.env("DENOBRIDGE_CACHE", self.path("cache"));
         // Everything is installed, so disable downloads and update checks.
         command.env("PULUMI_SKIP_UPDATE_CHECK", "1").env("PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION", "1");
         command.env("GOWORK", "off");

@@ -3,5 +3,6 @@
 pub mod files;
 pub mod process;
 pub mod project;
+pub mod pulumi;
 pub mod terraform;
 pub mod tools;

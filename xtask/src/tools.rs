@@ -134,7 +134,7 @@ fn recipe(project: &Project, store: &Store, tool: Tool) -> Result<Recipe> {
         Source::Go => go::recipe(project, tool),
         Source::CondaProgram(program) => Ok(program.recipe(tool)),
         Source::CondaEnvironment => Ok(conda::environment_recipe(store)),
-        Source::Python => python::TESTS.recipe(project, store),
+        Source::Python(environment) => environment.recipe(project, store),
     }
 }
 
@@ -149,7 +149,7 @@ fn make(project: &Project, store: &Store, tool: Tool) -> Result<Found> {
         Source::CondaEnvironment => {
             ("installed from conda-forge", conda::install_environment(project, store, &recipe)?)
         }
-        Source::Python => ("installed from PyPI", python::TESTS.install(project, store)?),
+        Source::Python(environment) => ("installed from PyPI", environment.install(project, store)?),
     };
     Ok(Found { path, version: recipe.version, origin: Origin::Made { how, took: started.elapsed() } })
 }

@@ -1,4 +1,18 @@
-//! What the hosts of the benches measure with.
+//! Code shared by the benchmark programs.
 
-pub mod account;
 pub mod load;
+
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+/// A typical line in a script's log.
+pub const LOG_LINE: &str = "step 2 of the creation succeeded, and the service responded without delay\n";
+
+/// Generates a distinct secret with the size of a private key.
+pub fn private_key(number: usize) -> String {
+    let line = |line: u32| {
+        let mut hasher = DefaultHasher::new();
+        (number, line).hash(&mut hasher);
+        format!("{:016x}", hasher.finish()).repeat(4) + "\n"
+    };
+    (0..26).map(line).collect()
+}

@@ -1,61 +1,42 @@
-//! Many calls, and what each of them took.
+//! Measures a server under concurrent calls.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use serde_json::{Value, json};
+use denobridge_bench_procfs::Process;
 
-use crate::account;
-
-/// What a number of equal calls cost.
+/// The cost of one kind of call, in microseconds.
 pub struct Measured {
-    calls: usize,
-    wall: Duration,
-    /// Of the plugin's process, for all calls.
-    cpu: Duration,
-    /// Of each call, in order of size.
-    latencies: Vec<Duration>,
+    /// The server's CPU time per call.
+    pub cpu_us: f64,
+    /// The elapsed time per call, which is the inverse of the throughput.
+    pub elapsed_us: f64,
+    /// The 99th percentile of the latency.
+    pub p99_us: f64,
 }
 
-impl Measured {
-    /// Throughput per second, latencies and CPU per call in microseconds.
-    pub fn to_json(&self) -> Value {
-        let percentile = |part: usize| {
-            let index = (self.latencies.len() * part / 100).min(self.latencies.len().saturating_sub(1));
-            self.latencies.get(index).map(|latency| latency.as_secs_f64() * 1e6)
-        };
-        // Far below 2^53: exact.
-        let calls = self.calls as f64;
-        json!({
-            "per_second": calls / self.wall.as_secs_f64(),
-            "p50_microseconds": percentile(50),
-            "p99_microseconds": percentile(99),
-            "cpu_microseconds": self.cpu.as_secs_f64() * 1e6 / calls,
-        })
-    }
-}
-
-/// Makes `calls` calls to a process, of which `parallel` are under way at any time.
+/// Makes `calls` calls to `server`, `parallel` at a time. Each call receives a clone of `client` and its own number.
 ///
 /// # Errors
-/// A call fails, or the process is gone.
-pub async fn run<F>(
-    process: u32,
+/// A call failed, or the server exited.
+pub async fn run<C: Clone + Send + 'static, F>(
+    server: Process,
+    client: &C,
     calls: usize,
     parallel: usize,
-    call: impl Fn(usize) -> F + Clone + Send + 'static,
+    call: fn(C, usize) -> F,
 ) -> Result<Measured>
 where
     F: Future<Output = Result<()>> + Send + 'static,
 {
     let next = Arc::new(AtomicUsize::new(0));
-    let cpu_before = account::cpu(process)?;
+    let cpu_before = server.cpu()?;
     let started = Instant::now();
     let workers: Vec<_> = (0..parallel)
         .map(|_| {
-            let (call, next) = (call.clone(), Arc::clone(&next));
+            let (client, next) = (client.clone(), Arc::clone(&next));
             tokio::spawn(async move {
                 let mut latencies = Vec::new();
                 loop {
@@ -64,7 +45,7 @@ where
                         return anyhow::Ok(latencies);
                     }
                     let started = Instant::now();
-                    call(number).await?;
+                    call(client.clone(), number).await?;
                     latencies.push(started.elapsed());
                 }
             })
@@ -72,10 +53,12 @@ where
         .collect();
     let mut latencies = Vec::with_capacity(calls);
     for worker in workers {
-        latencies.extend(worker.await.context("a worker broke down")??);
+        latencies.extend(worker.await.context("a worker panicked")??);
     }
-    let wall = started.elapsed();
-    let cpu = account::cpu(process)?.saturating_sub(cpu_before);
+    let elapsed = started.elapsed();
+    let cpu = server.cpu()?.saturating_sub(cpu_before);
     latencies.sort_unstable();
-    Ok(Measured { calls, wall, cpu, latencies })
+    let p99 = latencies.get(calls * 99 / 100).context("no calls were made")?;
+    let per_call = |total: Duration| total.as_secs_f64() * 1e6 / calls as f64;
+    Ok(Measured { cpu_us: per_call(cpu), elapsed_us: per_call(elapsed), p99_us: p99.as_secs_f64() * 1e6 })
 }

@@ -1,5 +1,5 @@
-//! The provider that `cargo xtask bench framework` measures. Its twin, written with terraform-plugin-framework, is
-//! `tests/tools/bench-provider/main.go`: the same schema and the same work, which is none.
+//! The provider that `cargo xtask bench framework` measures. It does no work, and its schema must match that of
+//! `tests/tools/bench-provider/main.go`, which uses terraform-plugin-framework.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
@@ -8,14 +8,14 @@ use std::sync::Arc;
 use denobridge_framework::prelude::*;
 use denobridge_terraform::{ServeOptions, refuse_direct_start, serve, started_by_host};
 
-/// How many types of things there are.
+/// The number of `bench_thing_*` resource types.
 const THING_TYPES: usize = 500;
 
-/// Nothing.
+/// An empty model.
 #[derive(Model)]
 struct Empty {}
 
-/// A resource without attributes: what is measured is everything around it.
+/// A resource without attributes, which isolates the framework's overhead.
 struct Empties;
 
 #[resource]
@@ -42,34 +42,34 @@ impl Resource for Empties {
 /// A thing.
 #[derive(Model)]
 struct Thing {
-    /// Identifies it.
+    /// The identifier.
     #[tf(computed, keep)]
     id: Tf<String>,
-    /// What it is called.
+    /// The display name.
     #[tf(required)]
     name: Tf<String>,
-    /// What it is for.
+    /// The purpose.
     description: Tf<String>,
-    /// How big it is.
+    /// The size.
     size: Tf<i64>,
-    /// Whether it is in use.
+    /// Whether the thing is enabled.
     enabled: Tf<bool>,
-    /// Where it listens.
+    /// The listening ports.
     ports: Tf<Vec<Tf<i64>>>,
-    /// Who belongs to it.
+    /// The member names.
     members: Tf<BTreeSet<String>>,
-    /// What is said of it.
+    /// The tags.
     tags: Tf<BTreeMap<String, Tf<String>>>,
-    /// Where it is reached.
+    /// The network endpoint.
     endpoint: Tf<Endpoint>,
 }
 
 #[derive(Model)]
 struct Endpoint {
-    /// Its name.
+    /// The host name.
     #[tf(required)]
     host: Tf<String>,
-    /// Its port.
+    /// The port number.
     port: Tf<i64>,
 }
 

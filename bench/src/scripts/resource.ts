@@ -1,6 +1,6 @@
-// A resource that does nothing, for the bench: what is measured is everything around the script.
+// A resource that does no work, so that the benchmarks measure only the overhead.
 
-/** Every process leaves a line here when it starts, so that the bench can count them. */
+// The benchmarks count process starts by the lines in this file.
 Deno.writeTextFileSync(
   new URL("starts.log", import.meta.url),
   `${Deno.pid}\n`,
@@ -10,14 +10,15 @@ Deno.writeTextFileSync(
 interface Request {
   id?: number;
   method: string;
-  params?: { id?: string; props?: { name: string }; state?: unknown };
+  params?: { id?: string; props?: { name: string; log?: string } };
 }
 
-function answer({ method, params }: Request): unknown {
+function handle({ method, params }: Request): unknown {
   switch (method) {
     case "health":
       return { ok: true };
     case "create":
+      if (params?.props?.log) console.error(params.props.log);
       return { id: params?.props?.name, state: { created: true } };
     case "read":
       return { props: params?.props, state: { created: true } };
@@ -47,7 +48,7 @@ for await (
   pending = lines.pop() ?? "";
   for (const line of lines) {
     const request: Request = JSON.parse(line);
-    const result = answer(request);
+    const result = handle(request);
     if (request.id !== undefined) {
       const error = { code: -32601, message: `no method ${request.method}` };
       write(

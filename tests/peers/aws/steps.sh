@@ -1,5 +1,5 @@
-# The AWS provider, in a release that an SDK of long ago has made, and in the one that the benchmark measures: the
-# package and a plan, which needs no network. We and the Go bridge plan the same.
+# Generates the package and previews a resource, without a network, for AWS 2.70 (terraform-plugin-sdk v1) and 3.39.
+# denobridge and the Go bridge must plan the same changes.
 . "$SUPPORT/peers.sh"
 plugin=$PROGRAMS/pulumi-resource-terraform-provider
 package_of() {

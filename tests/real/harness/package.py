@@ -52,7 +52,7 @@ class Package:
         properties = {}
         for attribute, value in values.items():
             singular = _camel_case(attribute)
-            candidates = (singular, f"{singular}s", f"{singular}es", f"{singular[:-1]}ies")
+            candidates = (singular, f"{singular}s", f"{singular}es", f"{singular[:-1]}ies", f"{singular[:-2]}ices")
             name = next((candidate for candidate in candidates if candidate in specs), None)
             if name is None:
                 raise SetupError(f"none of the properties {list(specs)} matches the attribute {attribute}")

@@ -3,6 +3,7 @@
 import json
 import shutil
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
 import yaml
@@ -19,12 +20,12 @@ _PROJECT = {"name": "test", "runtime": "yaml"}
 _STACK = "dev"
 
 
-class _Installation:
+class Installation:
     """The plugin, and a project with an initialised stack that every workspace copies."""
 
-    def __init__(self, sandbox: Sandbox) -> None:
+    def __init__(self, sandbox: Sandbox, bridge: Path | None = None) -> None:
         self.plugin = sandbox.mkdir("plugin") / "pulumi-resource-terraform-provider"
-        self.plugin.symlink_to(denobridge_binary())
+        self.plugin.symlink_to(bridge or denobridge_binary())
         self.env = {
             "PATH": f"{self.plugin.parent}:{sandbox.env['PATH']}",
             "PULUMI_BACKEND_URL": "file://.",
@@ -43,13 +44,13 @@ class _Installation:
 class Pulumi:
     def __init__(self, workspace: Workspace) -> None:
         self.workspace = workspace
-        self._installation = workspace.session.shared(_Installation)
+        self._installation = workspace.session.shared(Installation)
         workspace.env |= self._installation.env | {"PULUMI_HOME": str(workspace.directory / "home")}
         shutil.copytree(self._installation.template, workspace.directory, dirs_exist_ok=True)
-        self._packages = {name: self._package(name) for name in workspace.providers}
+        self.packages = {name: self._package(name) for name in workspace.providers}
         settings: dict[str, Any] = {}
         (workspace.directory / "sdks").mkdir()
-        for name, package in self._packages.items():
+        for name, package in self.packages.items():
             self._write_json(f"sdks/{name}.yaml", package.declaration())
             settings |= package.settings(workspace.providers[name])
         with (workspace.directory / f"Pulumi.{_STACK}.yaml").open("a") as stack_file:
@@ -60,7 +61,7 @@ class Pulumi:
         self._write_json("Pulumi.yaml", _PROJECT | sections)
 
     def up(self, config: Config, fault: Fault | None = None, *, preview: bool = True, **sections: Any) -> Outcome:
-        resources = {name: self._packages[provider_of(item.type)].resource(item) for name, item in config.items()}
+        resources = {name: self.packages[provider_of(item.type)].resource(item) for name, item in config.items()}
         self.write(resources=resources, **sections)
         return self.deploy(fault, preview=preview)
 
@@ -86,7 +87,7 @@ class Pulumi:
     def import_resources(self, wanted: Mapping[str, tuple[str, str]]) -> tuple[Any, str]:
         """Import `{name: (type, ID)}`. Return the generated code, which becomes the program, and the CLI's output."""
         entries = [
-            self._packages[provider_of(resource_type)].import_entry(name, resource_type, import_id)
+            self.packages[provider_of(resource_type)].import_entry(name, resource_type, import_id)
             for name, (resource_type, import_id) in wanted.items()
         ]
         (self.workspace.directory / "import.json").write_text(json.dumps({"resources": entries}))

@@ -19,7 +19,7 @@ from harness.session import Session
 
 _SERVERS: dict[str, Any] = {"aws": Moto, "kubernetes": Kubernetes, "postgresql": PostgreSQL, "vault": Vault}
 # The tools and providers are short-lived Go programs that otherwise spend much of their time collecting garbage.
-_GO_TUNING = {"GOGC": "400", "GOMAXPROCS": "1"}
+GO_TUNING = {"GOGC": "400", "GOMAXPROCS": "1"}
 _numbers = itertools.count()
 
 
@@ -31,7 +31,7 @@ class Workspace(ExitStack):
         self.providers = {name: PROVIDER_SETTINGS.get(name, {}) for name in map(provider_of, self.types)}
         self.prefix = f"w{next(_numbers):05}"
         self.directory = session.mkdir(self.prefix)
-        self.env = session.env | _GO_TUNING
+        self.env = session.env | GO_TUNING
         self.gate = Gate()
         for name in self.providers.keys() & _SERVERS.keys():
             relay = session.shared(_SERVERS[name]).relay(lambda is_write, client: self.gate.admit(is_write, client))

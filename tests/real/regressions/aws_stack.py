@@ -12,7 +12,7 @@ from zipfile import ZipFile
 
 import yaml
 
-from harness.config import Resource
+from harness.config import Config, Resource
 from harness.servers.moto import Moto
 from harness.session import Session
 from harness.terraform import Terraform
@@ -22,13 +22,18 @@ STACK = yaml.safe_load(Path(__file__).with_suffix(".yaml").read_bytes())
 TYPES = {entry["type"] for entry in STACK.values()}
 
 
+def prepare(workspace: Workspace) -> Config:
+    """Write the files that the stack reads, and return its resources."""
+    with ZipFile(workspace.directory / "code.zip", "w") as archive:
+        archive.writestr("app.py", "def handle(event, context):\n    return 1\n")
+    return {name: Resource(entry["type"], dict(entry["attributes"])) for name, entry in STACK.items()}
+
+
 def deploy(session: Session) -> dict[str, str]:
     """Create the stack and return each resource's import ID."""
     with Workspace(session, TYPES) as workspace:
-        with ZipFile(workspace.directory / "code.zip", "w") as archive:
-            archive.writestr("app.py", "def handle(event, context):\n    return 1\n")
         terraform = Terraform(workspace)
-        terraform.up({name: Resource(entry["type"], entry["attributes"]) for name, entry in STACK.items()}).check()
+        terraform.up(prepare(workspace)).check()
         return {name: STACK[name].get("import_id", "{id}").format(**state) for name, state in terraform.state().items()}
 
 

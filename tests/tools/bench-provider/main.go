@@ -1,5 +1,5 @@
-// The provider that `cargo xtask bench framework` compares ours with: the same schema and the same work (none), written with
-// terraform-plugin-framework. Its twin is bench/src/provider.rs; the bench refuses to compare two different schemas.
+// The baseline of `cargo xtask bench framework`, written with terraform-plugin-framework.
+// It does no work, and its schema must match that of bench/programs/src/provider.rs.
 package main
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 )
 
-// How many types of things there are.
+// The number of bench_thing_* resource types.
 const thingTypes = 500
 
 func main() {
@@ -48,7 +48,7 @@ func (bench) Resources(context.Context) []func() resource.Resource {
 	return resources
 }
 
-// A resource without attributes: what is measured is everything around it.
+// A resource without attributes, which isolates the framework's overhead.
 type empty struct{}
 
 type emptyModel struct{}
@@ -102,20 +102,20 @@ func (thing) Schema(_ context.Context, _ resource.SchemaRequest, response *resou
 	response.Schema = schema.Schema{
 		Description: "A thing.",
 		Attributes: map[string]schema.Attribute{
-			"id":          schema.StringAttribute{Computed: true, Description: "Identifies it.", PlanModifiers: keep},
-			"name":        schema.StringAttribute{Required: true, Description: "What it is called."},
-			"description": schema.StringAttribute{Optional: true, Description: "What it is for."},
-			"size":        schema.Int64Attribute{Optional: true, Description: "How big it is."},
-			"enabled":     schema.BoolAttribute{Optional: true, Description: "Whether it is in use."},
-			"ports":       schema.ListAttribute{Optional: true, ElementType: types.Int64Type, Description: "Where it listens."},
-			"members":     schema.SetAttribute{Optional: true, ElementType: types.StringType, Description: "Who belongs to it."},
-			"tags":        schema.MapAttribute{Optional: true, ElementType: types.StringType, Description: "What is said of it."},
+			"id":          schema.StringAttribute{Computed: true, Description: "The identifier.", PlanModifiers: keep},
+			"name":        schema.StringAttribute{Required: true, Description: "The display name."},
+			"description": schema.StringAttribute{Optional: true, Description: "The purpose."},
+			"size":        schema.Int64Attribute{Optional: true, Description: "The size."},
+			"enabled":     schema.BoolAttribute{Optional: true, Description: "Whether the thing is enabled."},
+			"ports":       schema.ListAttribute{Optional: true, ElementType: types.Int64Type, Description: "The listening ports."},
+			"members":     schema.SetAttribute{Optional: true, ElementType: types.StringType, Description: "The member names."},
+			"tags":        schema.MapAttribute{Optional: true, ElementType: types.StringType, Description: "The tags."},
 			"endpoint": schema.SingleNestedAttribute{
 				Optional:    true,
-				Description: "Where it is reached.",
+				Description: "The network endpoint.",
 				Attributes: map[string]schema.Attribute{
-					"host": schema.StringAttribute{Required: true, Description: "Its name."},
-					"port": schema.Int64Attribute{Optional: true, Description: "Its port."},
+					"host": schema.StringAttribute{Required: true, Description: "The host name."},
+					"port": schema.Int64Attribute{Optional: true, Description: "The port number."},
 				},
 			},
 		},

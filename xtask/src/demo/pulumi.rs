@@ -36,14 +36,9 @@ impl<'stage> Pulumi<'stage> {
 
     fn command(&self, arguments: &[&str]) -> Result<Command> {
         let mut command = Command::new(&self.pulumi);
-        process::forget_variables(&mut command, &["PULUMI_"]);
+        xtask::pulumi::isolate(&mut command, &self.stage.path("home"), &self.stage.path("state"));
         command.current_dir(self.stage.folder()).args(arguments).arg("--non-interactive");
         command.env("PATH", self.stage.tools.path_variable(&[&self.stage.path("plugin")])?);
-        command.env("PULUMI_HOME", self.stage.path("home"));
-        command.env("PULUMI_BACKEND_URL", format!("file://{}", self.stage.path("state").display()));
-        command.env("PULUMI_CONFIG_PASSPHRASE", "demo");
-        // Everything is installed, so disable downloads and update checks.
-        command.env("PULUMI_SKIP_UPDATE_CHECK", "1").env("PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION", "1");
         Ok(command)
     }
 

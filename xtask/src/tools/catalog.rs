@@ -2,6 +2,8 @@
 
 use anyhow::{Context, Result};
 
+use super::python;
+
 /// Third-party providers, installed as `.tools/providers/terraform-provider-NAME`.
 const PROVIDERS: [(&str, &str); 10] = [
     ("archive", "2.8.0"),
@@ -61,7 +63,9 @@ pub enum Tool {
     GoBridge,
     /// One of `PROVIDERS`.
     Provider(&'static str),
-    /// The AWS provider version that the recorded schemas and the bridge benchmark use.
+    /// A large provider that only the benchmarks use.
+    GoogleProvider,
+    /// The AWS provider version that the recorded schemas use.
     AwsProviderV3,
     /// An AWS provider version built with terraform-plugin-sdk v1.
     AwsProviderV2,
@@ -69,6 +73,8 @@ pub enum Tool {
     CondaEnvironment,
     /// The interpreter of a virtual environment with moto, pytest, Ruff and mypy.
     Python,
+    /// The interpreter of a virtual environment with Pulumi's Python SDK, for the benchmarks.
+    PulumiSdk,
 }
 
 /// How a tool is installed.
@@ -78,7 +84,7 @@ pub enum Source {
     Go,
     CondaProgram(CondaProgram),
     CondaEnvironment,
-    Python,
+    Python(python::Environment),
 }
 
 /// A self-contained executable in a conda-forge package.
@@ -123,10 +129,12 @@ impl Tool {
             Self::BenchProvider => "terraform-provider-bench",
             Self::GoBridge => "pulumi-resource-terraform-provider",
             Self::Provider(name) => return format!("terraform-provider-{name}"),
+            Self::GoogleProvider => "terraform-provider-google",
             Self::AwsProviderV3 => "terraform-provider-aws-3",
             Self::AwsProviderV2 => "terraform-provider-aws-2",
             Self::CondaEnvironment => "conda-environment",
             Self::Python => "python-environment",
+            Self::PulumiSdk => "pulumi-sdk-environment",
         };
         name.to_owned()
     }
@@ -144,6 +152,7 @@ impl Tool {
             Self::Terraform => conda("terraform", "1.15.5", "terraform", "bin"),
             Self::OldestTerraform => conda("terraform", "1.11.2", "terraform", "terraform-1.11"),
             Self::OpenTofu => conda("opentofu", "1.11.5", "tofu", "bin"),
+            Self::GoogleProvider => provider("google", "7.33.0", "peers"),
             Self::AwsProviderV3 => provider("aws", "3.39.0", "peers/aws-3"),
             Self::AwsProviderV2 => provider("aws", "2.70.0", "peers/aws-2"),
             Self::Provider(name) => {
@@ -153,7 +162,8 @@ impl Tool {
             Self::Deno => Source::Deno,
             Self::OldestDeno => Source::OldestDeno,
             Self::CondaEnvironment => Source::CondaEnvironment,
-            Self::Python => Source::Python,
+            Self::Python => Source::Python(python::TESTS),
+            Self::PulumiSdk => Source::Python(python::PULUMI_SDK),
             Self::Pulumi
             | Self::PulumiYaml
             | Self::LanguageHosts

@@ -1,4 +1,4 @@
-//! The engine's own service, which plugins log to. Nothing is kept of what they say.
+//! The engine's gRPC service, which discards the logs of plugins.
 
 use anyhow::{Context, Result};
 use tonic::transport::Server;
@@ -8,19 +8,19 @@ use tonic::{Request, Response, Status};
 use crate::wire::engine_server::{Engine, EngineServer};
 use crate::wire::*;
 
-struct Deaf;
+struct NullEngine;
 
-/// Serves until this process ends, and returns where.
+/// Serves until this process exits, and returns the address.
 pub async fn listen() -> Result<String> {
     let incoming =
-        TcpIncoming::bind("127.0.0.1:0".parse()?).map_err(|error| anyhow::anyhow!("cannot listen: {error}"))?;
-    let address = incoming.local_addr().context("no address")?.to_string();
-    tokio::spawn(Server::builder().serve_with_incoming(EngineServer::new(Deaf), incoming));
+        TcpIncoming::bind("127.0.0.1:0".parse()?).map_err(|error| anyhow::anyhow!("failed to listen: {error}"))?;
+    let address = incoming.local_addr().context("failed to read the listening address")?.to_string();
+    tokio::spawn(Server::builder().serve_with_incoming(EngineServer::new(NullEngine), incoming));
     Ok(address)
 }
 
 #[tonic::async_trait]
-impl Engine for Deaf {
+impl Engine for NullEngine {
     async fn log(&self, _: Request<LogRequest>) -> Result<Response<()>, Status> {
         Ok(Response::new(()))
     }

@@ -1,12 +1,12 @@
-//! One running provider: started, connected to, and ended.
+//! Starts a Terraform provider and connects to it.
 
 use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
+use denobridge_bench_procfs::Process;
 use hyper_util::rt::TokioIo;
-use prost::Message as _;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::process::{Child, Command};
@@ -16,27 +16,23 @@ use crate::requests;
 use crate::wire::get_provider_schema::{Request, Response};
 use crate::wire::provider_client::ProviderClient;
 
-/// The host's side of a connection; clones share it.
+/// A client for the provider. Clones share the connection.
 pub type Client = ProviderClient<Channel>;
 
-/// What go-plugin hosts say, so that a provider knows that it was started as a plugin.
+/// The environment variable by which a provider detects that a host started it.
 const COOKIE: (&str, &str) =
     ("TF_PLUGIN_MAGIC_COOKIE", "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2");
 
 /// Terraform reads schemas up to this size, in bytes.
-const LARGEST_ANSWER: usize = 64 << 20;
+const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
-/// How long a provider may take to say where it listens.
-const PATIENCE: Duration = Duration::from_secs(60);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A provider that was started.
+/// A running provider.
 pub struct Plugin {
     child: Child,
-    /// Its process id.
-    pub process: u32,
-    /// When it was started.
+    pub process: Process,
     pub started: Instant,
-    /// The connection to it.
     pub client: Client,
 }
 
@@ -46,44 +42,42 @@ impl Plugin {
         let started = Instant::now();
         let mut command = Command::new(program);
         command.env(COOKIE.0, COOKIE.1).env("PLUGIN_PROTOCOL_VERSIONS", "6").env_remove("PLUGIN_CLIENT_CERT");
-        // Standard error is the provider's log, which is not asked for here.
         command.env_remove("TF_LOG").stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
-        let mut child = command.spawn().context("cannot start it")?;
-        let process = child.id().context("it ended at once")?;
-        let output = child.stdout.take().context("no standard output")?;
+        let mut child = command.spawn().context("failed to start the provider")?;
+        let process = Process(child.id().context("the provider exited immediately")?);
+        let output = child.stdout.take().context("stdout is not piped")?;
         let mut line = String::new();
         let mut output = BufReader::new(output);
-        tokio::time::timeout(PATIENCE, output.read_line(&mut line)).await.context("no handshake line")??;
-        let channel = connect(&line).await.with_context(|| format!("handshake line {line:?}"))?;
-        let client = ProviderClient::new(channel).max_decoding_message_size(LARGEST_ANSWER);
+        tokio::time::timeout(HANDSHAKE_TIMEOUT, output.read_line(&mut line))
+            .await
+            .context("the handshake timed out")??;
+        let channel = connect(&line).await.with_context(|| format!("failed to connect to {line:?}"))?;
+        let client = ProviderClient::new(channel).max_decoding_message_size(MAX_RESPONSE_BYTES);
         Ok(Self { child, process, started, client })
     }
 
-    /// Its schema, and the schema's size in bytes.
-    pub async fn schema(&mut self) -> Result<(Response, usize)> {
+    pub async fn schema(&mut self) -> Result<Response> {
         let schema = self.client.get_provider_schema(Request {}).await?.into_inner();
         requests::no_errors(&schema.diagnostics)?;
-        let size = schema.encoded_len();
-        Ok((schema, size))
+        Ok(schema)
     }
 
-    /// Configures it with nothing, which providers wait for.
+    /// Sends an empty configuration.
     pub async fn configure(&mut self) -> Result<()> {
-        let answer = self.client.configure_provider(requests::configure()).await?.into_inner();
-        requests::no_errors(&answer.diagnostics)
+        let response = self.client.configure_provider(requests::configure()).await?.into_inner();
+        requests::no_errors(&response.diagnostics)
     }
 
-    /// Ends it.
-    pub async fn end(mut self) -> Result<()> {
-        self.child.kill().await.context("cannot end it")
+    pub async fn kill(mut self) -> Result<()> {
+        self.child.kill().await.context("failed to kill the provider")
     }
 }
 
-/// `1|6|unix|/path|grpc|`
+/// Connects to the address in a handshake such as `1|6|unix|/path|grpc|`.
 async fn connect(line: &str) -> Result<Channel> {
     let fields: Vec<&str> = line.trim().split('|').collect();
-    let [_, version, network, address, ..] = fields[..] else { bail!("too few fields") };
-    ensure!((version, network) == ("6", "unix"), "not protocol 6 over a unix socket");
+    let [_, version, network, address, ..] = fields[..] else { bail!("the handshake has too few fields") };
+    ensure!((version, network) == ("6", "unix"), "expected protocol 6 over a Unix socket");
     let address = address.to_owned();
     let connector = tower::service_fn(move |_| {
         let address = address.clone();

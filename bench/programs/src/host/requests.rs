@@ -1,4 +1,4 @@
-//! The calls that are measured. Each checks its answer: a provider that fails fast is not a fast provider.
+//! The measured calls. Each verifies its response, so that a failure cannot pass for a fast call.
 
 use anyhow::{Result, bail, ensure};
 
@@ -14,7 +14,7 @@ use crate::wire::{
 const EMPTY: &[u8] = &[0x80];
 const NULL: &[u8] = &[0xc0];
 
-/// The number of types of things that the providers have.
+/// The number of `bench_thing_*` resource types.
 const THING_TYPES: usize = 500;
 
 fn value(encoded: &[u8]) -> Option<DynamicValue> {
@@ -48,9 +48,9 @@ pub async fn plan(mut client: Client, _: usize) -> Result<()> {
         config: value(EMPTY),
         ..Default::default()
     };
-    let answer = client.plan_resource_change(request).await?.into_inner();
-    no_errors(&answer.diagnostics)?;
-    ensure!(answer.planned_state == value(EMPTY), "planned {:?}", answer.planned_state);
+    let response = client.plan_resource_change(request).await?.into_inner();
+    no_errors(&response.diagnostics)?;
+    ensure!(response.planned_state == value(EMPTY), "unexpected plan: {:?}", response.planned_state);
     Ok(())
 }
 
@@ -63,13 +63,13 @@ pub async fn apply(mut client: Client, _: usize) -> Result<()> {
         config: value(EMPTY),
         ..Default::default()
     };
-    let answer = client.apply_resource_change(request).await?.into_inner();
-    no_errors(&answer.diagnostics)?;
-    ensure!(answer.new_state == value(EMPTY), "made {:?}", answer.new_state);
+    let response = client.apply_resource_change(request).await?.into_inner();
+    no_errors(&response.diagnostics)?;
+    ensure!(response.new_state == value(EMPTY), "unexpected state after apply: {:?}", response.new_state);
     Ok(())
 }
 
-/// Reads a thing: another one, of another type, with each call.
+/// Reads a resource whose name and type depend on `number`.
 pub async fn read(mut client: Client, number: usize) -> Result<()> {
     let state = value(&thing(&format!("thing-{number}")));
     let request = read_resource::Request {
@@ -77,17 +77,17 @@ pub async fn read(mut client: Client, number: usize) -> Result<()> {
         current_state: state.clone(),
         ..Default::default()
     };
-    let answer = client.read_resource(request).await?.into_inner();
-    no_errors(&answer.diagnostics)?;
-    ensure!(answer.new_state == state, "read {:?}", answer.new_state);
+    let response = client.read_resource(request).await?.into_inner();
+    no_errors(&response.diagnostics)?;
+    ensure!(response.new_state == state, "unexpected state after read: {:?}", response.new_state);
     Ok(())
 }
 
-/// A thing in MessagePack, its attributes in order.
+/// Encodes the state of a `bench_thing_*` resource in MessagePack, with sorted attributes.
 fn thing(name: &str) -> Vec<u8> {
     let mut out = vec![0x80 | 9];
     let text = |out: &mut Vec<u8>, text: &str| {
-        // Texts here have less than 32 bytes, which is what this form holds.
+        // The fixstr format holds up to 31 bytes, which is enough here.
         out.push(0xa0 | text.len() as u8);
         out.extend(text.as_bytes());
     };
@@ -114,41 +114,39 @@ fn thing(name: &str) -> Vec<u8> {
     text(&mut out, "size");
     out.push(7);
     text(&mut out, "tags");
-    // A single entry: Go's maps have no order, and answers are compared byte by byte.
+    // A single entry: Go's maps have no order, and responses are compared byte by byte.
     out.push(0x80 | 1);
     text(&mut out, "owner");
     text(&mut out, "somebody");
     out
 }
 
-/// A schema as far as two providers must agree in it: without the order of attributes, which has no meaning, and without
-/// capabilities.
-pub fn comparable(mut provider: ProviderSchema) -> ProviderSchema {
+/// Removes irrelevant differences between schemas, such as attribute order and capabilities.
+pub fn normalize(mut provider: ProviderSchema) -> ProviderSchema {
     provider.server_capabilities = None;
     provider.provider_meta = None;
     for schema in provider.resource_schemas.values_mut().chain(&mut provider.provider) {
-        schema.block.iter_mut().for_each(in_order);
+        schema.block.iter_mut().for_each(normalize_block);
     }
     provider
 }
 
-fn in_order(block: &mut Block) {
+fn normalize_block(block: &mut Block) {
     sort(&mut block.attributes);
     block.description_kind = schema::Block::default().description_kind;
-    // Of the resource as a whole nothing but the content is compared.
     block.description.clear();
 }
 
 fn sort(attributes: &mut [Attribute]) {
     attributes.sort_by(|one, other| one.name.cmp(&other.name));
-    // Whether a description without a mark is called plain or Markdown makes no difference.
+    // The descriptions contain no markup, so plain text and Markdown are equivalent.
     attributes.iter_mut().for_each(|attribute| attribute.description_kind = 0);
     for nested in attributes.iter_mut().filter_map(|attribute| attribute.nested_type.as_mut()) {
         sort(&mut nested.attributes);
     }
 }
 
-/// The first thing in which two schemas differ.
+/// Describes the first difference between two schemas.
 pub fn difference(one: &ProviderSchema, other: &ProviderSchema) -> Option<String> {
     let count = |schema: &ProviderSchema| schema.resource_schemas.len();
     if count(one) != count(other) {
@@ -159,5 +157,5 @@ pub fn difference(one: &ProviderSchema, other: &ProviderSchema) -> Option<String
     if let Some((name, schema)) = differing {
         return Some(format!("{name}: {schema:?} and {:?}", other.resource_schemas.get(name)));
     }
-    (one != other).then(|| "something else than resources".to_owned())
+    (one != other).then(|| "the difference is outside the resource schemas".to_owned())
 }

@@ -1,0 +1,51 @@
+//! The cost of a plugin before its first resource.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use denobridge_bench_procfs::Process;
+use serde_json::{Value, json};
+
+use crate::plugin::Plugin;
+use crate::wire::GetSchemaRequest;
+use crate::wire::parameterize_request::{Parameters, ParametersValue};
+
+/// The wait before a measurement, so that it includes background work such as writing a cache.
+const SETTLE: Duration = Duration::from_millis(300);
+
+pub async fn idle(plugin: &Plugin) -> Result<Value> {
+    tokio::time::sleep(SETTLE).await;
+    let memory = plugin.process.tree().into_iter().map(Process::resident_mib).sum::<Result<f64>>()?;
+    Ok(json!({ "elapsed_ms": plugin.startup.as_secs_f64() * 1e3, "resident_mib": memory }))
+}
+
+pub async fn parameterize(plugin: &mut Plugin, provider: &str) -> Result<Value> {
+    let (_, name) = provider.rsplit_once("terraform-provider-").context("invalid provider file name")?;
+    // Both bridges read this format. Without a `repairs` field, denobridge applies its default repairs.
+    let value = json!({ "local": { "path": provider } }).to_string().into_bytes();
+    let parameters = ParametersValue { name: name.to_owned(), version: "0.0.0".to_owned(), value };
+    let started = Instant::now();
+    let package = plugin.parameterize(Parameters::Value(parameters)).await?;
+    ensure!(package == name, "expected the package {name}, got {package}");
+    usage(plugin, started.elapsed()).await
+}
+
+pub async fn get_schema(plugin: &mut Plugin, provider: &str) -> Result<Value> {
+    let started = Instant::now();
+    let request = GetSchemaRequest { subpackage_name: plugin.load(provider).await?, ..GetSchemaRequest::default() };
+    let response = plugin.client.get_schema(request).await.context("GetSchema failed")?.into_inner();
+    let mut measured = usage(plugin, started.elapsed()).await?;
+    let schema: Value = response.schema.parse().context("the schema is not valid JSON")?;
+    measured["resources"] = json!(schema["resources"].as_object().context("the schema has no resources")?.len());
+    Ok(measured)
+}
+
+/// The usage of the plugin and of its provider since they started.
+async fn usage(plugin: &Plugin, elapsed: Duration) -> Result<Value> {
+    tokio::time::sleep(SETTLE).await;
+    let read = |process: Process| {
+        anyhow::Ok(json!({ "cpu_s": process.cpu()?.as_secs_f64(), "peak_mib": process.peak_mib()? }))
+    };
+    let provider = plugin.provider().context("the provider is not running")?;
+    Ok(json!({ "elapsed_s": elapsed.as_secs_f64(), "plugin": read(plugin.process)?, "provider": read(provider)? }))
+}

@@ -1,0 +1,92 @@
+//! The options, executables and temporary directories that all workloads share.
+
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use clap::Args;
+use serde_json::Value;
+use tempfile::TempDir;
+use xtask::project::{Profile, Project, place_binary};
+use xtask::tools::{self, Paths, Tool};
+
+use crate::samples::Samples;
+
+/// The package with the measured providers and the protocol clients.
+pub const PROGRAMS: &str = "denobridge-bench-programs";
+
+#[derive(Args)]
+pub struct Options {
+    /// The number of times to repeat each measurement. Tables show the median.
+    #[arg(long, default_value = "3")]
+    rounds: NonZeroUsize,
+    /// Measure this denobridge executable instead of building one.
+    #[arg(long, value_name = "PATH")]
+    binary: Option<PathBuf>,
+    /// Multiply the numbers of resources and calls by this factor. The targets assume the default.
+    #[arg(long, value_name = "FACTOR", default_value_t = 1.0)]
+    scale: f64,
+    /// Build without optimization, to test the workloads rather than measure them.
+    #[arg(long)]
+    unoptimized: bool,
+}
+
+/// One run of the benchmarks.
+pub struct Bench {
+    pub project: Project,
+    options: Options,
+    scratch: TempDir,
+}
+
+impl Bench {
+    pub fn new(mut options: Options) -> Result<Self> {
+        if let Some(path) = &mut options.binary {
+            *path = path.canonicalize().with_context(|| format!("failed to find --binary {}", path.display()))?;
+        }
+        let scratch = tempfile::tempdir().context("failed to create a temporary directory")?;
+        Ok(Self { project: Project::locate(), options, scratch })
+    }
+
+    /// Applies `--scale` to the size of a workload.
+    pub fn scaled(&self, size: u32) -> usize {
+        (f64::from(size) * self.options.scale).round().max(1.0) as usize
+    }
+
+    pub fn rounds(&self) -> usize {
+        self.options.rounds.get()
+    }
+
+    /// Measures each case once per round.
+    pub fn compare<C, const N: usize>(
+        &self,
+        cases: &[C; N],
+        measure: impl FnMut(&C) -> Result<Value>,
+    ) -> Result<[Samples; N]> {
+        Samples::collect(self.rounds(), cases, measure)
+    }
+
+    /// Installs the tools that are missing.
+    pub fn tools(&self, wanted: &[Tool]) -> Result<Paths> {
+        tools::install(&self.project, wanted)
+    }
+
+    /// Creates an empty directory that lasts until the end of the run.
+    pub fn directory(&self) -> Result<PathBuf> {
+        Ok(tempfile::tempdir_in(&self.scratch)?.keep().canonicalize()?)
+    }
+
+    /// Builds a program whose own speed affects the results.
+    pub fn build(&self, package: &str, program: &str) -> Result<PathBuf> {
+        self.project.build(package, program, if self.options.unoptimized { Profile::Dev } else { Profile::Release })
+    }
+
+    /// The denobridge executable to measure.
+    pub fn binary(&self) -> Result<PathBuf> {
+        self.options.binary.clone().map_or_else(|| self.build("denobridge", "denobridge"), Ok)
+    }
+
+    /// Links denobridge into `directory` as a Pulumi plugin.
+    pub fn pulumi_plugin(&self, directory: &Path) -> Result<PathBuf> {
+        place_binary(&self.binary()?, directory, "pulumi-resource-denobridge")
+    }
+}

@@ -1,0 +1,70 @@
+//! Repeated measurements and their medians.
+
+use std::process::Command;
+
+use anyhow::{Context, Result};
+use serde_json::Value;
+use xtask::process;
+
+/// The measurements of one case: a JSON object for each round.
+#[derive(Default)]
+pub struct Samples(pub Vec<Value>);
+
+impl Samples {
+    /// Alternates between the cases, so that background load affects all of them equally.
+    pub fn collect<C, const N: usize>(
+        rounds: usize,
+        cases: &[C; N],
+        mut measure: impl FnMut(&C) -> Result<Value>,
+    ) -> Result<[Self; N]> {
+        let mut all = std::array::from_fn(|_| Self::default());
+        for _ in 0..rounds {
+            for (case, samples) in cases.iter().zip(&mut all) {
+                samples.0.push(measure(case)?);
+            }
+        }
+        Ok(all)
+    }
+
+    /// The median of the number at `path`, such as `create/cpu_us`.
+    pub fn median(&self, path: &str) -> Result<f64> {
+        let pointer = format!("/{path}");
+        let values: Option<Vec<f64>> = self.0.iter().map(|round| round.pointer(&pointer)?.as_f64()).collect();
+        let values = values.filter(|values| !values.is_empty());
+        let mut values = values.with_context(|| format!("{path} was not measured"))?;
+        values.sort_unstable_by(f64::total_cmp);
+        Ok(f64::midpoint(values[(values.len() - 1) / 2], values[values.len() / 2]))
+    }
+
+    /// The median at `path`, divided by that of `baseline`.
+    pub fn ratio(&self, baseline: &Self, path: &str) -> Result<f64> {
+        Ok(self.median(path)? / baseline.median(path)?)
+    }
+}
+
+/// Runs a program that prints its measurements as JSON.
+pub fn from_command(command: &mut Command) -> Result<Value> {
+    let output = process::capture(command)?.success()?;
+    serde_json::from_str(&output).with_context(|| format!("`{}` printed invalid JSON", process::command_line(command)))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::Samples;
+
+    #[test]
+    fn cases_alternate_and_the_median_ignores_an_outlier() {
+        let mut values = [3, 30, 1, 10, 900, 20, 2, 40].into_iter();
+        let [first, second] = Samples::collect(4, &[(); 2], |()| Ok(json!({"read": {"cpu": values.next()}}))).unwrap();
+        assert_eq!(first.median("read/cpu").unwrap(), 2.5);
+        assert_eq!(second.ratio(&first, "read/cpu").unwrap(), 10.0);
+    }
+
+    #[test]
+    fn a_missing_measurement_is_an_error() {
+        assert!(Samples(vec![json!({"cpu": 1}), json!({})]).median("cpu").is_err());
+        assert!(Samples::default().median("cpu").is_err());
+    }
+}

@@ -1,0 +1,127 @@
+//! Measures the lifecycle of a Terraform configuration.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use denobridge_bench_procfs::Process;
+use serde_json::{Value, json};
+use xtask::project::place_binary;
+use xtask::terraform::{cli_configuration, isolate};
+use xtask::tools::{Paths, Tool};
+
+use crate::bench::Bench;
+use crate::samples::Samples;
+use crate::table::Table;
+use crate::usage;
+
+/// A resource script that does no work.
+pub const SCRIPT: &str = include_str!("scripts/resource.ts");
+
+/// The block header of a scripted resource.
+pub const RESOURCE: &str = r#"resource "denobridge_resource""#;
+
+/// The Terraform commands of a lifecycle. The plan must be empty.
+pub const PHASES: [&str; 3] = ["apply", "plan", "destroy"];
+
+/// The file that declares a configuration's integrations, if it has any.
+pub const INTEGRATIONS: &str = "integrations.json";
+
+/// Terraform, with denobridge and the `time` provider installed.
+pub struct Terraform {
+    tools: Paths,
+    cli_configuration: PathBuf,
+}
+
+impl Terraform {
+    pub fn new(bench: &Bench) -> Result<Self> {
+        let tools = bench.tools(&[Tool::Terraform, Tool::Deno, Tool::TimeProvider])?;
+        let directory = bench.directory()?;
+        place_binary(&bench.binary()?, &directory, "terraform-provider-denobridge")?;
+        let overrides = [("brad-jones/denobridge", directory.as_path()), ("hashicorp/time", tools.bin())];
+        let path = directory.join("terraform.rc");
+        std::fs::write(&path, cli_configuration(&overrides))?;
+        Ok(Self { tools, cli_configuration: path })
+    }
+
+    /// Returns the measurements of each phase.
+    pub fn lifecycle(&self, directory: &Path, parallelism: usize) -> Result<Value> {
+        PHASES.into_iter().map(|phase| Ok((phase, self.measure(directory, phase, parallelism)?))).collect()
+    }
+
+    fn measure(&self, directory: &Path, phase: &str, parallelism: usize) -> Result<Value> {
+        let mut command = Command::new(self.tools.get(Tool::Terraform)?);
+        isolate(&mut command, &self.cli_configuration);
+        xtask::process::forget_variables(&mut command, &["DENOBRIDGE_"]);
+        command.current_dir(directory).env("PATH", self.tools.path_variable(&[])?);
+        command.args([phase, "-input=false", "-no-color", &format!("-parallelism={parallelism}")]);
+        command.arg(if phase == "plan" { "-detailed-exitcode" } else { "-auto-approve" });
+        if directory.join(INTEGRATIONS).exists() {
+            command.env("DENOBRIDGE_INTEGRATIONS", directory.join(INTEGRATIONS));
+        }
+        let mut peak = 0.0;
+        let usage = usage::measure(&mut command, Duration::from_millis(100), |processes| {
+            let providers = processes.into_iter().filter(|process| process.is_terraform_provider());
+            peak = providers.flat_map(Process::peak_mib).fold(peak, f64::max);
+        })?;
+        // A failed integration may only cause a warning. Terraform always warns about development overrides.
+        let mut warnings = usage.stdout.split("Warning: ").skip(1);
+        ensure!(warnings.all(|text| text.starts_with("Provider development")), "unexpected warning:\n{}", usage.stdout);
+        let mut measured = usage.to_json();
+        measured["peak_mib"] = json!(peak);
+        measured["deno_starts"] = json!(take_deno_starts(directory)?);
+        Ok(measured)
+    }
+}
+
+/// Counts and clears the lines that the benchmark scripts append to a log when they start.
+pub fn take_deno_starts(directory: &Path) -> Result<usize> {
+    let log = directory.join("starts.log");
+    let starts = if log.exists() { std::fs::read_to_string(&log)?.lines().count() } else { 0 };
+    std::fs::write(log, "")?;
+    Ok(starts)
+}
+
+/// Creates a directory with `configuration` and the script `resource.ts`.
+pub fn project(bench: &Bench, configuration: &str) -> Result<PathBuf> {
+    let directory = bench.directory()?;
+    std::fs::write(directory.join("main.tf"), configuration)?;
+    std::fs::write(directory.join("resource.ts"), SCRIPT)?;
+    Ok(directory)
+}
+
+/// A configuration with `count` instances of a block that runs `script`.
+pub fn scripted(block: &str, count: usize, script: &str) -> String {
+    format!(
+        r#"terraform {{
+  required_providers {{
+    denobridge = {{ source = "brad-jones/denobridge" }}
+  }}
+}}
+{block} "bench" {{
+  count       = {count}
+  path        = "${{path.module}}/{script}"
+  props       = {{ name = "item-${{count.index}}" }}
+  permissions = {{ allow = ["write"] }}
+}}
+"#
+    )
+}
+
+/// A table with a row for each phase of each named lifecycle.
+pub fn table(title: &str, names: &[&str], lifecycles: &[Samples]) -> Result<Table> {
+    let columns = [
+        ("total CPU, s", "cpu_s"),
+        ("elapsed, s", "elapsed_s"),
+        ("provider peak, MiB", "peak_mib"),
+        ("Deno starts", "deno_starts"),
+    ];
+    let mut table = Table::new(title, &columns);
+    for phase in PHASES {
+        for (name, samples) in names.iter().zip(lifecycles) {
+            table.nested_row(&format!("{phase}: {name}"), samples, phase)?;
+        }
+    }
+    Ok(table)
+}

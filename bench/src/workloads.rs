@@ -1,0 +1,76 @@
+//! The workloads. Each one verifies the results of the work that it measures.
+
+mod crud;
+mod framework;
+mod integrations;
+mod pool;
+mod preview;
+mod scaling;
+mod schema;
+mod scripts;
+mod start;
+
+use std::fmt;
+
+use anyhow::Result;
+use clap::ValueEnum;
+
+use crate::bench::Bench;
+use crate::table::Table;
+
+/// Workloads from `script-calls` onwards need optimized builds of other programs, even with `--binary`, so they run last.
+#[derive(Clone, Copy, ValueEnum)]
+pub enum Workload {
+    /// Startup time and idle memory of the Pulumi plugin, compared with the Go bridge.
+    Start,
+    /// Parameterize and GetSchema for the AWS provider, compared with the Go bridge.
+    Aws,
+    /// Parameterize for the Google provider, compared with the Go bridge.
+    Google,
+    /// The lifecycle of a bridged resource, compared with the Go bridge.
+    Crud,
+    /// The diff of a set with 2,000 changed objects, compared with 200.
+    Sets,
+    /// Creating 400 resources that each have a secret, compared with 100.
+    Secrets,
+    /// 50 scripts under Pulumi, with and without the limit on Deno processes.
+    Pool,
+    /// A no-change preview of 46 AWS resources, compared with the Go bridge and Terraform.
+    Preview,
+    /// Scripted resources under Terraform, compared with a native Go provider.
+    Scripts,
+    /// Sequential script calls, compared with a minimal JSON-RPC client.
+    ScriptCalls,
+    /// Redaction with 10,000 secrets, compared with 100.
+    Redaction,
+    /// A provider built with the Rust framework, compared with terraform-plugin-framework.
+    Framework,
+    /// Scripted resources under Terraform, with and without integrations.
+    Integrations,
+}
+
+impl Workload {
+    pub fn run(self, bench: &Bench) -> Result<Table> {
+        match self {
+            Self::Start => start::run(bench),
+            Self::Aws => schema::aws(bench),
+            Self::Google => schema::google(bench),
+            Self::Crud => crud::run(bench),
+            Self::Sets => scaling::sets(bench),
+            Self::Secrets => scaling::secrets(bench),
+            Self::Pool => pool::run(bench),
+            Self::Preview => preview::run(bench),
+            Self::Scripts => scripts::under_terraform(bench),
+            Self::ScriptCalls => scripts::calls(bench),
+            Self::Redaction => scaling::redaction(bench),
+            Self::Framework => framework::run(bench),
+            Self::Integrations => integrations::run(bench),
+        }
+    }
+}
+
+impl fmt::Display for Workload {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(self.to_possible_value().ok_or(fmt::Error)?.get_name())
+    }
+}

@@ -1,0 +1,91 @@
+//! The Deno processes and memory that `pulumi up` needs for many different scripts.
+
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::Result;
+use denobridge_bench_procfs::Process;
+use serde_json::{Value, json};
+use xtask::process;
+use xtask::tools::{Paths, Tool};
+
+use crate::bench::Bench;
+use crate::table::Table;
+use crate::terraform::take_deno_starts;
+use crate::usage;
+
+const SCRIPT: &str = include_str!("../scripts/sdk_resource.ts");
+const RESOURCES_PER_SCRIPT: usize = 4;
+const MEGABYTES_PER_MEBIBYTE: f64 = 1.048_576;
+
+/// Reading the PSS walks a process's page tables, so frequent samples would slow the workload down.
+const SAMPLING_INTERVAL: Duration = Duration::from_millis(250);
+
+pub fn run(bench: &Bench) -> Result<Table> {
+    let tools = bench.tools(&[Tool::Deno, Tool::Pulumi, Tool::PulumiYaml])?;
+    let scripts = bench.scaled(50);
+    // The warm-up lets Deno compile and cache the SDK.
+    measure(bench, &tools, 1, None)?;
+    let [limited, unlimited] = bench.compare(&[None, Some("0")], |&limit| measure(bench, &tools, scripts, limit))?;
+
+    let title = format!("`pulumi up --parallel 32` with {scripts} scripts of {RESOURCES_PER_SCRIPT} resources each");
+    let columns = [
+        ("peak Deno processes", "processes"),
+        ("Deno starts", "starts"),
+        ("peak PSS, MB", "memory_mb"),
+        ("total CPU, s", "cpu_s"),
+        ("elapsed, s", "elapsed_s"),
+    ];
+    let mut table = Table::new(&title, &columns);
+    table.row("default limit", &limited)?;
+    table.row("no limit", &unlimited)?;
+    table.target("memory of the plugin and Deno, MB", limited.median("memory_mb")?, 400.0);
+    table.target("elapsed time / no limit", limited.ratio(&unlimited, "elapsed_s")?, 1.0);
+    Ok(table)
+}
+
+fn measure(bench: &Bench, tools: &Paths, scripts: usize, limit: Option<&str>) -> Result<Value> {
+    let directory = bench.directory()?;
+    write_project(bench, &directory, scripts)?;
+    let pulumi = |arguments: &[&str]| {
+        let mut command = Command::new(tools.get(Tool::Pulumi)?);
+        xtask::pulumi::isolate(&mut command, &directory.join("home"), &directory);
+        process::forget_variables(&mut command, &["DENOBRIDGE_"]);
+        command.envs(limit.map(|limit| ("DENOBRIDGE_MAX_DENO_PROCESSES", limit)));
+        command.current_dir(&directory).env("PATH", tools.path_variable(&[&directory])?);
+        command.args(arguments).args(["--non-interactive", "--color=never"]);
+        anyhow::Ok(command)
+    };
+    process::capture(&mut pulumi(&["stack", "init", "bench"])?)?.success()?;
+
+    let (mut processes, mut memory) = (0, 0.0_f64);
+    let usage = usage::measure(&mut pulumi(&["up", "--yes", "--parallel=32"])?, SAMPLING_INTERVAL, |running| {
+        let named = |wanted: &'static str| {
+            running.iter().copied().filter(move |process| process.name().is_ok_and(|name| name == wanted))
+        };
+        processes = processes.max(named("deno").count());
+        memory = memory.max(named("deno").chain(named("pulumi-resource")).flat_map(Process::proportional_mib).sum());
+    })?;
+    // Pulumi counts the stack as a resource.
+    usage.expect_output(&format!(" {} created", scripts * RESOURCES_PER_SCRIPT + 1))?;
+    let mut measured = usage.to_json();
+    measured["processes"] = json!(processes);
+    measured["starts"] = json!(take_deno_starts(&directory)?);
+    measured["memory_mb"] = json!(memory * MEGABYTES_PER_MEBIBYTE);
+    Ok(measured)
+}
+
+fn write_project(bench: &Bench, directory: &Path, scripts: usize) -> Result<()> {
+    bench.pulumi_plugin(directory)?;
+    let script = SCRIPT.replace("../../..", &bench.project.root().to_string_lossy());
+    (0..scripts).try_for_each(|index| std::fs::write(directory.join(format!("{index}.ts")), &script))?;
+    // Consecutive resources use different scripts, which is the worst order for eviction.
+    let resources = (0..scripts * RESOURCES_PER_SCRIPT).map(|index| {
+        let (name, path) = (format!("r{index:04}"), format!("{}.ts", index % scripts));
+        let properties = json!({ "path": path, "props": { "name": name }, "permissions": { "allow": ["write"] } });
+        (name, json!({ "type": "denobridge:index:Script", "properties": properties }))
+    });
+    let program = json!({ "name": "bench", "runtime": "yaml", "resources": resources.collect::<Value>() });
+    Ok(std::fs::write(directory.join("Pulumi.yaml"), format!("{program:#}"))?)
+}

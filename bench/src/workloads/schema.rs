@@ -1,0 +1,71 @@
+//! Loading a large provider. Every Pulumi command calls Parameterize, and `pulumi package add` also calls GetSchema.
+
+use std::fs::File;
+
+use anyhow::{Result, ensure};
+use xtask::tools::Tool;
+
+use crate::bench::Bench;
+use crate::engine::Engine;
+use crate::samples::Samples;
+use crate::table::Table;
+
+const COLUMNS: [(&str, &str); 5] = [
+    ("plugin CPU, s", "plugin/cpu_s"),
+    ("plugin peak, MiB", "plugin/peak_mib"),
+    ("provider CPU, s", "provider/cpu_s"),
+    ("provider peak, MiB", "provider/peak_mib"),
+    ("elapsed, s", "elapsed_s"),
+];
+
+#[derive(Clone, Copy, PartialEq)]
+enum Case {
+    ColdCache,
+    /// Uses the cache that the preceding case filled.
+    WarmCache,
+    GoBridge,
+}
+
+pub fn aws(bench: &Bench) -> Result<Table> {
+    let mut table = Table::new("Loading the AWS provider", &COLUMNS);
+    let [cold, warm, go] = measure(bench, &mut table, Tool::Provider("aws"), "parameterize")?;
+    let [schema, _, go_schema] = measure(bench, &mut table, Tool::Provider("aws"), "get-schema")?;
+    ensure!(schema.ratio(&go_schema, "resources")? == 1.0, "the bridges generated different numbers of resources");
+    for (name, ours, go, cpu, memory) in [
+        ("Parameterize, cold cache", &cold, &go, 0.3, 0.5),
+        ("Parameterize, warm cache", &warm, &go, 0.05, 0.2),
+        ("Parameterize and GetSchema, cold cache", &schema, &go_schema, 0.05, 0.15),
+    ] {
+        table.target(&format!("{name}: CPU / Go bridge"), ours.ratio(go, "plugin/cpu_s")?, cpu);
+        table.target(&format!("{name}: memory / Go bridge"), ours.ratio(go, "plugin/peak_mib")?, memory);
+    }
+    Ok(table)
+}
+
+pub fn google(bench: &Bench) -> Result<Table> {
+    let mut table = Table::new("Loading the Google provider, with schema repairs", &COLUMNS);
+    let [cold, _, go] = measure(bench, &mut table, Tool::GoogleProvider, "parameterize")?;
+    table.target("Parameterize, cold cache: CPU / Go bridge", cold.ratio(&go, "plugin/cpu_s")?, 0.3);
+    Ok(table)
+}
+
+/// Runs a subcommand of the engine for each [`Case`] and adds the rows to `table`.
+fn measure(bench: &Bench, table: &mut Table, provider: Tool, subcommand: &str) -> Result<[Samples; 3]> {
+    let tools = bench.tools(&[Tool::GoBridge, provider])?;
+    let (go_bridge, provider) = (tools.get(Tool::GoBridge)?, tools.get(provider)?);
+    let engine = Engine::new(bench, &tools)?;
+    // Filling the page cache is much cheaper than a warm-up round.
+    for executable in [provider, go_bridge, &engine.denobridge] {
+        std::io::copy(&mut File::open(executable)?, &mut std::io::sink())?;
+    }
+    let measured = bench.compare(&[Case::ColdCache, Case::WarmCache, Case::GoBridge], |&case| {
+        if case == Case::ColdCache && engine.cache().exists() {
+            std::fs::remove_dir_all(engine.cache())?;
+        }
+        engine.measure(if case == Case::GoBridge { go_bridge } else { &engine.denobridge }, &[&subcommand, &provider])
+    })?;
+    for (name, samples) in ["denobridge, cold cache", "denobridge, warm cache", "Go bridge"].iter().zip(&measured) {
+        table.row(&format!("{subcommand}: {name}"), samples)?;
+    }
+    Ok(measured)
+}

@@ -1,0 +1,28 @@
+//! The startup time and idle memory of the Pulumi plugin.
+
+use anyhow::Result;
+use xtask::tools::Tool;
+
+use crate::bench::Bench;
+use crate::engine::Engine;
+use crate::samples::Samples;
+use crate::table::Table;
+
+/// Starts are short and noisy, and the first one reads the executable from disk.
+const STARTS_PER_ROUND: u32 = 9;
+
+pub fn run(bench: &Bench) -> Result<Table> {
+    let tools = bench.tools(&[Tool::GoBridge])?;
+    let engine = Engine::new(bench, &tools)?;
+    let plugins = [engine.denobridge.as_path(), tools.get(Tool::GoBridge)?];
+    let starts = bench.rounds() * bench.scaled(STARTS_PER_ROUND);
+    let [ours, go] = Samples::collect(starts, &plugins, |plugin| engine.measure(plugin, &[&"start"]))?;
+
+    let columns = [("time to handshake, ms", "elapsed_ms"), ("idle memory, MiB", "resident_mib")];
+    let mut table = Table::new("Starting the Pulumi plugin", &columns);
+    table.row("denobridge", &ours)?;
+    table.row("Go bridge", &go)?;
+    table.target("time / Go bridge", ours.ratio(&go, "elapsed_ms")?, 0.1);
+    table.target("memory / Go bridge", ours.ratio(&go, "resident_mib")?, 0.2);
+    Ok(table)
+}

@@ -1,0 +1,1 @@
+"""Sets up the stacks for `cargo xtask bench preview`."""

@@ -1,6 +1,7 @@
 //! Package generation errors.
 
 use denobridge_core::limits::MAX_DEPTH;
+use denobridge_core::schema::CatalogError;
 use thiserror::Error;
 
 use crate::native::ComponentKind;
@@ -149,4 +150,29 @@ pub enum SchemaError {
         /// The serde_json error.
         message: String,
     },
+}
+
+impl SchemaError {
+    pub(crate) fn json(package: &str, error: &impl ToString) -> Self {
+        Self::Json { package: package.to_owned(), message: error.to_string() }
+    }
+}
+
+/// An error building part of a [lazy package](crate::generate_bridged_lazily).
+#[derive(Clone, Debug, Error, PartialEq, Eq)]
+pub enum GenerateError {
+    /// Pulumi cannot represent a name or type.
+    #[error(transparent)]
+    Schema(#[from] SchemaError),
+    /// A component's schema cannot be decoded.
+    #[error(transparent)]
+    Catalog(#[from] CatalogError),
+}
+
+/// Skips a component whose schema the provider declared incorrectly, so that the other components remain usable.
+pub(crate) fn skip_invalid<T>(result: Result<T, GenerateError>) -> Result<Option<T>, GenerateError> {
+    match result {
+        Err(GenerateError::Catalog(CatalogError::Invalid(_))) => Ok(None),
+        other => other.map(Some),
+    }
 }

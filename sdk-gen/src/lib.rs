@@ -7,8 +7,8 @@
 //!   translate paths.
 //!
 //! There are two naming policies. [`generate`] applies the [`native`] rules for scripts and framework providers.
-//! [`generate_bridged`] matches the Go dynamic bridge for third-party providers. The crate does no IO and is
-//! deterministic.
+//! [`generate_bridged`] matches the Go dynamic bridge for third-party providers, and [`generate_bridged_lazily`] builds
+//! the same package on demand. The crate does no IO and is deterministic.
 
 mod bridged;
 mod case;
@@ -22,10 +22,11 @@ mod path;
 mod translate;
 
 pub use bridged::{
-    BridgedOptions, Repair, Repairs, generate_bridged, mapped_provider, mapping, mapping_with_functions,
-    needs_identifier_repair, unparameterized,
+    BridgedOptions, Repair, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
+    generate_bridged_lazily, mapped_provider, mapping, mapping_with_functions, needs_identifier_repair,
+    unparameterized,
 };
-pub use error::SchemaError;
+pub use error::{GenerateError, SchemaError};
 pub use names::{ComponentNames, Field, ObjectNames, PackageNames, ResourceId, Returns, Shape, Source};
 pub use native::ComponentKind;
 pub use options::{BasePlugin, PackageOptions, Refinements};

@@ -13,6 +13,8 @@
 //!
 //! Explicit names in [`crate::PackageOptions::component_names`] and attribute annotations override these rules.
 
+use denobridge_core::schema::SchemaKind;
+
 use crate::case::{camel_case, pascal_case};
 use crate::languages;
 
@@ -53,6 +55,19 @@ impl ComponentKind {
     #[must_use]
     pub fn is_resource(self) -> bool {
         matches!(self, Self::Resource | Self::Action)
+    }
+
+    /// The kind in a schema catalog. Functions have a signature instead of a schema.
+    #[must_use]
+    pub fn schema_kind(self) -> Option<SchemaKind> {
+        match self {
+            Self::Resource => Some(SchemaKind::Resource),
+            Self::DataSource => Some(SchemaKind::DataSource),
+            Self::EphemeralResource => Some(SchemaKind::EphemeralResource),
+            Self::Action => Some(SchemaKind::Action),
+            Self::ListResource => Some(SchemaKind::ListResource),
+            Self::Function => None,
+        }
     }
 
     /// The level of the root block, which determines its reserved names.

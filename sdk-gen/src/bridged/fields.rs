@@ -2,16 +2,19 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-use denobridge_core::cty::Type;
+use denobridge_core::cty::{ObjectType, Type};
 use denobridge_core::limits::MAX_DEPTH;
 use denobridge_core::schema::{
-    Annotations, Attribute, AttributeType, Block, FunctionParameter, FunctionSignature, NestedBlock, Nesting,
-    ProviderSchema,
+    Annotations, Attribute, AttributeType, Block, FunctionParameter, FunctionSignature, IdentitySchema, NestedBlock,
+    Nesting,
 };
 
+use super::identifiers::{self, Renamed};
 use super::naming::{camel, property_name, upper_first};
-use super::{Repair, Repairs, identifiers};
+use super::repeated::{Part, TableCache};
+use super::{BridgedOptions, Repair, Repairs};
 use crate::error::SchemaError;
 use crate::names::{Field, ObjectNames, ResourceId, Returns, Shape, Source, wrap};
 use crate::native::{self, ComponentKind};
@@ -19,11 +22,14 @@ use crate::native::{self, ComponentKind};
 /// A property name that is reserved everywhere.
 const PULUMI: &str = "pulumi";
 
-/// Builds tables.
-pub(super) struct Builder<'o> {
-    pub(super) package: &'o str,
-    pub(super) prefix: &'o str,
-    pub(super) repairs: &'o Repairs,
+/// Builds the tables of one component.
+pub(super) struct Builder<'s> {
+    package: &'s str,
+    prefix: &'s str,
+    repairs: &'s Repairs,
+    /// Set when the `identifiers` repair renames anything.
+    renamed: &'s AtomicBool,
+    cache: TableCache<'s>,
 }
 
 /// Replaces a name that Pulumi rejects at any level: the reserved word, or a name without an ASCII letter.
@@ -44,6 +50,9 @@ fn make_distinct(fields: &mut [Field]) {
         }
     }
     let given: BTreeSet<Arc<str>> = fields.iter().map(|field| Arc::clone(&field.pulumi)).collect();
+    if given.len() == fields.len() {
+        return;
+    }
     let mut taken = BTreeSet::new();
     let ordinary = |name: &str| !name.contains("__") && !name.contains(char::is_uppercase) && name != PULUMI;
     for turn in [true, false] {
@@ -68,15 +77,20 @@ enum TypesOf {
     Functions,
 }
 
-impl Builder<'_> {
-    /// The table of a block.
-    pub(super) fn block(&self, block: &Block, place: &str, depth: usize) -> Result<Arc<ObjectNames>, SchemaError> {
-        Ok(self.table(self.block_fields(block, place, depth)?))
+impl<'s> Builder<'s> {
+    pub(super) fn new(options: &'s BridgedOptions, prefix: &'s str, renamed: &'s AtomicBool) -> Self {
+        Self {
+            package: options.package_name(),
+            prefix,
+            repairs: &options.repairs,
+            renamed,
+            cache: TableCache::default(),
+        }
     }
 
-    /// The table of the provider's configuration.
-    pub(super) fn configuration(&self, block: &Block, place: &str) -> Result<Arc<ObjectNames>, SchemaError> {
-        self.block(block, place, 0)
+    /// The table of a block.
+    pub(super) fn block(&self, block: &'s Block, place: &str, depth: usize) -> Result<Arc<ObjectNames>, SchemaError> {
+        self.cache.get_or_build(Part::Block(block), depth, || Ok(self.table(self.block_fields(block, place, depth)?)))
     }
 
     /// The table of these fields.
@@ -89,11 +103,17 @@ impl Builder<'_> {
 
     /// Builds the table, applying the `identifiers` repair if it is enabled.
     fn with_identifiers(&self, mut fields: Vec<Field>) -> Arc<ObjectNames> {
-        let renamed = self.repairs.has_identifiers().then(|| identifiers::repair_properties(&mut fields));
-        Arc::new(ObjectNames::new(fields).with_renamed(renamed.unwrap_or_default()))
+        let renamed = self.repair_identifiers(&mut fields, identifiers::repair_properties);
+        Arc::new(ObjectNames::new(fields).with_renamed(renamed))
     }
 
-    fn block_fields(&self, block: &Block, place: &str, depth: usize) -> Result<Vec<Field>, SchemaError> {
+    fn repair_identifiers(&self, fields: &mut [Field], repair: fn(&mut [Field]) -> Renamed) -> Renamed {
+        let renamed = if self.repairs.has_identifiers() { repair(fields) } else { Renamed::new() };
+        self.renamed.fetch_or(!renamed.is_empty(), Ordering::Relaxed);
+        renamed
+    }
+
+    fn block_fields(&self, block: &'s Block, place: &str, depth: usize) -> Result<Vec<Field>, SchemaError> {
         let blocks = block.blocks.iter().map(|nested| &*nested.name);
         let taken = block.attributes.iter().map(|attribute| &*attribute.name).chain(blocks).collect();
         let mut fields = Vec::with_capacity(block.attributes.len() + block.blocks.len());
@@ -108,7 +128,7 @@ impl Builder<'_> {
 
     fn attribute(
         &self,
-        attribute: &Attribute,
+        attribute: &'s Attribute,
         taken: &BTreeSet<&str>,
         place: &str,
         depth: usize,
@@ -117,14 +137,16 @@ impl Builder<'_> {
         let (shape, source) = match &attribute.ty {
             AttributeType::Plain(ty) => (self.shape(ty, TypesOf::Attributes, &inside, depth + 1)?, Source::Attribute),
             AttributeType::Nested(nested) => {
-                let taken = nested.attributes.iter().map(|attribute| &*attribute.name).collect();
-                let fields = nested.attributes.iter().map(|member| self.attribute(member, &taken, &inside, depth + 1));
-                let object = self.table(fields.collect::<Result<_, _>>()?);
+                let object = self.cache.get_or_build(Part::Attributes(&nested.attributes), depth, || {
+                    let taken = nested.attributes.iter().map(|attribute| &*attribute.name).collect();
+                    let fields =
+                        nested.attributes.iter().map(|member| self.attribute(member, &taken, &inside, depth + 1));
+                    Ok(self.table(fields.collect::<Result<_, _>>()?))
+                })?;
                 (wrap(nested.nesting, Shape::Object(object)), Source::NestedAttribute(nested.nesting))
             }
         };
         Ok(Field {
-            ty: attribute.implied_type(),
             source,
             required: attribute.required,
             optional: attribute.optional,
@@ -137,20 +159,22 @@ impl Builder<'_> {
 
     fn nested_block(
         &self,
-        nested: &NestedBlock,
+        nested: &'s NestedBlock,
         taken: &BTreeSet<&str>,
         place: &str,
         depth: usize,
     ) -> Result<Field, SchemaError> {
         let content = self.block(&nested.block, &inside(place, &nested.name, depth)?, depth + 1)?;
         let flattened = nested.max_items == 1 && matches!(nested.nesting, Nesting::List | Nesting::Set);
+        let field = field(&nested.name, taken, wrap(nested.nesting, Shape::Object(content)), flattened);
         Ok(Field {
-            ty: nested.implied_type(),
+            // The shape's type reuses the types of nested tables. Only dynamic content can imply a different type.
+            ty: if field.ty.has_dynamic() { nested.implied_type() } else { field.ty.clone() },
             source: Source::Block(nested.nesting),
             required: nested.min_items > 0,
             optional: nested.min_items == 0,
             kept_empty: !flattened,
-            ..field(&nested.name, taken, wrap(nested.nesting, Shape::Object(content)), flattened)
+            ..field
         })
     }
 
@@ -166,19 +190,17 @@ impl Builder<'_> {
             Type::Set(ty) => Shape::Set(element(ty)?),
             Type::Map(ty) => Shape::Map(element(ty)?),
             Type::Object(object) => {
-                let taken = object.attributes.keys().map(|name| &**name).collect();
-                let all_optional = of == TypesOf::Attributes && object.optional.is_empty();
-                let members = object.attributes.iter().map(|(name, ty)| {
-                    let shape = self.shape(ty, of, &inside(place, name, depth)?, depth + 1)?;
-                    let optional = all_optional || object.optional.contains(name);
-                    let member = field(name, &taken, shape, false);
-                    Ok(Field { ty: ty.without_optional(), optional, required: !optional, ..member })
-                });
-                Shape::Object(self.table(members.collect::<Result<_, SchemaError>>()?))
+                let build = || self.object_type(object, of, place, depth);
+                Shape::Object(match of {
+                    TypesOf::Attributes => self.cache.get_or_build(Part::Type(Arc::clone(object)), depth, build)?,
+                    TypesOf::Functions => build()?,
+                })
             }
             Type::Tuple(elements) if self.repairs.contains(Repair::Tuples) => {
                 // Tuples are untyped in SDKs: any name compiles, and no compiler would report a rename.
-                let untyped = Builder { repairs: &self.repairs.clone().with_identifiers(false), ..*self };
+                let repairs = &self.repairs.clone().with_identifiers(false);
+                let Self { package, prefix, renamed, .. } = *self;
+                let untyped = Builder { package, prefix, repairs, renamed, cache: TableCache::default() };
                 let elements = elements.iter().map(|ty| untyped.shape(ty, of, place, depth + 1));
                 Shape::Tuple(elements.collect::<Result<_, _>>()?)
             }
@@ -186,11 +208,29 @@ impl Builder<'_> {
         })
     }
 
+    fn object_type(
+        &self,
+        object: &ObjectType,
+        of: TypesOf,
+        place: &str,
+        depth: usize,
+    ) -> Result<Arc<ObjectNames>, SchemaError> {
+        let taken = object.attributes.keys().map(|name| &**name).collect();
+        let all_optional = of == TypesOf::Attributes && object.optional.is_empty();
+        let members = object.attributes.iter().map(|(name, ty)| {
+            let shape = self.shape(ty, of, &inside(place, name, depth)?, depth + 1)?;
+            let optional = all_optional || object.optional.contains(name);
+            let member = field(name, &taken, shape, false);
+            Ok(Field { optional, required: !optional, ..member })
+        });
+        Ok(self.table(members.collect::<Result<_, SchemaError>>()?))
+    }
+
     /// The table of a resource, and where its Pulumi id comes from.
     pub(super) fn resource(
         &self,
         type_name: &str,
-        block: &Block,
+        block: &'s Block,
         place: &str,
     ) -> Result<(Arc<ObjectNames>, ResourceId), SchemaError> {
         let mut fields = self.block_fields(block, place, 0)?;
@@ -224,7 +264,7 @@ impl Builder<'_> {
     pub(super) fn of_kind(
         &self,
         kind: ComponentKind,
-        block: &Block,
+        block: &'s Block,
         place: &str,
     ) -> Result<Arc<ObjectNames>, SchemaError> {
         let mut fields = self.block_fields(block, place, 0)?;
@@ -238,8 +278,8 @@ impl Builder<'_> {
     /// the full object.
     pub(super) fn list_result(
         &self,
-        type_name: &str,
-        all: &ProviderSchema,
+        identity: Option<&IdentitySchema>,
+        resource: Option<Arc<ObjectNames>>,
         place: &str,
     ) -> Result<Arc<ObjectNames>, SchemaError> {
         let found = |terraform: &str, pulumi: &str, shape: Shape| Field {
@@ -247,13 +287,12 @@ impl Builder<'_> {
             ..Field::new(terraform.into(), pulumi.into(), shape.ty(), shape)
         };
         let mut fields = vec![found("display_name", "displayName", Shape::String)];
-        if let Some(identity) = all.identities.get(type_name) {
+        if let Some(identity) = identity {
             let identity =
                 self.shape(&identity.implied_type(), TypesOf::Functions, &inside(place, "identity", 0)?, 1)?;
             fields.push(found("identity", "identity", identity));
         }
-        if let Some(resource) = all.resources.get(type_name) {
-            let (object, _) = self.resource(type_name, &resource.block, &inside(place, "resource", 0)?)?;
+        if let Some(object) = resource {
             // Only present with `includeResource`.
             let resource = found("resource", "resource", Shape::Object(object));
             fields.push(Field { computed: false, optional: true, ..resource });
@@ -312,9 +351,7 @@ impl Builder<'_> {
             let field = self.parameter(rest, Type::list(rest.ty.clone()), &fields, place)?;
             fields.push(Field { optional: true, ..field });
         }
-        if self.repairs.has_identifiers() {
-            identifiers::repair_parameters(&mut fields);
-        }
+        self.repair_identifiers(&mut fields, identifiers::repair_parameters);
         let returns = match self.shape(&signature.returns, TypesOf::Functions, &inside(place, "result", 0)?, 1)? {
             Shape::Object(names) => Returns::Object(names),
             shape => {
@@ -352,13 +389,13 @@ impl Builder<'_> {
 fn field(name: &Arc<str>, taken: &BTreeSet<&str>, shape: Shape, flattened: bool) -> Field {
     let is_array = matches!(shape, Shape::List(_) | Shape::Set(_)) && !flattened;
     let pulumi: Arc<str> = property_name(name, is_array.then_some(taken)).into();
-    let ty = Type::Dynamic;
+    let ty = shape.ty();
     Field { flattened, script: camel(name).into(), ..Field::new(Arc::clone(name), pulumi, ty, shape) }
 }
 
 fn inside(place: &str, name: &str, depth: usize) -> Result<String, SchemaError> {
     let separator = if depth == 0 { ", " } else { "." };
-    let inside = format!("{place}{separator}{name}");
+    let inside = [place, separator, name].concat();
     check_depth(&inside, depth)?;
     Ok(inside)
 }

@@ -4,6 +4,9 @@
 //! Irregular words take precedence, then uninflected words, then the first matching suffix rule. An underscore is not a
 //! word boundary, so `log_status` follows the suffix rules even if `status` is a listed word.
 
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
 /// Words with an irregular plural.
 const IRREGULAR: &[(&str, &str)] = &[
     ("atlas", "atlases"),
@@ -94,9 +97,14 @@ fn irregular<'w>(name: &str, pairs: impl Iterator<Item = (&'w str, &'w str)>) ->
 }
 
 fn has_one_form(name: &str) -> bool {
-    UNCHANGED.split_ascii_whitespace().any(|word| name.eq_ignore_ascii_case(word))
+    static WORDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| UNCHANGED.split_ascii_whitespace().collect());
+    WORDS.contains(name.to_ascii_lowercase().as_str())
         || name.eq_ignore_ascii_case("sea bass")
         || UNCHANGED_ENDINGS.iter().any(|ending| ends(name, ending))
+}
+
+fn is_latin(stem: &str) -> bool {
+    LATIN.iter().any(|latin| ends(stem, latin))
 }
 
 fn regular_plural(name: &str) -> String {
@@ -141,7 +149,7 @@ fn regular_plural(name: &str) -> String {
     }
     let rules = [("tum", 1, "a"), ("ium", 1, "a"), ("person", 1, "eople"), ("man", 1, "en"), ("child", 1, "hildren")];
     let rules = rules.iter().chain(&[("buffalo", 6, "oes"), ("tomato", 5, "oes")]);
-    let latin = || LATIN.iter().find_map(|stem| replaced(&format!("{stem}us"), stem.len(), "i"));
+    let latin = || strip(name, "us").filter(|stem| is_latin(stem)).map(|stem| format!("{stem}i"));
     let mut rules = rules.filter_map(|(ending, kept, with)| replaced(ending, *kept, with));
     if let Some(plural) = rules.next().or_else(latin) {
         return plural;
@@ -180,8 +188,7 @@ fn regular_singular(name: &str) -> String {
         return format!("{}{}", name.get(..2).unwrap_or_default(), name.get(4..).unwrap_or_default());
     }
     if let Some(singular) = alias(name).or_else(|| {
-        let stems = LATIN.iter().filter(|stem| **stem != "vir").chain(&["viri", "vir"]);
-        stems.into_iter().find_map(|stem| replaced(&format!("{stem}i"), stem.len(), "us"))
+        strip(name, "i").filter(|stem| is_latin(stem) || ends(stem, "viri")).map(|stem| format!("{stem}us"))
     }) {
         return singular;
     }
@@ -287,6 +294,9 @@ fn alias(name: &str) -> Option<String> {
 /// `faxes`, `taxes` and `waxes` lose their `es` anywhere in the name, because this rule is not anchored.
 fn taxes(name: &str) -> Option<String> {
     let lower = name.to_ascii_lowercase();
+    if !lower.contains("axes") {
+        return None;
+    }
     let found = |text: &str| ["faxes", "taxes", "waxes"].iter().filter_map(|word| text.find(word)).min();
     let mut start = found(&lower)?;
     let mut out = String::new();

@@ -3,57 +3,42 @@
 //!
 //! Go bridge names take precedence: a component whose name collides gets a numeric suffix.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use denobridge_core::schema::{ProviderSchema, Schema};
+use denobridge_core::schema::{Schema, SchemaCatalog};
 
 use super::BridgedOptions;
-use super::fields::Builder;
 use super::module::{Module, deprecation, described};
-use super::naming::{component_token, pascal};
+use super::naming::pascal;
 use super::tokens::Tokens;
 use super::types::Side;
 use super::writer::{Context, Place, Writer, required};
-use crate::error::SchemaError;
-use crate::names::{ComponentNames, Field, ResourceId, Returns, own_inputs};
+use crate::names::{ComponentNames, Field, Returns};
 use crate::native::ComponentKind;
 use crate::package::describe_own;
 use crate::package::docs::Docs;
 use crate::package::spec::{FunctionSpec, ObjectTypeSpec, Properties, ResourceSpec, ReturnSpec};
 
-/// All components of these kinds, each with its module.
-pub(super) fn components(
-    schema: &ProviderSchema,
+/// The kinds, in the order in which they claim names.
+pub(super) const ALL: [ComponentKind; 3] =
+    [ComponentKind::EphemeralResource, ComponentKind::Action, ComponentKind::ListResource];
+
+/// The last token segment of each included component, by kind and Terraform name.
+pub(super) fn names(
+    catalog: &SchemaCatalog,
     options: &BridgedOptions,
     tokens: &Tokens,
-    builder: &Builder<'_>,
-    context: Context<'_>,
-) -> Result<Vec<(Arc<ComponentNames>, Module)>, SchemaError> {
+) -> [(ComponentKind, BTreeMap<Arc<str>, String>); 3] {
     let known = tokens.resources.values().chain(tokens.data_sources.values()).chain(tokens.functions.values());
     let mut taken: BTreeSet<String> = known.map(|name| name.to_lowercase()).collect();
-    let mut components = Vec::new();
-    for (kind, type_name, component) in offered(schema, options) {
-        let name = free_name(&name_of(kind, type_name, &tokens.prefix), &mut taken);
-        let names = names(kind, type_name, &name, component, schema, builder, context.package)?;
-        let module = module(context, &name, &names, component);
-        components.push((names, module));
-    }
-    Ok(components)
-}
-
-/// The components of these kinds that pass the package's include and exclude filters.
-pub(super) fn offered<'s>(
-    schema: &'s ProviderSchema,
-    options: &BridgedOptions,
-) -> impl Iterator<Item = (ComponentKind, &'s Arc<str>, &'s Schema)> {
-    let kinds = [
-        (ComponentKind::EphemeralResource, &schema.ephemeral_resources),
-        (ComponentKind::Action, &schema.actions),
-        (ComponentKind::ListResource, &schema.list_resources),
-    ];
-    let all = kinds.into_iter().flat_map(|(kind, all)| all.iter().map(move |(name, schema)| (kind, name, schema)));
-    all.filter(|(_, name, _)| options.offers(name))
+    ALL.map(|kind| {
+        let type_names = kind.schema_kind().into_iter().flat_map(|kind| catalog.names(kind));
+        let names = type_names
+            .filter(|type_name| options.offers(type_name))
+            .map(|type_name| (Arc::clone(type_name), free_name(&name_of(kind, type_name, &tokens.prefix), &mut taken)));
+        (kind, names.collect())
+    })
 }
 
 fn name_of(kind: ComponentKind, type_name: &str, prefix: &str) -> String {
@@ -72,28 +57,8 @@ fn free_name(name: &str, taken: &mut BTreeSet<String>) -> String {
     free.unwrap_or_else(|| name.to_owned())
 }
 
-fn names(
-    kind: ComponentKind,
-    type_name: &Arc<str>,
-    name: &str,
-    component: &Schema,
-    all: &ProviderSchema,
-    builder: &Builder<'_>,
-    package: &str,
-) -> Result<Arc<ComponentNames>, SchemaError> {
-    let place = format!("{kind} {type_name}");
-    let fields = builder.of_kind(kind, &component.block, &place)?;
-    let returns = match kind {
-        ComponentKind::ListResource => Returns::Object(builder.list_result(type_name, all, &place)?),
-        _ => Returns::Fields,
-    };
-    let token = component_token(package, name).into();
-    let (type_name, own, parameters) = (Arc::clone(type_name), own_inputs(kind), Arc::default());
-    let id = ResourceId::Absent;
-    Ok(Arc::new(ComponentNames { kind, token, type_name, fields, own, parameters, returns, id }))
-}
-
-fn module(context: Context<'_>, name: &str, names: &ComponentNames, schema: &Schema) -> Module {
+/// A component called `name`.
+pub(super) fn module(context: Context<'_>, name: &str, names: &ComponentNames, schema: &Schema) -> Module {
     let (fields, docs) = (&*names.fields, Docs::Block(&schema.block));
     let mut writer = Writer::new(context, "index");
     writer.objects.visit(name, fields.fields().filter(|field| field.is_input()), docs, Side::Input);
@@ -136,7 +101,7 @@ fn module(context: Context<'_>, name: &str, names: &ComponentNames, schema: &Sch
     module
 }
 
-fn outputs(writer: &Writer<'_, '_>, name: &str, names: &ComponentNames, docs: Docs<'_>) -> ObjectTypeSpec {
+fn outputs(writer: &Writer<'_>, name: &str, names: &ComponentNames, docs: Docs<'_>) -> ObjectTypeSpec {
     let (fields, docs) = match &names.returns {
         Returns::Object(result) => (result, Docs::None),
         _ => (&names.fields, docs),
@@ -156,6 +121,6 @@ fn outputs(writer: &Writer<'_, '_>, name: &str, names: &ComponentNames, docs: Do
 }
 
 /// A component's Pulumi-only inputs.
-fn own_properties(writer: &Writer<'_, '_>, names: &ComponentNames) -> Properties {
+fn own_properties(writer: &Writer<'_>, names: &ComponentNames) -> Properties {
     describe_own(writer.properties("", &names.own, Docs::None, Place::TopLevel, |_| true))
 }

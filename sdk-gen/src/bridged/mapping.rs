@@ -1,13 +1,15 @@
 //! The Terraform-to-Pulumi name mapping for `pulumi convert`, in the Go bridge's JSON format.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, type_json};
-use denobridge_core::schema::{FunctionParameter, FunctionSignature, ProviderSchema};
+use denobridge_core::schema::{FunctionParameter, FunctionSignature, ProviderSchema, SchemaCatalog, SchemaKind};
 use serde_json::{Map, Value, json};
 
 use super::naming::property_name;
 use super::tokens::common_word;
+use crate::error::{GenerateError, skip_invalid};
 use crate::names::{ComponentNames, Field, ObjectNames, PackageNames, Shape, Source};
 use crate::native::ComponentKind;
 
@@ -26,6 +28,12 @@ mod shim {
 #[must_use]
 pub fn mapped_provider(schema: &ProviderSchema, names: &PackageNames) -> String {
     common_word(schema.resources.keys()).unwrap_or_else(|| names.package.to_string())
+}
+
+/// Like [`mapped_provider`], without decoding any schema.
+#[must_use]
+pub fn catalog_mapped_provider(catalog: &SchemaCatalog, names: &PackageNames) -> String {
+    common_word(catalog.names(SchemaKind::Resource)).unwrap_or_else(|| names.package.to_string())
 }
 
 /// The mapping of a package in this version, without functions. See [`mapping_with_functions`].
@@ -58,8 +66,23 @@ pub fn mapping(names: &PackageNames, version: &str) -> Value {
 /// The complete response to `GetMapping`: [`mapping`] plus the tokens and signatures of the package's functions.
 #[must_use]
 pub fn mapping_with_functions(schema: &ProviderSchema, names: &PackageNames, version: &str) -> Value {
+    with_functions(&schema.functions, names, version)
+}
+
+/// Like [`mapping_with_functions`], for a package that may be [lazy](crate::generate_bridged_lazily).
+///
+/// # Errors
+/// A component's schema cannot be read or represented in Pulumi.
+pub fn catalog_mapping(catalog: &SchemaCatalog, names: &PackageNames, version: &str) -> Result<Value, GenerateError> {
+    for (_, token) in names.tokens() {
+        skip_invalid(names.try_component(token))?;
+    }
+    Ok(with_functions(catalog.functions(), names, version))
+}
+
+fn with_functions(functions: &BTreeMap<Arc<str>, FunctionSignature>, names: &PackageNames, version: &str) -> Value {
     let (mut tokens, mut signatures) = (Map::new(), Map::new());
-    for (name, signature) in &schema.functions {
+    for (name, signature) in functions {
         if let Some(token) = names.token(ComponentKind::Function, name) {
             tokens.insert(name.to_string(), json!({"tok": &**token}));
             signatures.insert(name.to_string(), function(signature));

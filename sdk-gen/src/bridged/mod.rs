@@ -9,11 +9,20 @@
 //! | token | `package:index/name:Name`, or `package:index/getName:getName` for data sources |
 //! | object type | the parent's name, then the property name (singular for arrays) |
 //!
-//! [`inflect`], [`naming`] and [`tokens`] derive names. [`fields`] builds name tables and [`types`] collects object
-//! types. [`text`] and [`references`] rewrite descriptions. [`writer`] and [`module`] emit the schema, [`kinds`] adds
-//! components that the Go bridge lacks, and [`mapping()`] serves `pulumi convert`.
+//! | Step | Modules |
+//! |---|---|
+//! | Derive names | [`inflect`], [`naming`], [`tokens`] |
+//! | Build name tables on first use | [`components`], [`fields`], [`repeated`], [`identifiers`] |
+//! | Describe one component | [`module`], [`kinds`], [`types`], [`writer`] |
+//! | Rewrite descriptions | [`text`], [`references`] |
+//! | Merge components into the package schema | [`generate`], [`document`], [`distinct`], [`template`] |
+//! | Serve `pulumi convert` | [`mod@mapping`] |
 
+mod components;
+mod distinct;
+mod document;
 mod fields;
+mod generate;
 mod identifiers;
 mod inflect;
 mod kinds;
@@ -23,29 +32,24 @@ mod naming;
 mod package;
 mod references;
 mod repairs;
+mod repeated;
+mod template;
 mod text;
 mod tokens;
 mod types;
 mod writer;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use denobridge_core::schema::ProviderSchema;
+use denobridge_core::schema::{ProviderSchema, SchemaCatalog};
 
-use self::fields::Builder;
-pub use self::identifiers::needs_identifier_repair;
-pub use self::mapping::{mapped_provider, mapping, mapping_with_functions};
-use self::module::Module;
+use self::components::Components;
+pub use self::mapping::{catalog_mapped_provider, catalog_mapping, mapped_provider, mapping, mapping_with_functions};
 pub use self::package::unparameterized;
-use self::references::References;
 pub use self::repairs::{Repair, Repairs};
-use self::tokens::Tokens;
-use self::writer::Context;
-use crate::error::SchemaError;
-use crate::languages;
-use crate::names::{ComponentNames, ObjectNames, PackageNames, ResourceId, Returns};
-use crate::native::ComponentKind;
+use crate::error::{GenerateError, SchemaError};
+use crate::names::PackageNames;
 use crate::options::BasePlugin;
 use crate::package::{Package, PackageSchema};
 
@@ -104,116 +108,61 @@ impl BridgedOptions {
 /// # Errors
 /// The options are invalid, or Pulumi cannot represent a name or type. The latter is rare with all repairs enabled.
 pub fn generate_bridged(schema: &ProviderSchema, options: &BridgedOptions) -> Result<Package, SchemaError> {
+    let components = validated(schema.clone().into(), options)?;
+    let names = components.build_all().map_err(|error| schema_error(error, options))?;
+    let text = generate::package_schema(&components, None).map_err(|error| schema_error(error, options))?;
+    let names = PackageNames::new(options.package_name().into(), components.provider, names);
+    Ok(Package { schema: PackageSchema::from_text(text), names: Arc::new(names) })
+}
+
+/// Like [`generate_bridged`], but decodes no component's schema until it is needed. [`PackageNames::try_component`] builds
+/// the tables of one component, and [`PackageSchema::generate`] generates the package schema.
+///
+/// `parameter_without_identifiers` replaces the parameter in the package schema if the `identifiers` repair renames
+/// nothing. This saves a separate pass with [`needs_identifier_repair`].
+///
+/// # Errors
+/// The options are invalid, tokens collide, or Pulumi cannot represent the provider's configuration.
+pub fn generate_bridged_lazily(
+    catalog: &SchemaCatalog,
+    options: &BridgedOptions,
+    parameter_without_identifiers: Option<Vec<u8>>,
+) -> Result<Package, SchemaError> {
+    let components = Arc::new(validated(catalog.clone(), options)?);
+    let listed = components.all.iter().map(|component| (component.kind, &component.type_name, &component.token));
+    let provider = Arc::clone(&components.provider);
+    let names = PackageNames::with_source(options.package_name().into(), provider, components.clone(), listed);
+    let generate = move || generate::package_schema(&components, parameter_without_identifiers.as_deref());
+    Ok(Package { schema: PackageSchema::lazy(Box::new(generate)), names: Arc::new(names) })
+}
+
+/// Returns whether [`Repairs::with_identifiers`] would rename anything in the package. This builds only the name tables,
+/// not the package schema.
+///
+/// # Errors
+/// The provider cannot become a package; see [`generate_bridged`].
+pub fn needs_identifier_repair(schema: &ProviderSchema, options: &BridgedOptions) -> Result<bool, SchemaError> {
+    let repairs = options.repairs.clone().with_identifiers(true);
+    let components = Components::new(schema.clone().into(), BridgedOptions { repairs, ..options.clone() })?;
+    components.build_all().map_err(|error| schema_error(error, options))?;
+    Ok(components.has_renamed_identifiers())
+}
+
+/// Lists the components and validates the options.
+fn validated(catalog: SchemaCatalog, options: &BridgedOptions) -> Result<Components, SchemaError> {
     let both: Vec<_> = options.includes.intersection(&options.excludes).cloned().collect();
     if !both.is_empty() {
         return Err(SchemaError::IncludedAndExcluded { tokens: both.join(", ") });
     }
-    let tokens = tokens::compute(schema, options)?;
-    let package = options.package_name();
-    let builder = Builder { package, prefix: &tokens.prefix, repairs: &options.repairs };
-    let references = references(package, &tokens);
-    let context = Context { package, references: &references, repairs: &options.repairs };
-
-    let provider = builder.configuration(&schema.provider.block, "provider configuration")?;
-    let mut spec = package::package_spec(options)?;
-    let config = package::configuration(context, &provider, &schema.provider.block, &mut spec);
-    let mut collected = Collected { package, ..Collected::default() };
-    collected.components(schema, &tokens, &builder, context)?;
-    let Collected { modules, mut components, .. } = collected;
-    // The last of several colliding types keeps the name, so the Go bridge's types must come last.
-    let mut all = Vec::new();
-    if options.repairs.contains(Repair::NewKinds) {
-        let (names, modules): (Vec<_>, Vec<_>) =
-            kinds::components(schema, options, &tokens, &builder, context)?.into_iter().unzip();
-        components.extend(names);
-        all.extend(modules);
-    }
-    all.push(config);
-    let modules = all.into_iter().chain(modules.into_values().flatten());
-    let own = package::provider(context, &provider, &schema.provider.block, &mut spec);
-    let distinct = options.repairs.contains(Repair::DistinctTypes);
-    module::assemble(modules.chain(std::iter::once(own)).collect(), distinct, &mut spec);
-
-    if options.repairs.contains(Repair::DotnetMembers) {
-        languages::dotnet::rename_members(&mut spec);
-    }
-
-    let schema = PackageSchema::of(package, &spec)?;
-    let names = PackageNames::new(package.into(), provider, components);
-    Ok(Package { schema, names: Arc::new(names) })
+    let components = Components::new(catalog, options.clone())?;
+    package::package_spec(options)?;
+    Ok(components)
 }
 
-fn references(package: &str, tokens: &Tokens) -> References {
-    let names = |names: &BTreeMap<Arc<str>, String>| {
-        names.iter().map(|(type_name, name)| (type_name.to_string(), name.clone())).collect()
-    };
-    References {
-        package: package.to_owned(),
-        resources: names(&tokens.resources),
-        data_sources: names(&tokens.data_sources),
-    }
-}
-
-/// The output collected from a provider's components.
-#[derive(Default)]
-struct Collected<'p> {
-    package: &'p str,
-    /// Keyed by module name, whose order resolves type name collisions.
-    modules: BTreeMap<String, Vec<Module>>,
-    components: Vec<Arc<ComponentNames>>,
-}
-
-impl Collected<'_> {
-    fn components(
-        &mut self,
-        schema: &ProviderSchema,
-        tokens: &Tokens,
-        builder: &Builder<'_>,
-        context: Context<'_>,
-    ) -> Result<(), SchemaError> {
-        for (type_name, name) in &tokens.resources {
-            let Some(resource) = schema.resources.get(type_name) else { continue };
-            let place = format!("resource {type_name}");
-            let (fields, id) = builder.resource(type_name, &resource.block, &place)?;
-            let names = self.names(ComponentKind::Resource, type_name, name, fields, Returns::Fields, id);
-            self.add(name, names.clone(), module::resource(context, name, &names, &resource.block));
-        }
-        for (type_name, name) in &tokens.data_sources {
-            let Some(source) = schema.data_sources.get(type_name) else { continue };
-            let fields = builder.block(&source.block, &format!("data source {type_name}"), 0)?;
-            let names =
-                self.names(ComponentKind::DataSource, type_name, name, fields, Returns::Fields, ResourceId::Absent);
-            self.add(name, names.clone(), module::data_source(context, name, &names, &source.block));
-        }
-        for (function, name) in &tokens.functions {
-            let Some(signature) = schema.functions.get(function) else { continue };
-            let (parameters, returns) = builder.function(signature, &format!("function {function}"))?;
-            let module = module::function(context, name, &parameters, &returns, signature)?;
-            let order = parameters.iter().map(|field| Arc::clone(&field.terraform)).collect();
-            let fields = Arc::new(ObjectNames::new(parameters));
-            let names = self.names(ComponentKind::Function, function, name, fields, returns, ResourceId::Absent);
-            self.add(name, Arc::new(ComponentNames { parameters: order, ..(*names).clone() }), module);
-        }
-        Ok(())
-    }
-
-    fn names(
-        &self,
-        kind: ComponentKind,
-        type_name: &Arc<str>,
-        name: &str,
-        fields: Arc<ObjectNames>,
-        returns: Returns,
-        id: ResourceId,
-    ) -> Arc<ComponentNames> {
-        let token = naming::component_token(self.package, name).into();
-        let (type_name, own) = (Arc::clone(type_name), Arc::default());
-        let parameters = Arc::default();
-        Arc::new(ComponentNames { kind, token, type_name, fields, own, parameters, returns, id })
-    }
-
-    fn add(&mut self, name: &str, names: Arc<ComponentNames>, module: Module) {
-        self.modules.entry(naming::lower_first(name)).or_default().push(module);
-        self.components.push(names);
+/// Narrows the error type for a schema that was already decoded, whose catalog never fails.
+fn schema_error(error: GenerateError, options: &BridgedOptions) -> SchemaError {
+    match error {
+        GenerateError::Schema(error) => error,
+        GenerateError::Catalog(error) => SchemaError::json(options.package_name(), &error),
     }
 }

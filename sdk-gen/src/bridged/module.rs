@@ -1,24 +1,23 @@
-//! Builds a module for each component and its types, and merges the modules into a package.
+//! Builds a module for each component and its types.
 
 use std::collections::BTreeMap;
 
 use denobridge_core::schema::{Block, FunctionSignature};
 
 use super::naming::component_token;
+use super::template::{Definition, Types};
 use super::types::Side;
 use super::writer::{Context, FunctionTypes, Place, Writer, required};
 use super::{Repair, text};
 use crate::error::SchemaError;
 use crate::names::{ComponentNames, Field, Returns};
 use crate::package::docs::Docs;
-use crate::package::spec::{
-    ComplexTypeSpec, FunctionSpec, ObjectTypeSpec, PackageSpec, PropertySpec, ResourceSpec, ReturnSpec, TypeSpec,
-};
+use crate::package::spec::{FunctionSpec, ObjectTypeSpec, PropertySpec, ResourceSpec, ReturnSpec, TypeSpec};
 
 /// A module's contribution to the package.
 #[derive(Default)]
 pub(super) struct Module {
-    pub(super) types: BTreeMap<String, ObjectTypeSpec>,
+    pub(super) types: Types<Definition>,
     pub(super) resources: BTreeMap<String, ResourceSpec>,
     pub(super) functions: BTreeMap<String, FunctionSpec>,
 }
@@ -124,64 +123,4 @@ pub(super) fn described(context: Context<'_>, text: &str) -> String {
 pub(super) fn deprecation(context: Context<'_>, block: &Block) -> Option<String> {
     let said = context.repairs.contains(Repair::Deprecations);
     said.then(|| context.deprecation(block.deprecation.as_deref())).flatten()
-}
-
-/// Merges modules. If two different types have the same name, the later one keeps it. The earlier one is numbered if
-/// the repair is enabled, and dropped otherwise.
-pub(super) fn assemble(mut modules: Vec<Module>, distinct: bool, spec: &mut PackageSpec) {
-    if distinct {
-        number_types(&mut modules);
-    }
-    for module in modules {
-        let types = module.types.into_iter().map(|(token, object)| (token, ComplexTypeSpec::Object(object)));
-        spec.types.extend(types);
-        spec.resources.extend(module.resources);
-        spec.functions.extend(module.functions);
-    }
-}
-
-/// Renames the types that later modules would overwrite.
-fn number_types(modules: &mut [Module]) {
-    // The module that owns each type token.
-    let mut taken: BTreeMap<String, usize> = BTreeMap::new();
-    for index in (0..modules.len()).rev() {
-        let (earlier, later) = modules.split_at_mut(index + 1);
-        let Some(module) = earlier.last_mut() else { continue };
-        let others = |token: &str| {
-            let owner = taken.get(token)?.checked_sub(index + 1)?;
-            later.get(owner)?.types.get(token)
-        };
-        // Renaming a type changes the types that refer to it, which can cause further collisions.
-        loop {
-            let clash = module
-                .types
-                .iter()
-                .find(|(token, object)| others(token).is_some_and(|other| !other.has_shape_of(object)));
-            let Some(token) = clash.map(|(token, _)| token.clone()) else { break };
-            let free = (2..).map(|number| numbered(&token, number));
-            let free = free.into_iter().find(|free| !taken.contains_key(free) && !module.types.contains_key(free));
-            module.rename(&token, &free.unwrap_or_default());
-        }
-        taken.extend(module.types.keys().map(|token| (token.clone(), index)));
-    }
-}
-
-/// `p:index/Foo:Foo` → `p:index/FooV2:FooV2`.
-fn numbered(token: &str, number: usize) -> String {
-    let (module, name) = token.rsplit_once(':').unwrap_or(("", token));
-    let module = module.strip_suffix(name).unwrap_or(module);
-    format!("{module}{name}V{number}:{name}V{number}")
-}
-
-impl Module {
-    fn rename(&mut self, from: &str, to: &str) {
-        if let Some(object) = self.types.remove(from) {
-            self.types.insert(to.to_owned(), object);
-        }
-        let (from, to) = (TypeSpec::named(from), TypeSpec::named(to));
-        let mut rename = |ty: &mut TypeSpec| ty.replace(&from, &to);
-        self.types.values_mut().for_each(|object| object.for_each_type(&mut rename));
-        self.resources.values_mut().for_each(|resource| resource.for_each_type(&mut rename));
-        self.functions.values_mut().for_each(|function| function.for_each_type(&mut rename));
-    }
 }

@@ -56,10 +56,9 @@ fn words(name: &str) -> String {
 
 /// Removes separators and capitalizes the character after each.
 fn join(name: &str, separator: char) -> String {
-    match name.split_once(separator) {
-        None => name.to_owned(),
-        Some((before, after)) => format!("{before}{}", join(&upper_first(after), separator)),
-    }
+    let mut words = name.split(separator);
+    let first = words.next().unwrap_or_default().to_owned();
+    words.fold(first, |joined, word| joined + &upper_first(word))
 }
 
 fn spell_first_digit(name: &str) -> String {
@@ -97,11 +96,8 @@ pub(super) fn title(text: &str) -> String {
 
 /// An object's type name: the parent's name, then the property name (singular for arrays).
 pub(super) fn type_name(parent: &str, property: &str, is_array: bool) -> String {
-    if is_array {
-        format!("{parent}{}", title(&inflect::singular(property)))
-    } else {
-        format!("{parent}{}", title(property))
-    }
+    let suffix = if is_array { title(&inflect::singular(property)) } else { title(property) };
+    [parent, &suffix].concat()
 }
 
 /// The token of a resource, data source or function.
@@ -111,7 +107,7 @@ pub(super) fn component_token(package: &str, name: &str) -> String {
 
 /// The token of a type.
 pub(super) fn type_token(package: &str, module: &str, name: &str) -> String {
-    format!("{package}:{module}/{name}:{name}")
+    [package, ":", module, "/", name, ":", name].concat()
 }
 
 #[cfg(test)]

@@ -151,7 +151,7 @@ pub(super) fn configuration(
     }
     let mut variables = Properties::new();
     for field in fields.fields() {
-        let ty = writer.ty(&field.pulumi, super::types::visible(field));
+        let ty = context.ty(super::types::visible(field), &|table| writer.objects.token(&field.pulumi, table));
         let property = context.property(field, &docs.find(&field.terraform), Place::TopLevel, ty);
         variables.insert(field.pulumi.to_string(), property);
     }

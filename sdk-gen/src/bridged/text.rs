@@ -5,6 +5,10 @@ use super::references::References;
 
 /// Cleans a description. Code blocks are left alone.
 pub(super) fn clean(text: &str, references: &References) -> String {
+    // Every rule needs one of these characters, and most descriptions have none.
+    if !text.bytes().any(|byte| matches!(byte, b'`' | b'_' | b'>' | b'[' | b'\n')) {
+        return text.trim().to_owned();
+    }
     let mut out = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((start, end)) = code_block(rest) {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use denobridge_core::schema::ProviderSchema;
+use denobridge_core::schema::{SchemaCatalog, SchemaKind};
 
 use super::naming::{component_token, function_name, pascal};
 use super::{BridgedOptions, Repair};
@@ -21,15 +21,16 @@ pub(super) struct Tokens {
 }
 
 /// Names all included components.
-pub(super) fn compute(schema: &ProviderSchema, options: &BridgedOptions) -> Result<Tokens, SchemaError> {
-    let prefix = prefix(schema, options);
+pub(super) fn compute(catalog: &SchemaCatalog, options: &BridgedOptions) -> Result<Tokens, SchemaError> {
+    let prefix = prefix(catalog, options);
     let offered = |name: &&Arc<str>| options.offers(name);
-    let mut resources = distinct(schema.resources.keys().filter(offered), ComponentKind::Resource, &prefix, options)?;
-    rename_provider(schema, options, &prefix, &mut resources)?;
+    let mut resources =
+        distinct(catalog.names(SchemaKind::Resource).filter(offered), ComponentKind::Resource, &prefix, options)?;
+    rename_provider(catalog, options, &prefix, &mut resources)?;
     let data_sources =
-        distinct(schema.data_sources.keys().filter(offered), ComponentKind::DataSource, &prefix, options)?;
+        distinct(catalog.names(SchemaKind::DataSource).filter(offered), ComponentKind::DataSource, &prefix, options)?;
     let functions: BTreeMap<_, _> =
-        schema.functions.keys().filter(offered).map(|name| (Arc::clone(name), function_name(name))).collect();
+        catalog.functions().keys().filter(offered).map(|name| (Arc::clone(name), function_name(name))).collect();
     for (function, name) in &functions {
         if let Some((source, _)) = data_sources.iter().find(|(_, other)| *other == name) {
             let token = component_token(options.package_name(), name);
@@ -42,12 +43,13 @@ pub(super) fn compute(schema: &ProviderSchema, options: &BridgedOptions) -> Resu
 
 /// The first word shared by all resource names, or the package name if they differ. Ignores single-word names, but
 /// considers excluded resources.
-fn prefix(schema: &ProviderSchema, options: &BridgedOptions) -> String {
-    let common = common_word(schema.resources.keys());
+fn prefix(catalog: &SchemaCatalog, options: &BridgedOptions) -> String {
+    let common = common_word(catalog.names(SchemaKind::Resource));
     // Without resources the Go bridge takes the name of the package, although that may have been chosen by the user.
     let common = common.or_else(|| {
-        let repaired = options.repairs.contains(Repair::ForeignPrefixes) && schema.resources.is_empty();
-        repaired.then(|| common_word(schema.data_sources.keys()))?
+        let repaired =
+            options.repairs.contains(Repair::ForeignPrefixes) && catalog.names(SchemaKind::Resource).next().is_none();
+        repaired.then(|| common_word(catalog.names(SchemaKind::DataSource)))?
     });
     common.unwrap_or_else(|| options.package_name().to_owned())
 }
@@ -100,7 +102,7 @@ fn distinct<'n>(
 
 /// Renames a resource called `Provider`, which collides with the provider resource.
 fn rename_provider(
-    schema: &ProviderSchema,
+    catalog: &SchemaCatalog,
     options: &BridgedOptions,
     prefix: &str,
     resources: &mut BTreeMap<Arc<str>, String>,
@@ -114,7 +116,7 @@ fn rename_provider(
         format!("{prefix}_provider_resource"),
         format!("{prefix}_{package}_provider_resource"),
     ];
-    match candidates.iter().find(|candidate| !schema.resources.contains_key(candidate.as_str())) {
+    match candidates.iter().find(|candidate| !catalog.contains(SchemaKind::Resource, candidate)) {
         Some(free) => {
             *name = name_of(free, prefix, options)?;
             Ok(())
@@ -129,14 +131,14 @@ fn rename_provider(
 
 #[cfg(test)]
 mod tests {
-    use denobridge_core::schema::Schema;
+    use denobridge_core::schema::{ProviderSchema, Schema};
 
     use super::*;
     use crate::bridged::Repairs;
 
-    fn schema(resources: &[&str], data_sources: &[&str]) -> ProviderSchema {
+    fn schema(resources: &[&str], data_sources: &[&str]) -> SchemaCatalog {
         let of = |names: &[&str]| names.iter().map(|name| ((*name).into(), Schema::default())).collect();
-        ProviderSchema { resources: of(resources), data_sources: of(data_sources), ..ProviderSchema::default() }
+        ProviderSchema { resources: of(resources), data_sources: of(data_sources), ..ProviderSchema::default() }.into()
     }
 
     fn options() -> BridgedOptions {

@@ -3,17 +3,19 @@
 //! Inputs, outputs and state share each type and are visited in that order. The last visit determines the required
 //! properties. Only TypeScript gets overrides for the other uses.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::cell::OnceCell;
+use std::ptr;
+use std::rc::Rc;
 
-use serde_json::{Map, Value, json};
+use rustc_hash::FxHashMap;
+use serde_json::{Value, json};
 
-use super::naming::type_name;
+use super::naming::{type_name, type_token};
 use crate::names::{Field, ObjectNames, Shape};
 use crate::package::docs::Docs;
 
 /// Whether a property is an input (including lookup state) or an output.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Side {
     Input,
     Output,
@@ -21,139 +23,167 @@ pub(super) enum Side {
 
 /// The objects of a component, by the names of their types.
 pub(super) struct Objects<'s> {
-    named: BTreeMap<String, Vec<Object<'s>>>,
+    package: &'s str,
+    /// The module that types are in: `index` or `config`.
+    module: &'static str,
     /// Whether objects with the same name but different shapes get separate types.
     distinct: bool,
+    /// Type names with their objects, in the order of their first visit.
+    named: Vec<(Rc<str>, Vec<Object<'s>>)>,
+    /// Each name's position in `named`.
+    positions: FxHashMap<Rc<str>, usize>,
+    /// The children of each table, computed once for [repeated](super::repeated) tables.
+    children: FxHashMap<*const ObjectNames, Rc<[Child<'s>]>>,
 }
 
-/// An object type.
+/// An object type, as of its last visit.
 pub(super) struct Object<'s> {
-    pub(super) table: Arc<ObjectNames>,
+    pub(super) table: &'s ObjectNames,
     pub(super) docs: Docs<'s>,
-    pub(super) required: Vec<String>,
-    in_inputs: Vec<String>,
-    in_outputs: Vec<String>,
-    /// Other tables of the same type.
-    tables: Vec<Arc<ObjectNames>>,
+    pub(super) children: Rc<[Child<'s>]>,
+    side: Side,
+    /// The table of the last visit from the other side.
+    other_side: Option<&'s ObjectNames>,
+    token: OnceCell<Rc<str>>,
+}
+
+/// A property that is or contains an object.
+pub(super) struct Child<'s> {
+    pub(super) property: &'s str,
+    /// Appended to the parent's type name to form the object's.
+    pub(super) suffix: String,
+    pub(super) table: &'s ObjectNames,
+    docs: Docs<'s>,
 }
 
 impl<'s> Objects<'s> {
-    pub(super) fn new(distinct: bool) -> Self {
-        Self { named: BTreeMap::new(), distinct }
+    pub(super) fn new(package: &'s str, module: &'static str, distinct: bool) -> Self {
+        let (named, positions, children) = Default::default();
+        Self { package, module, distinct, named, positions, children }
     }
 
     /// Visits the properties of the type named `parent`.
-    pub(super) fn visit<'f>(
-        &mut self,
-        parent: &str,
-        fields: impl Iterator<Item = &'f Field>,
-        docs: Docs<'s>,
-        side: Side,
-    ) {
-        for field in fields {
-            let inside = docs.find(&field.terraform).inside;
-            self.visit_shape(&name_inside(parent, field), visible(field), inside, side);
-        }
+    pub(super) fn visit(&mut self, parent: &str, fields: impl Iterator<Item = &'s Field>, docs: Docs<'s>, side: Side) {
+        self.visit_children(&mut parent.to_owned(), &children(fields, docs), side);
     }
 
     /// Visits a property's shape. An object gets the type name `name`.
-    pub(super) fn visit_shape(&mut self, name: &str, shape: &Shape, docs: Docs<'s>, side: Side) {
-        match shape {
-            Shape::List(element) | Shape::Set(element) | Shape::Map(element) => {
-                self.visit_shape(name, element, docs, side);
-            }
-            Shape::Object(table) => {
-                self.declare(name, table, docs, side);
-                self.visit(name, table.fields(), docs, side);
-            }
-            _ => {}
+    pub(super) fn visit_shape(&mut self, name: &str, shape: &'s Shape, docs: Docs<'s>, side: Side) {
+        if let Some(table) = table_inside(shape) {
+            self.visit_object(&mut name.to_owned(), table, docs, side);
         }
     }
 
-    fn declare(&mut self, name: &str, table: &Arc<ObjectNames>, docs: Docs<'s>, side: Side) {
-        let objects = self.named.entry(name.to_owned()).or_default();
-        let distinct = self.distinct;
-        let known = objects.iter_mut().find(|object| !distinct || object.is(table) || *object.table == **table);
-        let object = match known {
-            Some(object) => object,
-            None => {
-                objects.push(Object::new(table, docs));
-                let Some(object) = objects.last_mut() else { return };
-                object
-            }
+    fn visit_children(&mut self, name: &mut String, children: &[Child<'s>], side: Side) {
+        let length = name.len();
+        for child in children {
+            name.push_str(&child.suffix);
+            self.visit_object(name, child.table, child.docs, side);
+            name.truncate(length);
+        }
+    }
+
+    fn visit_object(&mut self, name: &mut String, table: &'s ObjectNames, docs: Docs<'s>, side: Side) {
+        let children = Rc::clone(self.children.entry(table).or_insert_with(|| children(table.fields(), docs)));
+        let token = OnceCell::new();
+        self.declare(name, Object { table, docs, children: Rc::clone(&children), side, other_side: None, token });
+        self.visit_children(name, &children, side);
+    }
+
+    fn declare(&mut self, name: &str, object: Object<'s>) {
+        let Some((_, objects)) = self.positions.get(name).and_then(|position| self.named.get_mut(*position)) else {
+            let name: Rc<str> = name.into();
+            self.positions.insert(Rc::clone(&name), self.named.len());
+            self.named.push((name, vec![object]));
+            return;
         };
-        object.see(table, docs, side);
-    }
-
-    /// Resolves an object's type name. In a collision, the last object keeps `name` and the others are numbered.
-    pub(super) fn name(&self, name: &str, table: &Arc<ObjectNames>) -> String {
-        let objects = self.named.get(name).map_or(&[][..], |objects| objects.as_slice());
-        let position = objects.iter().rev().position(|object| object.is(table));
-        numbered(name, position.unwrap_or_default())
-    }
-
-    /// All types, each with its base name and its numbered name.
-    pub(super) fn types(&self) -> impl Iterator<Item = (&String, String, &Object<'s>)> {
-        self.named.iter().flat_map(|(name, objects)| {
-            let with_names = objects.iter().rev().enumerate();
-            with_names.map(move |(index, object)| (name, numbered(name, index), object))
-        })
-    }
-}
-
-/// Adds the same suffix as for components: none for the first, then `V2` and so on.
-fn numbered(name: &str, index: usize) -> String {
-    if index == 0 { name.to_owned() } else { format!("{name}V{}", index + 1) }
-}
-
-impl<'s> Object<'s> {
-    fn new(table: &Arc<ObjectNames>, docs: Docs<'s>) -> Self {
-        Self {
-            table: Arc::clone(table),
-            docs,
-            required: Vec::new(),
-            in_inputs: Vec::new(),
-            in_outputs: Vec::new(),
-            tables: vec![Arc::clone(table)],
-        }
-    }
-
-    fn is(&self, table: &Arc<ObjectNames>) -> bool {
-        self.tables.iter().any(|known| Arc::ptr_eq(known, table))
-    }
-
-    fn see(&mut self, table: &Arc<ObjectNames>, docs: Docs<'s>, side: Side) {
-        if !self.is(table) {
-            self.tables.push(Arc::clone(table));
-        }
-        self.table = Arc::clone(table);
-        self.docs = docs;
-        let fields = table.fields().filter(|field| !is_optional(field, side));
-        self.required = fields.map(|field| field.pulumi.to_string()).collect();
-        match side {
-            Side::Input => self.in_inputs.clone_from(&self.required),
-            Side::Output => self.in_outputs.clone_from(&self.required),
-        }
-    }
-
-    /// The TypeScript override for the side whose required properties differ.
-    pub(super) fn language(&self) -> Option<Value> {
-        let mut node = Map::new();
-        for (key, required) in [("requiredInputs", &self.in_inputs), ("requiredOutputs", &self.in_outputs)] {
-            let mut names = required.clone();
-            names.sort();
-            if !same_names(&self.required, &names) {
-                node.insert(key.to_owned(), json!(names));
+        match objects.iter_mut().find(|known| !self.distinct || known.has(object.table)) {
+            Some(known) => {
+                let other_side = if known.side == object.side { known.other_side } else { Some(known.table) };
+                *known = Object { other_side, ..object };
             }
+            None => objects.push(object),
         }
-        (!node.is_empty()).then(|| json!({ "nodejs": node }))
+    }
+
+    /// Resolves an object's token after all visits. In a collision, the last object keeps `name` and the others are
+    /// numbered.
+    pub(super) fn token(&self, name: &str, table: &ObjectNames) -> Rc<str> {
+        let objects = self.positions.get(name).and_then(|position| self.named.get(*position));
+        let mut ranked = objects.into_iter().flat_map(|(_, objects)| objects.iter().rev().enumerate());
+        match ranked.find(|(_, object)| object.has(table)) {
+            Some((rank, object)) => self.token_of(name, rank, object),
+            None => type_token(self.package, self.module, name).into(),
+        }
+    }
+
+    /// Adds the same suffix as for components: none for the first, then `V2` and so on.
+    fn token_of(&self, name: &str, rank: usize, object: &Object<'_>) -> Rc<str> {
+        let token = |name: &str| type_token(self.package, self.module, name).into();
+        Rc::clone(
+            object.token.get_or_init(|| if rank == 0 { token(name) } else { token(&format!("{name}V{}", rank + 1)) }),
+        )
+    }
+
+    /// All types, each with its unnumbered name and its token. Numbered types come first, so that a type whose own name
+    /// ends in `V2` replaces a numbered one in a map.
+    pub(super) fn types(&self) -> impl Iterator<Item = (&str, Rc<str>, &Object<'s>)> {
+        let ranked = self.named.iter().flat_map(|(name, objects)| {
+            objects.iter().rev().enumerate().map(move |(rank, object)| (rank, &**name, object))
+        });
+        let ordered = ranked.clone().filter(|(rank, ..)| *rank > 0).chain(ranked.filter(|(rank, ..)| *rank == 0));
+        ordered.map(|(rank, name, object)| (name, self.token_of(name, rank, object), object))
     }
 }
 
-fn same_names(names: &[String], sorted: &[String]) -> bool {
-    let mut names = names.to_vec();
-    names.sort();
-    names == sorted
+impl Object<'_> {
+    fn has(&self, table: &ObjectNames) -> bool {
+        ptr::eq(self.table, table) || self.table == table
+    }
+
+    /// Objects with the same key have the same definition, apart from the tokens that they refer to.
+    pub(super) fn definition_key(&self) -> (*const ObjectNames, Side, Option<*const ObjectNames>) {
+        (self.table, self.side, self.other_side.map(ptr::from_ref))
+    }
+
+    /// The required properties, sorted by Terraform name.
+    pub(super) fn required(&self) -> Vec<String> {
+        required_names(self.table, self.side).map(str::to_owned).collect()
+    }
+
+    /// The TypeScript override for the other side, if its required properties differ.
+    pub(super) fn language(&self) -> Option<Value> {
+        let (key, side) = match self.side {
+            Side::Input => ("requiredOutputs", Side::Output),
+            Side::Output => ("requiredInputs", Side::Input),
+        };
+        let mut own: Vec<_> = required_names(self.table, self.side).collect();
+        let mut other: Vec<_> = self.other_side.into_iter().flat_map(|table| required_names(table, side)).collect();
+        own.sort_unstable();
+        other.sort_unstable();
+        (own != other).then(|| json!({"nodejs": {key: other}}))
+    }
+}
+
+fn required_names(table: &ObjectNames, side: Side) -> impl Iterator<Item = &str> {
+    table.fields().filter(move |field| !is_optional(field, side)).map(|field| &*field.pulumi)
+}
+
+fn children<'s>(fields: impl Iterator<Item = &'s Field>, docs: Docs<'s>) -> Rc<[Child<'s>]> {
+    let child = |field: &'s Field| {
+        let table = table_inside(&field.shape)?;
+        let docs = docs.find(&field.terraform).inside;
+        Some(Child { property: &field.pulumi, suffix: name_inside("", field), table, docs })
+    };
+    fields.filter_map(child).collect()
+}
+
+/// The table of an object or of a collection's objects. Tuples are untyped in SDKs, so they have none.
+pub(super) fn table_inside(shape: &Shape) -> Option<&ObjectNames> {
+    match shape {
+        Shape::Object(table) => Some(table),
+        other => table_inside(other.element()?),
+    }
 }
 
 /// Whether a property may be missing.

@@ -1,13 +1,17 @@
 //! The parts of the package schema that describe one component or the provider's configuration.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::sync::Arc;
+
+use rustc_hash::FxHashMap;
 
 use super::fields::function_type_name;
 use super::naming::type_token;
 use super::references::References;
+use super::template::{Definition, NamedType, Types};
 use super::text;
-use super::types::{Object, Objects, Side, is_optional, name_inside, visible};
+use super::types::{Child, Object, Objects, Side, is_optional, name_inside, visible};
 use super::{Repair, Repairs};
 use crate::error::SchemaError;
 use crate::names::{Field, ObjectNames, Shape};
@@ -34,10 +38,8 @@ pub(super) enum Place {
 }
 
 /// Writes properties and types of one module.
-pub(super) struct Writer<'c, 's> {
-    pub(super) context: Context<'c>,
-    /// The module that types are in: `index` or `config`.
-    pub(super) module: &'static str,
+pub(super) struct Writer<'s> {
+    context: Context<'s>,
     pub(super) objects: Objects<'s>,
 }
 
@@ -70,12 +72,44 @@ impl Context<'_> {
             language: None,
         }
     }
+
+    /// The type of a shape. `token` names the object inside it.
+    pub(super) fn ty(self, shape: &Shape, token: &impl Fn(&ObjectNames) -> Rc<str>) -> TypeSpec {
+        match shape {
+            Shape::String => TypeSpec::string(),
+            Shape::Number => TypeSpec::number(),
+            Shape::Bool => TypeSpec::boolean(),
+            Shape::Dynamic => TypeSpec::any(),
+            Shape::List(element) | Shape::Set(element) => TypeSpec::array(self.ty(element, token)),
+            Shape::Map(element) => match &**element {
+                Shape::Dynamic if !self.repairs.contains(Repair::DynamicMaps) => TypeSpec::map(TypeSpec::string()),
+                element => TypeSpec::map(self.ty(element, token)),
+            },
+            Shape::Object(table) => TypeSpec::named(&token(table)),
+            Shape::Tuple(_) => TypeSpec::array(TypeSpec::any()),
+        }
+    }
+
+    fn properties<'f>(
+        self,
+        fields: impl Iterator<Item = &'f Field>,
+        docs: Docs<'_>,
+        place: Place,
+        token: impl Fn(&Field, &ObjectNames) -> Rc<str>,
+    ) -> Properties {
+        let property = |field: &Field| {
+            let ty = self.ty(visible(field), &|table| token(field, table));
+            (field.pulumi.to_string(), self.property(field, &docs.find(&field.terraform), place, ty))
+        };
+        fields.map(property).collect()
+    }
 }
 
-impl<'c, 's> Writer<'c, 's> {
-    pub(super) fn new(context: Context<'c>, module: &'static str) -> Self {
-        let objects = Objects::new(context.repairs.contains(Repair::DistinctTypes));
-        Self { context, module, objects }
+impl<'s> Writer<'s> {
+    /// `module` is the module that types are in: `index` or `config`.
+    pub(super) fn new(context: Context<'s>, module: &'static str) -> Self {
+        let objects = Objects::new(context.package, module, context.repairs.contains(Repair::DistinctTypes));
+        Self { context, objects }
     }
 
     /// The properties of `parent`, filtered by `keep`.
@@ -88,50 +122,43 @@ impl<'c, 's> Writer<'c, 's> {
         keep: impl Fn(&Field) -> bool,
     ) -> Properties {
         let kept = fields.fields().filter(|field| keep(field));
-        let property = |field: &Field| {
-            let entry = docs.find(&field.terraform);
-            let ty = self.ty(&name_inside(parent, field), visible(field));
-            (field.pulumi.to_string(), self.context.property(field, &entry, place, ty))
-        };
-        kept.map(property).collect()
-    }
-
-    pub(super) fn ty(&self, name: &str, shape: &Shape) -> TypeSpec {
-        match shape {
-            Shape::String => TypeSpec::string(),
-            Shape::Number => TypeSpec::number(),
-            Shape::Bool => TypeSpec::boolean(),
-            Shape::Dynamic => TypeSpec::any(),
-            Shape::List(element) | Shape::Set(element) => TypeSpec::array(self.ty(name, element)),
-            Shape::Map(element) => match &**element {
-                Shape::Dynamic if !self.context.repairs.contains(Repair::DynamicMaps) => {
-                    TypeSpec::map(TypeSpec::string())
-                }
-                element => TypeSpec::map(self.ty(name, element)),
-            },
-            Shape::Object(table) => TypeSpec::named(&self.token(&self.objects.name(name, table))),
-            Shape::Tuple(_) => TypeSpec::array(TypeSpec::any()),
-        }
-    }
-
-    fn token(&self, name: &str) -> String {
-        type_token(self.context.package, self.module, name)
+        self.context
+            .properties(kept, docs, place, |field, table| self.objects.token(&name_inside(parent, field), table))
     }
 
     /// The named types of the module.
-    pub(super) fn types(&self) -> BTreeMap<String, ObjectTypeSpec> {
-        let types = self.objects.types();
-        types.map(|(plain, name, object)| (self.token(&name), self.object(plain, object))).collect()
+    pub(super) fn types(&self) -> Types<Definition> {
+        let mut definitions = FxHashMap::default();
+        let types = self.objects.types().map(|(name, token, object)| {
+            let (definition, children) =
+                definitions.entry(object.definition_key()).or_insert_with(|| self.define(object));
+            let references =
+                children.iter().map(|child| self.objects.token(&[name, &child.suffix].concat(), child.table));
+            (token, NamedType { definition: Rc::clone(definition), references: references.collect() })
+        });
+        types.collect()
     }
 
-    fn object(&self, name: &str, object: &Object<'_>) -> ObjectTypeSpec {
-        ObjectTypeSpec {
-            properties: self.properties(name, &object.table, object.docs, Place::Nested, |_| true),
-            required: object.required.clone(),
+    /// An object's definition, and the children that it refers to in property order.
+    fn define<'o>(&self, object: &'o Object<'s>) -> (Rc<Definition>, Vec<&'o Child<'s>>) {
+        let spec = ObjectTypeSpec {
+            properties: self
+                .context
+                .properties(object.table.fields(), object.docs, Place::Nested, |_, _| Rc::default()),
+            required: object.required(),
             language: object.language(),
             ..ObjectTypeSpec::default()
-        }
+        };
+        // Without the `property-names` repair, fields can share a property name. The last one defines the property.
+        let children: BTreeMap<_, _> = object.children.iter().map(|child| (child.property, child)).collect();
+        let referring = spec.properties.iter().filter(|(_, property)| has_reference(&property.ty));
+        let children = referring.filter_map(|(name, _)| children.get(name.as_str()).copied()).collect();
+        (Rc::new(Definition::new(spec)), children)
     }
+}
+
+fn has_reference(ty: &TypeSpec) -> bool {
+    ty.token().is_some() || ty.parts().any(has_reference)
 }
 
 /// The required properties, sorted by Terraform name.
@@ -143,7 +170,7 @@ pub(super) fn required(fields: &ObjectNames, side: Side, keep: impl Fn(&Field) -
 /// The types of a function. Unlike resource types, array element types keep the plural name.
 pub(super) struct FunctionTypes<'c> {
     pub(super) package: &'c str,
-    pub(super) types: BTreeMap<String, ObjectTypeSpec>,
+    pub(super) types: Types<Definition>,
 }
 
 impl FunctionTypes<'_> {
@@ -164,7 +191,7 @@ impl FunctionTypes<'_> {
         let object = self.object(name, table)?;
         let token = type_token(self.package, "index", name);
         let reference = TypeSpec::named(&token);
-        match self.types.insert(token.clone(), object) {
+        match self.types.insert(token.as_str().into(), object.into()) {
             None => Ok(reference),
             Some(_) => {
                 let (first, second) = (format!("a type of {name}"), format!("another type of {name}"));

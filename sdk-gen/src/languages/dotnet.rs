@@ -9,7 +9,9 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use super::{last_part, title};
-use crate::package::spec::{ComplexTypeSpec, PackageSpec, Properties, ReturnSpec};
+use crate::package::spec::{
+    ComplexTypeSpec, FunctionSpec, ObjectTypeSpec, PackageSpec, Properties, ResourceSpec, ReturnSpec,
+};
 
 /// The lookup method of every resource class.
 const GET: &str = "Get";
@@ -22,36 +24,60 @@ pub(crate) fn rename_members(spec: &mut PackageSpec) {
     rename(&mut spec.config.variables, &["Config".to_owned()]);
     rename(&mut spec.provider.properties, &["Provider".to_owned()]);
     rename(&mut spec.provider.input_properties, &["ProviderArgs".to_owned(), EMPTY.to_owned()]);
-    for (token, resource) in &mut spec.resources {
-        let name = title(last_part(token));
-        rename(&mut resource.properties, &[name.clone(), GET.to_owned()]);
-        rename(&mut resource.input_properties, &[format!("{name}Args"), EMPTY.to_owned()]);
-        if let Some(state) = &mut resource.state_inputs {
-            rename(&mut state.properties, &[format!("{name}State"), EMPTY.to_owned()]);
-        }
-    }
-    for (token, function) in &mut spec.functions {
-        let name = title(last_part(token));
-        if let Some(inputs) = &mut function.inputs {
-            rename(&mut inputs.properties, &[format!("{name}Args"), format!("{name}InvokeArgs"), EMPTY.to_owned()]);
-        }
-        if let Some(ReturnSpec::Object(outputs)) = &mut function.outputs {
-            rename(&mut outputs.properties, &[format!("{name}Result")]);
-        }
-    }
+    spec.resources.iter_mut().for_each(|(token, resource)| rename_in_resource(token, resource));
+    spec.functions.iter_mut().for_each(|(token, function)| rename_in_function(token, function));
     for (token, ty) in &mut spec.types {
-        let ComplexTypeSpec::Object(object) = ty else { continue };
-        // One type generates several classes: inputs, lookup state, outputs and function results.
-        let name = title(last_part(token));
-        let mut taken: Vec<String> =
-            ["Args", "GetArgs", "InputArgs", "Result"].map(|end| format!("{name}{end}")).into();
-        taken.extend([name, EMPTY.to_owned()]);
-        rename(&mut object.properties, &taken);
+        if let ComplexTypeSpec::Object(object) = ty {
+            rename_in_type(token, object);
+        }
     }
+}
+
+pub(crate) fn rename_in_resource(token: &str, resource: &mut ResourceSpec) {
+    let name = title(last_part(token));
+    rename(&mut resource.properties, &[name.clone(), GET.to_owned()]);
+    rename(&mut resource.input_properties, &[format!("{name}Args"), EMPTY.to_owned()]);
+    if let Some(state) = &mut resource.state_inputs {
+        rename(&mut state.properties, &[format!("{name}State"), EMPTY.to_owned()]);
+    }
+}
+
+pub(crate) fn rename_in_function(token: &str, function: &mut FunctionSpec) {
+    let name = title(last_part(token));
+    if let Some(inputs) = &mut function.inputs {
+        rename(&mut inputs.properties, &[format!("{name}Args"), format!("{name}InvokeArgs"), EMPTY.to_owned()]);
+    }
+    if let Some(ReturnSpec::Object(outputs)) = &mut function.outputs {
+        rename(&mut outputs.properties, &[format!("{name}Result")]);
+    }
+}
+
+pub(crate) fn rename_in_type(token: &str, object: &mut ObjectTypeSpec) {
+    // One type generates several classes: inputs, lookup state, outputs and function results.
+    let name = title(last_part(token));
+    let mut taken: Vec<String> = ["Args", "GetArgs", "InputArgs", "Result"].map(|end| format!("{name}{end}")).into();
+    taken.extend([name, EMPTY.to_owned()]);
+    rename(&mut object.properties, &taken);
+}
+
+/// A quick check for [`rename_in_type`], which changes nothing if this returns false.
+pub(crate) fn may_rename_in_type(token: &str, object: &ObjectTypeSpec) -> bool {
+    let class = title(last_part(token));
+    object.properties.keys().any(|name| member_starts_with(name, &class) || member_starts_with(name, EMPTY))
+}
+
+/// Compares the [`member`] name, without allocating in the common case.
+fn member_starts_with(name: &str, prefix: &str) -> bool {
+    let differs =
+        name.starts_with(|first: char| first.is_ascii_alphabetic() && !prefix.starts_with(first.to_ascii_uppercase()));
+    prefix.is_empty() || (!differs && member(name).starts_with(prefix))
 }
 
 /// Renames the properties of a class whose built-in members are `taken`.
 fn rename(properties: &mut Properties, taken: &[String]) {
+    if !properties.keys().any(|name| taken.iter().any(|taken| member_starts_with(name, taken))) {
+        return;
+    }
     let members: BTreeSet<String> = properties.keys().map(|name| member(name)).collect();
     for (name, property) in properties.iter_mut() {
         let plain = member(name);

@@ -102,5 +102,7 @@ pub(crate) fn last_part(token: &str) -> &str {
 /// Capitalizes the first character.
 pub(crate) fn title(name: &str) -> String {
     let mut characters = name.chars();
-    characters.next().map(|first| first.to_uppercase().chain(characters).collect()).unwrap_or_default()
+    let mut out = String::with_capacity(name.len());
+    out.extend(characters.next().into_iter().flat_map(char::to_uppercase));
+    out + characters.as_str()
 }

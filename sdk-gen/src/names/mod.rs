@@ -4,6 +4,7 @@
 //! and the contents of dynamic values are never renamed.
 
 mod build;
+mod package;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,19 +13,10 @@ use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Nesting};
 
 pub(crate) use build::{build_component, build_function, build_provider, own_inputs, wrap};
+pub(crate) use package::NameSource;
+pub use package::PackageNames;
 
 use crate::native::ComponentKind;
-
-/// All names of a package.
-#[derive(Clone, Debug, PartialEq)]
-pub struct PackageNames {
-    /// The Pulumi package.
-    pub package: Arc<str>,
-    /// The provider's configuration.
-    pub provider: Arc<ObjectNames>,
-    components: BTreeMap<Arc<str>, Arc<ComponentNames>>,
-    tokens: BTreeMap<ComponentKind, BTreeMap<Arc<str>, Arc<str>>>,
-}
 
 /// The names of one component.
 #[derive(Clone, Debug, PartialEq)]
@@ -154,51 +146,6 @@ pub enum Shape {
     Object(Arc<ObjectNames>),
     /// A tuple, in Pulumi an array.
     Tuple(Arc<[Shape]>),
-}
-
-impl PackageNames {
-    pub(crate) fn new(
-        package: Arc<str>,
-        provider: Arc<ObjectNames>,
-        components: impl IntoIterator<Item = Arc<ComponentNames>>,
-    ) -> Self {
-        let components: BTreeMap<_, _> =
-            components.into_iter().map(|component| (Arc::clone(&component.token), component)).collect();
-        let mut tokens: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
-        for names in components.values() {
-            tokens.entry(names.kind).or_default().insert(Arc::clone(&names.type_name), Arc::clone(&names.token));
-        }
-        Self { package, provider, components, tokens }
-    }
-
-    /// Looks up a component by token.
-    #[must_use]
-    pub fn component(&self, token: &str) -> Option<&Arc<ComponentNames>> {
-        self.components.get(token)
-    }
-
-    /// Looks up a Pulumi resource (a managed resource or an action) by token.
-    #[must_use]
-    pub fn resource(&self, token: &str) -> Option<&Arc<ComponentNames>> {
-        self.component(token).filter(|component| component.kind.is_resource())
-    }
-
-    /// Looks up a Pulumi function by token.
-    #[must_use]
-    pub fn function(&self, token: &str) -> Option<&Arc<ComponentNames>> {
-        self.component(token).filter(|component| !component.kind.is_resource())
-    }
-
-    /// The token of a Terraform type, if the package offers it.
-    #[must_use]
-    pub fn token(&self, kind: ComponentKind, type_name: &str) -> Option<&Arc<str>> {
-        self.tokens.get(&kind)?.get(type_name)
-    }
-
-    /// All components, sorted by token.
-    pub fn components(&self) -> impl ExactSizeIterator<Item = &Arc<ComponentNames>> {
-        self.components.values()
-    }
 }
 
 impl ObjectNames {

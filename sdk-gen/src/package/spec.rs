@@ -200,7 +200,7 @@ impl TypeSpec {
 
     /// A type of this package.
     pub(crate) fn named(token: &str) -> Self {
-        Self { reference: Some(format!("#/types/{token}")), ..Self::default() }
+        Self { reference: Some(["#/types/", token].concat()), ..Self::default() }
     }
 
     /// A union, or `any` if the alternatives are empty or include `any`.
@@ -331,23 +331,20 @@ impl Default for ObjectTypeSpec {
 }
 
 impl TypeSpec {
-    /// Replaces every occurrence of a type inside this one.
-    pub(crate) fn replace(&mut self, from: &Self, to: &Self) {
-        if self == from {
-            self.clone_from(to);
+    /// Replaces each referenced token for which `replacement` returns a new one.
+    pub(crate) fn replace_tokens<'t>(&mut self, replacement: &mut impl FnMut(&str) -> Option<&'t str>) {
+        if let Some(token) = self.token().and_then(&mut *replacement) {
+            *self = Self::named(token);
         }
-        self.parts_mut().for_each(|ty| ty.replace(from, to));
+        self.parts_mut().for_each(|ty| ty.replace_tokens(replacement));
     }
 }
 
 impl ObjectTypeSpec {
-    /// Whether the types are equal apart from documentation.
-    pub(crate) fn has_shape_of(&self, other: &Self) -> bool {
-        self.required == other.required
-            && self.properties.len() == other.properties.len()
-            && self.properties.iter().zip(&other.properties).all(|((name, property), (other_name, other))| {
-                name == other_name && property.ty == other.ty && property.secret == other.secret
-            })
+    /// The type without its documentation and language overrides.
+    pub(crate) fn shape(&self) -> impl Serialize {
+        let properties = self.properties.iter().map(|(name, property)| (name, &property.ty, property.secret));
+        (&self.required, properties.collect::<Vec<_>>())
     }
 
     /// Visits the types of the properties.

@@ -6,5 +6,7 @@
 mod difference;
 mod goldens;
 mod identifiers;
+mod lazy;
 mod pairs;
 mod repairs;
+mod repeated;

@@ -1,0 +1,170 @@
+//! The components of a bridged package. Tokens depend only on type names, and name tables are built on first use.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use denobridge_core::schema::{Block, CatalogError, FunctionSignature, SchemaCatalog, SchemaKind};
+
+use super::fields::Builder;
+use super::naming::component_token;
+use super::{BridgedOptions, Repair, kinds, tokens};
+use crate::error::{GenerateError, SchemaError, skip_invalid};
+use crate::names::{ComponentNames, NameSource, ObjectNames, ResourceId, Returns, own_inputs};
+use crate::native::ComponentKind;
+
+/// The provider configuration and the components that pass the package's filters.
+pub(super) struct Components {
+    pub(super) catalog: SchemaCatalog,
+    pub(super) options: BridgedOptions,
+    pub(super) provider: Arc<ObjectNames>,
+    /// Resources, data sources, functions, then the [new kinds](kinds). Each kind is sorted by type name.
+    pub(super) all: Vec<Component>,
+    prefix: String,
+    renamed: AtomicBool,
+}
+
+/// A resource, data source, function or other component.
+pub(super) struct Component {
+    pub(super) kind: ComponentKind,
+    pub(super) type_name: Arc<str>,
+    /// The last segment of the token.
+    pub(super) name: String,
+    pub(super) token: Arc<str>,
+    names: OnceLock<Arc<ComponentNames>>,
+}
+
+impl Components {
+    /// Assigns tokens without decoding any component's schema.
+    pub(super) fn new(catalog: SchemaCatalog, options: BridgedOptions) -> Result<Self, SchemaError> {
+        let tokens = tokens::compute(&catalog, &options)?;
+        let new_kinds = options.repairs.contains(Repair::NewKinds).then(|| kinds::names(&catalog, &options, &tokens));
+        let go_bridge_kinds = [
+            (ComponentKind::Resource, tokens.resources),
+            (ComponentKind::DataSource, tokens.data_sources),
+            (ComponentKind::Function, tokens.functions),
+        ];
+        let mut all = Vec::new();
+        for (kind, names) in go_bridge_kinds.into_iter().chain(new_kinds.into_iter().flatten()) {
+            all.extend(names.into_iter().map(|(type_name, name)| {
+                let token = component_token(options.package_name(), &name).into();
+                Component { kind, type_name, name, token, names: OnceLock::new() }
+            }));
+        }
+        let (prefix, renamed) = (tokens.prefix, AtomicBool::new(false));
+        let provider =
+            Builder::new(&options, &prefix, &renamed).block(&catalog.provider().block, "provider configuration", 0)?;
+        Ok(Self { catalog, options, provider, all, prefix, renamed })
+    }
+
+    /// Whether the `identifiers` repair renamed anything in the tables built so far.
+    pub(super) fn has_renamed_identifiers(&self) -> bool {
+        self.renamed.load(Ordering::Relaxed)
+    }
+
+    /// Builds and caches all tables, stopping at the first error.
+    pub(super) fn build_all(&self) -> Result<Vec<Arc<ComponentNames>>, GenerateError> {
+        self.all.iter().filter_map(|component| skip_invalid(self.names(component).cloned()).transpose()).collect()
+    }
+
+    /// Returns a component's tables and caches them.
+    pub(super) fn names<'c>(&self, component: &'c Component) -> Result<&'c Arc<ComponentNames>, GenerateError> {
+        if let Some(names) = component.names.get() {
+            return Ok(names);
+        }
+        let names = match component.kind.schema_kind() {
+            Some(kind) => {
+                let schema = self.catalog.get(kind, &component.type_name)?;
+                self.build(component, &schema.ok_or_else(|| component.missing())?.block)?
+            }
+            None => self.build_function(component)?,
+        };
+        Ok(component.names.get_or_init(|| Arc::new(names)))
+    }
+
+    /// Returns the tables for a block that the caller decoded. They are cached only if a list resource reuses them.
+    pub(super) fn names_of_block(
+        &self,
+        component: &Component,
+        block: &Block,
+    ) -> Result<Arc<ComponentNames>, GenerateError> {
+        if let Some(names) = component.names.get() {
+            return Ok(Arc::clone(names));
+        }
+        let names = Arc::new(self.build(component, block)?);
+        if component.kind == ComponentKind::Resource
+            && self.catalog.contains(SchemaKind::ListResource, &component.type_name)
+        {
+            component.names.get_or_init(|| Arc::clone(&names));
+        }
+        Ok(names)
+    }
+
+    pub(super) fn signature(&self, function: &Component) -> Result<&FunctionSignature, CatalogError> {
+        self.catalog.functions().get(&function.type_name).ok_or_else(|| function.missing())
+    }
+
+    pub(super) fn builder(&self) -> Builder<'_> {
+        Builder::new(&self.options, &self.prefix, &self.renamed)
+    }
+
+    fn build(&self, component: &Component, block: &Block) -> Result<ComponentNames, GenerateError> {
+        let (builder, place, type_name) = (self.builder(), component.place(), &component.type_name);
+        let (fields, id) = match component.kind {
+            ComponentKind::Resource => builder.resource(type_name, block, &place)?,
+            ComponentKind::DataSource => (builder.block(block, &place, 0)?, ResourceId::Absent),
+            kind => (builder.of_kind(kind, block, &place)?, ResourceId::Absent),
+        };
+        let mut names = ComponentNames { id, ..component.with_fields(fields) };
+        if component.kind == ComponentKind::ListResource {
+            let identity = self.catalog.identities().get(type_name);
+            names.returns = Returns::Object(builder.list_result(identity, self.resource_fields(type_name)?, &place)?);
+        }
+        Ok(names)
+    }
+
+    fn build_function(&self, component: &Component) -> Result<ComponentNames, GenerateError> {
+        let (fields, returns) = self.builder().function(self.signature(component)?, &component.place())?;
+        let parameters = fields.iter().map(|field| Arc::clone(&field.terraform)).collect();
+        Ok(ComponentNames { parameters, returns, ..component.with_fields(Arc::new(ObjectNames::new(fields))) })
+    }
+
+    fn resource_fields(&self, type_name: &str) -> Result<Option<Arc<ObjectNames>>, GenerateError> {
+        // Resources come first, both in `all` and in the order of kinds.
+        let position = self
+            .all
+            .binary_search_by_key(&(ComponentKind::Resource, type_name), |other| (other.kind, &other.type_name));
+        let Some(resource) = position.ok().and_then(|position| self.all.get(position)) else { return Ok(None) };
+        skip_invalid(self.names(resource).map(|names| Arc::clone(&names.fields)))
+    }
+}
+
+impl NameSource for Components {
+    fn get(&self, index: usize) -> Result<Option<&Arc<ComponentNames>>, GenerateError> {
+        self.all.get(index).map(|component| self.names(component)).transpose()
+    }
+}
+
+impl Component {
+    /// Describes the component in messages.
+    pub(super) fn place(&self) -> String {
+        format!("{} {}", self.kind, self.type_name)
+    }
+
+    /// The error for a catalog that lists the component but has no schema for it.
+    pub(super) fn missing(&self) -> CatalogError {
+        CatalogError::Invalid(format!("the provider declares no schema for {}", self.place()))
+    }
+
+    fn with_fields(&self, fields: Arc<ObjectNames>) -> ComponentNames {
+        ComponentNames {
+            kind: self.kind,
+            token: Arc::clone(&self.token),
+            type_name: Arc::clone(&self.type_name),
+            fields,
+            own: own_inputs(self.kind),
+            parameters: Arc::default(),
+            returns: Returns::Fields,
+            id: ResourceId::Absent,
+        }
+    }
+}

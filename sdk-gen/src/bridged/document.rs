@@ -1,0 +1,112 @@
+//! Merges modules into the JSON of a package schema. Each module is serialized when it is added, because its
+//! specification takes many times the memory of its JSON.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::rc::Rc;
+
+use super::module::Module;
+use super::template::{Definition, NamedType, Template, Types, write_escaped};
+use super::writer::Context;
+use super::{Repair, distinct};
+use crate::error::SchemaError;
+use crate::languages::dotnet;
+use crate::package::spec::PackageSpec;
+
+/// The serialized types, resources and functions of a package, by token.
+pub(super) struct Document<'c> {
+    context: Context<'c>,
+    types: Types<Template>,
+    resources: BTreeMap<String, Box<str>>,
+    functions: BTreeMap<String, Box<str>>,
+}
+
+impl<'c> Document<'c> {
+    pub(super) fn new(context: Context<'c>) -> Self {
+        Self { context, types: Types::new(), resources: BTreeMap::new(), functions: BTreeMap::new() }
+    }
+
+    /// Adds a module. If two different types have the same token, the first one keeps it. The second is numbered if the
+    /// `distinct-types` repair is enabled, and dropped otherwise.
+    pub(super) fn add(&mut self, module: Module) -> Result<(), SchemaError> {
+        self.merge(module).map_err(|error| SchemaError::json(self.context.package, &error))
+    }
+
+    fn merge(&mut self, mut module: Module) -> serde_json::Result<()> {
+        if self.context.repairs.contains(Repair::DistinctTypes) {
+            distinct::rename_collisions(&mut module, &self.types)?;
+        }
+        if self.context.repairs.contains(Repair::DotnetMembers) {
+            rename_dotnet_members(&mut module);
+        }
+        for (token, NamedType { definition, references }) in module.types {
+            if let Entry::Vacant(entry) = self.types.entry(token) {
+                entry.insert(NamedType { definition: Rc::clone(definition.template()?), references });
+            }
+        }
+        for (token, resource) in module.resources {
+            self.resources.entry(token).or_insert(serde_json::to_string(&resource)?.into());
+        }
+        for (token, function) in module.functions {
+            self.functions.entry(token).or_insert(serde_json::to_string(&function)?.into());
+        }
+        Ok(())
+    }
+
+    /// Writes the schema. `spec` supplies the package-level fields and the provider's methods.
+    pub(super) fn finish(mut self, mut spec: PackageSpec) -> Result<String, SchemaError> {
+        self.add(Module { functions: std::mem::take(&mut spec.functions), ..Module::default() })?;
+        if self.context.repairs.contains(Repair::DotnetMembers) {
+            dotnet::rename_members(&mut spec);
+        }
+        let fields = serde_json::to_value(&spec).map_err(|error| SchemaError::json(self.context.package, &error))?;
+        let mut out = String::from("{");
+        for (key, value) in fields.as_object().into_iter().flatten() {
+            // The sections surround `provider`, as in `PackageSpec`.
+            if key == "provider" {
+                write_section("types", &self.types, NamedType::write, &mut out);
+            }
+            write_key(key, &mut out);
+            out.push_str(&value.to_string());
+            if key == "provider" {
+                write_section("resources", &self.resources, |json, out| out.push_str(json), &mut out);
+                write_section("functions", &self.functions, |json, out| out.push_str(json), &mut out);
+            }
+        }
+        out.push('}');
+        Ok(out)
+    }
+}
+
+fn rename_dotnet_members(module: &mut Module) {
+    module.resources.iter_mut().for_each(|(token, resource)| dotnet::rename_in_resource(token, resource));
+    module.functions.iter_mut().for_each(|(token, function)| dotnet::rename_in_function(token, function));
+    for (token, ty) in &mut module.types {
+        // Overrides depend on the token, so an affected type needs its own definition.
+        if dotnet::may_rename_in_type(token, &ty.definition.spec) {
+            let mut spec = ty.definition.spec.clone();
+            dotnet::rename_in_type(token, &mut spec);
+            ty.definition = Rc::new(Definition::new(spec));
+        }
+    }
+}
+
+/// Appends a field whose value is an object, unless the object is empty.
+fn write_section<V>(key: &str, entries: &BTreeMap<impl AsRef<str>, V>, write: fn(&V, &mut String), out: &mut String) {
+    if entries.is_empty() {
+        return;
+    }
+    write_key(key, out);
+    out.push('{');
+    for (token, value) in entries {
+        write_key(token.as_ref(), out);
+        write(value, out);
+    }
+    out.push('}');
+}
+
+fn write_key(key: &str, out: &mut String) {
+    out.push_str(if out.ends_with('{') { "\"" } else { ",\"" });
+    write_escaped(key, out);
+    out.push_str("\":");
+}

@@ -1,0 +1,79 @@
+//! Generates the package schema in one pass, with one component's provider schema decoded at a time.
+
+use super::components::{Component, Components};
+use super::document::Document;
+use super::module::{self, Module};
+use super::naming::lower_first;
+use super::references::References;
+use super::writer::Context;
+use super::{kinds, package};
+use crate::error::{GenerateError, skip_invalid};
+use crate::native::ComponentKind;
+use crate::options::BasePlugin;
+use crate::package::parameterization_spec;
+
+/// The package schema as JSON. See [`generate_bridged_lazily`](super::generate_bridged_lazily) for the parameter.
+pub(super) fn package_schema(
+    components: &Components,
+    parameter_without_identifiers: Option<&[u8]>,
+) -> Result<String, GenerateError> {
+    let options = &components.options;
+    let references = references(components);
+    let context = Context { package: options.package_name(), references: &references, repairs: &options.repairs };
+    let mut spec = package::package_spec(options)?;
+    let mut document = Document::new(context);
+
+    let settings = &components.catalog.provider().block;
+    document.add(package::provider(context, &components.provider, settings, &mut spec))?;
+    document.add(package::configuration(context, &components.provider, settings, &mut spec))?;
+    for component in by_precedence(components) {
+        match skip_invalid(module_of(components, component, context)) {
+            Ok(module) => document.add(module.unwrap_or_default())?,
+            // If several components fail, report the same one as `generate_bridged`.
+            Err(error) => return components.build_all().and(Err(error)),
+        }
+    }
+
+    if let (Some(base), Some(parameter)) = (&options.parameterization, parameter_without_identifiers)
+        && !components.has_renamed_identifiers()
+    {
+        spec.parameterization =
+            Some(parameterization_spec(&BasePlugin { parameter: parameter.into(), ..base.clone() }));
+    }
+    Ok(document.finish(spec)?)
+}
+
+/// Orders components by their claim to a contested type name. In the Go bridge, the module that sorts last wins. The
+/// kinds that the Go bridge lacks have the lowest precedence.
+fn by_precedence(components: &Components) -> impl Iterator<Item = &Component> {
+    let mut all: Vec<_> = components.all.iter().collect();
+    all.sort_by_cached_key(|component| (!kinds::ALL.contains(&component.kind)).then(|| lower_first(&component.name)));
+    all.into_iter().rev()
+}
+
+fn module_of(components: &Components, component: &Component, context: Context<'_>) -> Result<Module, GenerateError> {
+    let Some(kind) = component.kind.schema_kind() else {
+        let signature = components.signature(component)?;
+        let (parameters, returns) = components.builder().function(signature, &component.place())?;
+        return Ok(module::function(context, &component.name, &parameters, &returns, signature)?);
+    };
+    let schema = components.catalog.decode(kind, &component.type_name)?.ok_or_else(|| component.missing())?;
+    let names = components.names_of_block(component, &schema.block)?;
+    Ok(match component.kind {
+        ComponentKind::Resource => module::resource(context, &component.name, &names, &schema.block),
+        ComponentKind::DataSource => module::data_source(context, &component.name, &names, &schema.block),
+        _ => kinds::module(context, &component.name, &names, &schema),
+    })
+}
+
+fn references(components: &Components) -> References {
+    let names = |kind| {
+        let of_kind = components.all.iter().filter(|component| component.kind == kind);
+        of_kind.map(|component| (component.type_name.to_string(), component.name.clone())).collect()
+    };
+    References {
+        package: components.options.package_name().to_owned(),
+        resources: names(ComponentKind::Resource),
+        data_sources: names(ComponentKind::DataSource),
+    }
+}

@@ -1,0 +1,99 @@
+//! Object types, split into a definition and the tokens that it refers to.
+//!
+//! Each nested block has its own type, named after its path. The types of [repeated](super::repeated) blocks differ only
+//! in their tokens, so they share one definition that is serialized once.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use crate::package::spec::{ObjectTypeSpec, TypeSpec};
+
+/// The JSON before the token in a reference. It cannot occur inside a string, where quotes are escaped.
+const REFERENCE: &str = r##""$ref":"#/types/"##;
+
+/// Object types by token. `D` is [`Definition`] before serialization and [`Template`] after.
+pub(super) type Types<D> = BTreeMap<Rc<str>, NamedType<D>>;
+
+/// An object type.
+pub(super) struct NamedType<D> {
+    pub(super) definition: Rc<D>,
+    /// The tokens of the types that the properties refer to, in property order.
+    pub(super) references: Vec<Rc<str>>,
+}
+
+/// An object type whose references have empty tokens.
+pub(super) struct Definition {
+    pub(super) spec: ObjectTypeSpec,
+    template: OnceCell<Rc<Template>>,
+}
+
+/// A serialized [`Definition`].
+pub(super) struct Template {
+    json: Box<str>,
+    /// The offsets in `json` at which tokens belong.
+    gaps: Vec<usize>,
+    /// The serialized [`ObjectTypeSpec::shape`].
+    shape: Box<str>,
+}
+
+impl Definition {
+    pub(super) fn new(spec: ObjectTypeSpec) -> Self {
+        Self { spec, template: OnceCell::new() }
+    }
+
+    pub(super) fn template(&self) -> serde_json::Result<&Rc<Template>> {
+        if let Some(template) = self.template.get() {
+            return Ok(template);
+        }
+        let json: Box<str> = serde_json::to_string(&self.spec)?.into();
+        let gaps = json.match_indices(REFERENCE).map(|(start, _)| start + REFERENCE.len()).collect();
+        let shape = serde_json::to_string(&self.spec.shape())?.into();
+        Ok(self.template.get_or_init(|| Rc::new(Template { json, gaps, shape })))
+    }
+}
+
+impl From<ObjectTypeSpec> for NamedType<Definition> {
+    fn from(mut spec: ObjectTypeSpec) -> Self {
+        let mut references = Vec::new();
+        spec.for_each_type(&mut |ty: &mut TypeSpec| {
+            ty.replace_tokens(&mut |token| {
+                references.push(token.into());
+                Some("")
+            });
+        });
+        Self { definition: Rc::new(Definition::new(spec)), references }
+    }
+}
+
+impl NamedType<Definition> {
+    /// Whether the types are equal apart from documentation and language overrides.
+    pub(super) fn has_shape_of(&self, other: &NamedType<Template>) -> serde_json::Result<bool> {
+        Ok(self.references == other.references && self.definition.template()?.shape == other.definition.shape)
+    }
+}
+
+impl NamedType<Template> {
+    /// Appends the type's JSON.
+    pub(super) fn write(&self, out: &mut String) {
+        let Template { json, gaps, .. } = &*self.definition;
+        let mut written = 0;
+        for (&gap, token) in gaps.iter().zip(&self.references) {
+            out.push_str(&json[written..gap]);
+            write_escaped(token, out);
+            written = gap;
+        }
+        out.push_str(&json[written..]);
+    }
+}
+
+/// Appends the content of a JSON string, without quotes.
+pub(super) fn write_escaped(text: &str, out: &mut String) {
+    // Tokens are most of a large schema. Unlike `any`, a fold is vectorized.
+    if text.bytes().fold(false, |found, byte| found | (byte < b' ') | (byte == b'"') | (byte == b'\\')) {
+        let quoted = serde_json::Value::from(text).to_string();
+        out.push_str(&quoted[1..quoted.len() - 1]);
+    } else {
+        out.push_str(text);
+    }
+}

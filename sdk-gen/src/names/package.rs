@@ -1,0 +1,123 @@
+//! Looks up a package's components by token or by Terraform type name.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::panic::RefUnwindSafe;
+use std::sync::Arc;
+
+use super::{ComponentNames, ObjectNames};
+use crate::error::GenerateError;
+use crate::native::ComponentKind;
+
+/// All names of a package.
+///
+/// A [lazy package](crate::generate_bridged_lazily) builds each component's tables on first use, which can fail.
+/// [`Self::try_component`] reports the error. The other methods that return tables treat the component as absent.
+#[derive(Clone)]
+pub struct PackageNames {
+    /// The Pulumi package.
+    pub package: Arc<str>,
+    /// The provider's configuration.
+    pub provider: Arc<ObjectNames>,
+    source: Arc<dyn NameSource>,
+    /// Each token's index in `source`.
+    indexes: BTreeMap<Arc<str>, usize>,
+    tokens: BTreeMap<ComponentKind, BTreeMap<Arc<str>, Arc<str>>>,
+}
+
+/// A list of components' tables, which may be built on demand.
+pub(crate) trait NameSource: Send + Sync + RefUnwindSafe {
+    fn get(&self, index: usize) -> Result<Option<&Arc<ComponentNames>>, GenerateError>;
+}
+
+struct Built(Vec<Arc<ComponentNames>>);
+
+impl NameSource for Built {
+    fn get(&self, index: usize) -> Result<Option<&Arc<ComponentNames>>, GenerateError> {
+        Ok(self.0.get(index))
+    }
+}
+
+impl PackageNames {
+    pub(crate) fn new(package: Arc<str>, provider: Arc<ObjectNames>, components: Vec<Arc<ComponentNames>>) -> Self {
+        let source = Arc::new(Built(components));
+        let listed = source.0.iter().map(|names| (names.kind, &names.type_name, &names.token));
+        Self::with_source(package, provider, source.clone(), listed)
+    }
+
+    /// `listed` has the kind, type name and token of each component in `source`. The last use of a token wins.
+    pub(crate) fn with_source<'c>(
+        package: Arc<str>,
+        provider: Arc<ObjectNames>,
+        source: Arc<dyn NameSource>,
+        listed: impl Iterator<Item = (ComponentKind, &'c Arc<str>, &'c Arc<str>)>,
+    ) -> Self {
+        let by_token: BTreeMap<_, _> =
+            listed.enumerate().map(|(index, (kind, type_name, token))| (token, (index, kind, type_name))).collect();
+        let indexes = by_token.iter().map(|(token, (index, ..))| (Arc::clone(token), *index)).collect();
+        let mut tokens: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
+        for (token, (_, kind, type_name)) in by_token {
+            tokens.entry(kind).or_default().insert(Arc::clone(type_name), Arc::clone(token));
+        }
+        Self { package, provider, source, indexes, tokens }
+    }
+
+    /// Looks up a component by token, building its tables if necessary.
+    ///
+    /// # Errors
+    /// The package is lazy, and the component's schema cannot be decoded or represented in Pulumi.
+    pub fn try_component(&self, token: &str) -> Result<Option<&Arc<ComponentNames>>, GenerateError> {
+        self.indexes.get(token).map_or(Ok(None), |index| self.source.get(*index))
+    }
+
+    /// Looks up a component by token.
+    #[must_use]
+    pub fn component(&self, token: &str) -> Option<&Arc<ComponentNames>> {
+        self.try_component(token).ok().flatten()
+    }
+
+    /// Looks up a Pulumi resource (a managed resource or an action) by token.
+    #[must_use]
+    pub fn resource(&self, token: &str) -> Option<&Arc<ComponentNames>> {
+        self.component(token).filter(|component| component.kind.is_resource())
+    }
+
+    /// Looks up a Pulumi function by token.
+    #[must_use]
+    pub fn function(&self, token: &str) -> Option<&Arc<ComponentNames>> {
+        self.component(token).filter(|component| !component.kind.is_resource())
+    }
+
+    /// The token of a Terraform type, if the package offers it.
+    #[must_use]
+    pub fn token(&self, kind: ComponentKind, type_name: &str) -> Option<&Arc<str>> {
+        self.tokens.get(&kind)?.get(type_name)
+    }
+
+    /// The kind and token of every component. This builds no tables.
+    pub fn tokens(&self) -> impl Iterator<Item = (ComponentKind, &Arc<str>)> {
+        self.tokens.iter().flat_map(|(kind, tokens)| tokens.values().map(|token| (*kind, token)))
+    }
+
+    /// All components, sorted by token. This builds all tables of a lazy package.
+    pub fn components(&self) -> impl ExactSizeIterator<Item = &Arc<ComponentNames>> {
+        self.indexes.keys().filter_map(|token| self.component(token)).collect::<Vec<_>>().into_iter()
+    }
+}
+
+impl PartialEq for PackageNames {
+    fn eq(&self, other: &Self) -> bool {
+        self.package == other.package && self.provider == other.provider && self.components().eq(other.components())
+    }
+}
+
+impl fmt::Debug for PackageNames {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter
+            .debug_struct("PackageNames")
+            .field("package", &self.package)
+            .field("provider", &self.provider)
+            .field("tokens", &self.tokens)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,131 @@
+//! Lazy packages: their content, the schemas that they decode, and the errors that they defer.
+
+use std::sync::{Arc, Mutex};
+
+use denobridge_core::cty::Type;
+use denobridge_core::provider::GetProviderSchemaResponse;
+use denobridge_core::schema::{CatalogError, ProviderSchema, Schema, SchemaCatalog, SchemaDecoder, SchemaKind};
+use denobridge_sdk_gen::{
+    BridgedOptions, GenerateError, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
+    generate_bridged_lazily, mapping_with_functions,
+};
+use denobridge_test_fixtures::odd_names::{self, component, options};
+use denobridge_test_fixtures::recorded;
+
+/// Logs each decoded type. The types `odd_invalid` and `odd_unreadable` fail.
+#[derive(Clone)]
+struct Decoder {
+    schema: Arc<ProviderSchema>,
+    log: Arc<Mutex<Vec<(SchemaKind, String)>>>,
+}
+
+impl SchemaDecoder for Decoder {
+    fn decode(&self, kind: SchemaKind, name: &str) -> Result<Schema, CatalogError> {
+        self.log.lock().expect("the log").push((kind, name.to_owned()));
+        match name {
+            "odd_invalid" => Err(CatalogError::Invalid("invalid type".to_owned())),
+            "odd_unreadable" => Err(CatalogError::Unreadable("truncated".to_owned())),
+            _ => Ok(self.schema.of_kind(kind)[name].clone()),
+        }
+    }
+}
+
+impl Decoder {
+    fn new(schema: ProviderSchema) -> Self {
+        Self { schema: Arc::new(schema), log: Arc::default() }
+    }
+
+    fn catalog(&self) -> SchemaCatalog {
+        let base = GetProviderSchemaResponse { schema: Arc::clone(&self.schema), ..Default::default() };
+        let names = |kind| self.schema.of_kind(kind).keys().map(move |name| (kind, Arc::clone(name)));
+        SchemaCatalog::lazy(base, SchemaKind::ALL.into_iter().flat_map(names), self.clone())
+    }
+
+    fn take_log(&self) -> Vec<(SchemaKind, String)> {
+        std::mem::take(&mut self.log.lock().expect("the log"))
+    }
+}
+
+fn resources(names: &[&str], ty: &Type) -> ProviderSchema {
+    let resources = names.iter().map(|name| ((*name).into(), component([("value", ty.clone())])));
+    ProviderSchema { resources: resources.collect(), ..ProviderSchema::default() }
+}
+
+#[test]
+fn lazy_and_eager_packages_are_equal() {
+    for schema in recorded::PROVIDERS.map(recorded::schema).into_iter().chain([odd_names::provider()]) {
+        let eager = generate_bridged(&schema, &options()).unwrap();
+        let lazy = generate_bridged_lazily(&Decoder::new(schema).catalog(), &options(), None).unwrap();
+        assert_eq!(lazy.names.tokens().count(), eager.names.components().len());
+        assert_eq!(lazy, eager);
+    }
+}
+
+#[test]
+fn only_requested_types_are_decoded() {
+    let decoder = Decoder::new(odd_names::provider());
+    let catalog = decoder.catalog();
+    let names = generate_bridged_lazily(&catalog, &options(), None).unwrap().names;
+    assert_eq!(names.tokens().count(), 6);
+    assert_eq!(catalog_mapped_provider(&catalog, &names), "odd");
+    assert_eq!(names.try_component("odd:index/missing:Missing"), Ok(None));
+    assert_eq!(decoder.take_log(), []);
+
+    let thing = || names.try_component("odd:index/thing:Thing").unwrap().unwrap();
+    assert!(Arc::ptr_eq(thing(), thing()));
+    assert_eq!(decoder.take_log(), [(SchemaKind::Resource, "odd_thing".to_owned())]);
+}
+
+#[test]
+fn generation_decodes_each_type_once_and_retains_none() {
+    let decoder = Decoder::new(odd_names::provider());
+    let package = generate_bridged_lazily(&decoder.catalog(), &options(), None).unwrap();
+    for _ in 0..2 {
+        package.schema.generate().unwrap();
+        assert_eq!(decoder.take_log().len(), 5);
+    }
+}
+
+#[test]
+fn an_invalid_type_is_skipped_unless_requested() {
+    let catalog = Decoder::new(resources(&["odd_a", "odd_invalid"], &Type::String)).catalog();
+    let package = generate_bridged_lazily(&catalog, &options(), None).unwrap();
+    assert_eq!(package.names.try_component("odd:index/invalid:Invalid").unwrap_err().to_string(), "invalid type");
+
+    let valid = resources(&["odd_a"], &Type::String);
+    let expected = generate_bridged(&valid, &options()).unwrap();
+    assert_eq!(package.schema.generate().unwrap(), expected.schema.text());
+    let mapping = mapping_with_functions(&valid, &expected.names, "1.0.0");
+    assert_eq!(catalog_mapping(&catalog, &package.names, "1.0.0"), Ok(mapping));
+}
+
+#[test]
+fn an_unreadable_type_fails_the_schema_and_the_mapping() {
+    let catalog = Decoder::new(resources(&["odd_a", "odd_unreadable"], &Type::String)).catalog();
+    let package = generate_bridged_lazily(&catalog, &options(), None).unwrap();
+    assert_eq!(package.schema.generate().unwrap_err().to_string(), "truncated");
+    assert_eq!(catalog_mapping(&catalog, &package.names, "1.0.0").unwrap_err().to_string(), "truncated");
+    assert!(package.names.try_component("odd:index/a:A").unwrap().is_some());
+}
+
+#[test]
+fn deferred_errors_match_eager_errors() {
+    let schema = resources(&["odd_a", "odd_b"], &Type::tuple([Type::String]));
+    let options = BridgedOptions { repairs: Repairs::none(), ..options() };
+    let error = GenerateError::from(generate_bridged(&schema, &options).unwrap_err());
+    let package = generate_bridged_lazily(&Decoder::new(schema).catalog(), &options, None).unwrap();
+    assert_eq!(package.schema.generate(), Err(error.clone()));
+    assert_eq!(package.names.try_component("odd:index/a:A"), Err(error));
+}
+
+#[test]
+fn the_parameter_depends_on_whether_identifiers_were_renamed() {
+    let parameter = |attribute: &str| {
+        let catalog = resources(&["odd_a"], &Type::object([(attribute, Type::String)])).into();
+        let package = generate_bridged_lazily(&catalog, &options(), Some(b"[]".to_vec())).unwrap();
+        package.schema.to_value()["parameterization"]["parameter"].clone()
+    };
+    // Base64 for `{}` from the options, and for `[]`.
+    assert_eq!(parameter("with-dash"), "e30=");
+    assert_eq!(parameter("valid"), "W10=");
+}

@@ -1,0 +1,88 @@
+//! Repeated parts of a schema share their tables and definitions without affecting the package.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::Type;
+use denobridge_core::schema::{Attribute, Block, NestedBlock, Nesting, ProviderSchema, Schema};
+use denobridge_sdk_gen::{BridgedOptions, Package, Shape, generate_bridged};
+use denobridge_test_fixtures::odd_names::component;
+use serde_json::{Value, json};
+
+fn leaf(attribute: &str) -> Block {
+    component([(attribute, Type::String)]).block
+}
+
+fn parent<const N: usize>(children: [(&str, Block); N]) -> Block {
+    let nested = |(name, block): (&str, _)| NestedBlock {
+        name: name.into(),
+        nesting: Nesting::Single,
+        block,
+        min_items: 0,
+        max_items: 0,
+    };
+    Block { blocks: children.map(nested).into(), ..Block::default() }
+}
+
+fn package<const N: usize>(resources: [(&str, Block); N]) -> Package {
+    let resources = resources.map(|(name, block)| (name.into(), Schema { version: 0, block })).into();
+    let schema = ProviderSchema { resources, ..ProviderSchema::default() };
+    generate_bridged(&schema, &BridgedOptions::new("t", "1.0.0")).expect("a package")
+}
+
+fn properties(package: &Package, name: &str) -> Value {
+    package.schema.to_value()["types"][format!("t:index/{name}:{name}")]["properties"].clone()
+}
+
+fn reference(name: &str) -> Value {
+    json!({"$ref": format!("#/types/t:index/{name}:{name}")})
+}
+
+#[test]
+fn equal_blocks_attributes_and_types_share_one_table() {
+    let nested = ["x", "y"].map(|name| Attribute::nested(name, Nesting::Single, leaf("v").attributes));
+    for block in [
+        parent([("x", leaf("v")), ("y", leaf("v"))]),
+        Block { attributes: nested.into(), ..Block::default() },
+        component(["x", "y"].map(|name| (name, leaf("v").implied_type()))).block,
+    ] {
+        let names = package([("t_a", block)]).names;
+        let shapes: Vec<_> = names.resource("t:index/a:A").unwrap().fields.fields().map(|field| &field.shape).collect();
+        assert!(matches!(shapes[..], [Shape::Object(x), Shape::Object(y)] if Arc::ptr_eq(x, y)), "{shapes:?}");
+    }
+}
+
+#[test]
+fn repeated_blocks_have_their_own_references_and_dotnet_names() {
+    let block = parent([("a_x", leaf("v"))]);
+    let package = package([("t_a", parent([("x", block.clone()), ("y", block)]))]);
+    assert_eq!(properties(&package, "AX")["aX"]["$ref"], reference("AXAX")["$ref"]);
+    assert_eq!(properties(&package, "AX")["aX"]["language"], json!({"csharp": {"name": "AXValue"}}));
+    assert_eq!(properties(&package, "AY")["aX"], reference("AYAX"));
+}
+
+#[test]
+fn blocks_that_differ_only_in_descriptions_keep_them() {
+    let described = |text: &str| parent([("v", Block { description: text.into(), ..leaf("w") })]);
+    let package = package([("t_a", parent([("x", described("One.")), ("y", described("Two."))]))]);
+    assert_eq!(["AX", "AY"].map(|name| properties(&package, name)["v"]["description"].clone()), ["One.\n", "Two.\n"]);
+}
+
+#[test]
+fn a_collision_renames_the_ancestors_but_not_equal_siblings() {
+    let block = |attribute| parent([("d", parent([("e", leaf(attribute))])), ("same", leaf("v"))]);
+    let package = package([("t_a", parent([("b_c", block("one"))])), ("t_a_b", parent([("c", block("two"))]))]);
+    assert_eq!(properties(&package, "ABC"), json!({"d": reference("ABCD"), "same": reference("ABCSame")}));
+    assert_eq!(properties(&package, "ABCV2"), json!({"d": reference("ABCDV2"), "same": reference("ABCSame")}));
+    assert_eq!(properties(&package, "ABCDV2"), json!({"e": reference("ABCDEV2")}));
+    assert_eq!(properties(&package, "ABCDEV2"), json!({"one": {"type": "string"}}));
+}
+
+#[test]
+fn json_syntax_in_names_and_descriptions_is_escaped() {
+    let text = format!("{}\n", reference("Other"));
+    let block = parent([("a", Block { description: text.as_str().into(), ..leaf("v") }), ("q\"\\\t", leaf("v"))]);
+    let package = package([("t_a", parent([("x", block)]))]);
+    assert_eq!(properties(&package, "AX")["a"]["description"], text);
+    assert_eq!(properties(&package, "AX")["q\"\\\t"], reference("AXQ\"\\\t"));
+    assert_eq!(package.schema.text(), package.schema.to_value().to_string());
+}

@@ -7,7 +7,11 @@
 //!
 //! A process stops after [`Limits::idle`], when its script changes, after a cancelled or timed-out call, or with the
 //! pool. Calls that are running when the script changes finish on the old process.
+//!
+//! All pools share a limit on the number of processes, which `DENOBRIDGE_MAX_DENO_PROCESSES` sets. At the limit, a new
+//! process replaces an idle one of any script (see `pool::budget`).
 
+mod budget;
 mod entry;
 mod pace;
 mod remote;
@@ -25,6 +29,7 @@ use super::log::{LogSink, NoLog};
 use super::object_id::ReportedId;
 use super::process::CallOptions;
 use super::program::Deno;
+use budget::Budget;
 use denobridge_process::children::Watcher;
 use entry::Entry;
 use rustc_hash::FxHashMap;
@@ -35,6 +40,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+
+#[doc(hidden)]
+pub use entry::Pinned;
 
 /// A script and its settings. Calls with equal specs share processes.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -115,7 +123,18 @@ pub struct Pool {
 impl Pool {
     /// Creates an empty pool.
     pub fn new(options: PoolOptions) -> Self {
-        let shared = entry::PoolShared { options, closed: CancellationToken::new(), tasks: TaskTracker::new() };
+        let budget = Budget::shared(&*options.log);
+        Self::with_budget(options, budget)
+    }
+
+    /// Creates a pool with its own process limit, so that parallel tests do not stop each other's processes.
+    #[doc(hidden)]
+    pub fn isolated(options: PoolOptions) -> Self {
+        Self::with_budget(options, Budget::new(budget::DEFAULT_LIMIT))
+    }
+
+    fn with_budget(options: PoolOptions, budget: Arc<Budget>) -> Self {
+        let shared = entry::PoolShared { options, budget, closed: CancellationToken::new(), tasks: TaskTracker::new() };
         Self { shared, entries: Mutex::default(), healthy: Mutex::default() }
     }
 
@@ -179,6 +198,14 @@ impl Pool {
             Ok(lease) => lease.process().configured,
             Err(kind) => matches!(kind, ScriptErrorKind::NotConfigured { .. }),
         }
+    }
+
+    /// Prevents other scripts from replacing this script's processes. [`Limits::idle`] still applies.
+    ///
+    /// Returns `None` if the script's path is unusable; calling it reports that error.
+    #[doc(hidden)]
+    pub fn pin(&self, spec: &ScriptSpec) -> Option<Pinned> {
+        self.entry(spec).ok().map(|entry| entry.pin())
     }
 
     /// Whether the call is cancelled or the pool is closed.

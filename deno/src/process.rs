@@ -1,5 +1,6 @@
 //! The lifecycle of one script process: startup, calls and shutdown.
 
+mod activity;
 mod decode;
 mod served;
 mod shared;
@@ -27,6 +28,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
+
+pub(crate) use activity::{Activity, Phase};
 
 /// Receives `invokeProgress` messages in order, before the call returns. Must not block.
 pub type ProgressSink = Arc<dyn Fn(String) + Send + Sync>;
@@ -74,6 +77,8 @@ pub(crate) struct Launch {
     pub(crate) environment: Vec<(OsString, OsString)>,
     /// Sent to scripts that request the provider configuration.
     pub(crate) configuration: Arc<Configuration>,
+    /// Receives the process ID.
+    pub(crate) activity: Arc<Activity>,
 }
 
 /// The capabilities that a script declares in its `health` response.
@@ -106,6 +111,8 @@ enum Channel {
 pub(crate) struct Process {
     shared: Arc<Shared>,
     channel: Channel,
+    /// Counts the process towards the process limit.
+    pub(crate) activity: Arc<Activity>,
     /// The time from spawning to the `health` response.
     pub(crate) start_time: Duration,
     /// Whether the script accepts concurrent calls.
@@ -125,9 +132,16 @@ fn health_params() -> Value {
 const UNCAUGHT_WAIT: Duration = Duration::from_millis(500);
 
 impl Process {
-    fn new(shared: Arc<Shared>, channel: Channel, announced: Capabilities, start_time: Duration) -> Self {
-        let concurrent = announced.concurrent;
-        Self { shared, channel, start_time, concurrent, configured: announced.configure, calls: AtomicU32::new(0) }
+    fn new(
+        launch: &Launch,
+        shared: Arc<Shared>,
+        channel: Channel,
+        announced: Capabilities,
+        start_time: Duration,
+    ) -> Self {
+        let (concurrent, configured) = (announced.concurrent, announced.configure);
+        let activity = Arc::clone(&launch.activity);
+        Self { shared, channel, activity, start_time, concurrent, configured, calls: AtomicU32::new(0) }
     }
 
     /// Starts Deno and waits for the `health` response.
@@ -140,7 +154,7 @@ impl Process {
         let began = Instant::now();
         let shared = spawn(&launch, limits, log, watcher, true).await?;
         // From here on, cancelling startup drops and kills the process.
-        let mut process = Self::new(shared, Channel::Stdio, Capabilities::default(), Duration::ZERO);
+        let mut process = Self::new(&launch, shared, Channel::Stdio, Capabilities::default(), Duration::ZERO);
         match process.ready(&launch.configuration, limits.start).await {
             Ok(announced) => {
                 process.concurrent = announced.concurrent;
@@ -404,6 +418,7 @@ async fn spawn(
     let spawned = denobridge_process::children::spawn_without_terminal(command, watcher)
         .await
         .map_err(|error| ScriptErrorKind::NotStarted { program: launch.program.clone(), reason: error.to_string() })?;
+    launch.activity.spawned(spawned.child.id().unwrap_or_default());
     if let Some(error) = &spawned.unwatched {
         log.warn(&format!("failed to start the process watcher; subprocesses may outlive the provider: {error}"));
     }

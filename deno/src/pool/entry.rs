@@ -1,29 +1,33 @@
 //! The processes of one script, and the calls that wait for one.
 
+mod eviction;
+mod launch;
+#[cfg(test)]
+#[cfg(target_os = "linux")]
+mod tests;
+
+use super::budget::Budget;
 use super::pace::{Pace, Situation};
 use super::stamp::Stamp;
 use super::{PoolOptions, ScriptSpec};
-use crate::command::{ConfigurationFile, Location, Mode};
+use crate::command::{ConfigurationFile, Location};
 use crate::error::ScriptErrorKind;
-use crate::http::Transport;
-use crate::imports::script_arguments;
 use crate::log::{LogLevel, LogSink};
-use crate::process::{Launch, Process};
-use crate::script_log::ScriptLog;
+use crate::process::{Phase, Process};
 use std::collections::VecDeque;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::{Semaphore, oneshot};
+use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+pub use eviction::Pinned;
+
 /// The delay before retrying after an additional process fails to start.
 const AFTER_FAILED_START: Duration = Duration::from_secs(10);
-
-/// Locating Deno is logged if it takes longer than this.
-const DOWNLOAD_NOTICE_DELAY: Duration = Duration::from_secs(1);
 
 /// How long file metadata is cached. Reading it costs a tenth of a fast call, and only tests edit scripts this quickly.
 const STAMP_TTL: Duration = if cfg!(test) { Duration::ZERO } else { Duration::from_millis(2) };
@@ -32,6 +36,7 @@ const STAMP_TTL: Duration = if cfg!(test) { Duration::ZERO } else { Duration::fr
 #[derive(Clone)]
 pub(super) struct PoolShared {
     pub(super) options: PoolOptions,
+    pub(super) budget: Arc<Budget>,
     /// Cancelled when the pool shuts down or is dropped.
     pub(super) closed: CancellationToken,
     /// Tasks that start or stop processes.
@@ -50,15 +55,20 @@ pub(super) struct Entry {
     served: Mutex<Option<Stamp>>,
     /// The cached stamp and the time it was read.
     seen: Mutex<Option<(Instant, Stamp)>>,
+    /// Each [`Pinned`] holds a reference.
+    pins: Arc<()>,
     state: Mutex<State>,
 }
 
 struct State {
     slots: Vec<Slot>,
+    /// The number of pending starts, including those that wait for the budget.
     starting: usize,
     waiters: VecDeque<Waiter>,
     pace: Pace,
     no_more_until: Option<Instant>,
+    /// The end of the last call.
+    last_used: Option<Instant>,
     next_slot: u64,
     /// Whether the idle cleanup task is running.
     tended: bool,
@@ -148,12 +158,14 @@ impl Entry {
             fresh: Semaphore::new(pool.options.limits.processes.max(1)),
             served: Mutex::default(),
             seen: Mutex::default(),
+            pins: Arc::default(),
             state: Mutex::new(State {
                 slots: Vec::new(),
                 starting: 0,
                 waiters: VecDeque::new(),
                 pace: Pace::new(Instant::now()),
                 no_more_until: None,
+                last_used: None,
                 next_slot: 0,
                 tended: false,
             }),
@@ -233,6 +245,9 @@ impl Entry {
     }
 
     fn lease(self: &Arc<Self>, slot: &mut Slot) -> Lease {
+        if slot.calls == 0 {
+            slot.process.activity.enter(Phase::Busy, Instant::now());
+        }
         slot.calls += 1;
         let origin = Origin::Slot { entry: Arc::clone(self), id: slot.id };
         Lease { process: Arc::clone(&slot.process), origin, call: None }
@@ -241,78 +256,12 @@ impl Entry {
     async fn acquire_fresh(self: &Arc<Self>, caller: Option<&Arc<dyn LogSink>>) -> Result<Lease, ScriptErrorKind> {
         // The semaphore is never closed.
         let permit = self.fresh.acquire().await.map_err(|_| ScriptErrorKind::ShutDown)?;
-        let process = self.launch(caller).await?;
+        // These calls bypass the entry's queue, so the budget never abandons their start.
+        let activity = self.pool.budget.reserve(self).await.ok_or(ScriptErrorKind::ShutDown)?;
+        let process = self.launch(caller, &activity).await?;
+        activity.enter(Phase::Busy, Instant::now());
         permit.forget();
         Ok(Lease { process: Arc::new(process), origin: Origin::Fresh { entry: Arc::clone(self) }, call: None })
-    }
-
-    /// Starts a process and logs its startup to `starter`.
-    async fn launch(&self, starter: Option<&Arc<dyn LogSink>>) -> Result<Process, ScriptErrorKind> {
-        let speaks_http = match self.spec.transport {
-            Transport::Http => true,
-            Transport::JsonRpc => false,
-            Transport::Auto => self.is_served(),
-        };
-        let PoolOptions { limits, log, watcher, .. } = &self.pool.options;
-        let starting = starter.unwrap_or(log);
-        let log = || ScriptLog::new(&self.spec.script, Arc::clone(log), starter.cloned());
-        let watcher = || Arc::clone(watcher);
-        if speaks_http {
-            return Process::serve(self.launch_of(Mode::Serve, starting).await?, limits, log(), watcher()).await;
-        }
-        let version = self.stamp().ok();
-        match Process::start(self.launch_of(Mode::Run, starting).await?, limits, log(), watcher()).await {
-            Err(kind) if self.spec.transport == Transport::Auto && kind.is_http_script() => {
-                starting.log(
-                    LogLevel::Debug,
-                    &self.spec.script,
-                    "detected an HTTP script; restarting with `deno serve`",
-                );
-                *self.served.lock().unwrap_or_else(PoisonError::into_inner) = version;
-                Process::serve(self.launch_of(Mode::Serve, starting).await?, limits, log(), watcher()).await
-            }
-            started => started,
-        }
-    }
-
-    /// Whether the current version of the script is known to need `deno serve`.
-    fn is_served(&self) -> bool {
-        let served = self.served.lock().unwrap_or_else(PoisonError::into_inner);
-        served.is_some() && *served == self.stamp().ok()
-    }
-
-    async fn launch_of(&self, mode: Mode, log: &Arc<dyn LogSink>) -> Result<Launch, ScriptErrorKind> {
-        let program = self.program(log).await?;
-        let arguments = script_arguments(
-            mode,
-            &self.location,
-            &self.configuration,
-            &self.spec.permissions,
-            &self.working_directory,
-        )
-        .map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
-        Ok(Launch {
-            program,
-            arguments,
-            working_directory: self.working_directory.clone(),
-            permissions: self.spec.permissions.clone(),
-            inherited: self.spec.inherited.clone(),
-            environment: self.spec.environment.clone(),
-            configuration: Arc::clone(&self.pool.options.configuration),
-        })
-    }
-
-    /// The Deno to start, which may have to be downloaded first.
-    async fn program(&self, log: &Arc<dyn LogSink>) -> Result<PathBuf, ScriptErrorKind> {
-        let mut located = std::pin::pin!(self.spec.deno.locate());
-        let outcome = tokio::select! {
-            outcome = &mut located => outcome,
-            () = tokio::time::sleep(DOWNLOAD_NOTICE_DELAY) => {
-                log.log(LogLevel::Info, &self.spec.script, "waiting for Deno to download");
-                located.await
-            }
-        };
-        outcome.map_err(|error| ScriptErrorKind::Deno(Box::new(error)))
     }
 
     fn release(self: &Arc<Self>, id: u64) {
@@ -323,10 +272,14 @@ impl Entry {
             let mut state = self.state();
             let calls_wait = !state.waiters.is_empty();
             state.pace.freed(calls_wait, now);
+            state.last_used = Some(now);
             let slot = state.slots.iter_mut().find(|slot| slot.id == id);
             let current = slot.is_none_or(|slot| {
                 slot.calls -= 1;
                 slot.last_used = now;
+                if slot.calls == 0 {
+                    slot.process.activity.enter(Phase::Idle, now);
+                }
                 slot.is_current(seen)
             });
             current && !calls_wait
@@ -377,7 +330,7 @@ impl Entry {
         }
         // Outdated processes count towards the limit until their calls finish.
         let outdated = state.slots.len() - processes;
-        state.pace.wanted(
+        let wanted = state.pace.wanted(
             Situation {
                 waiting: state.waiters.len(),
                 longest_wait: state.waiters.front().map_or(Duration::ZERO, |first| now.duration_since(first.since)),
@@ -386,15 +339,25 @@ impl Entry {
                 most_processes: self.pool.options.limits.processes.max(1).saturating_sub(outdated),
             },
             now,
-        )
+        );
+        // Another process cannot help calls that only wait for a core.
+        let waits_for_cpu = || {
+            state.slots.iter().all(|slot| slot.process.activity.needs_cpu(now))
+                && self.pool.budget.cpu_is_saturated(now)
+        };
+        if wanted > 0 && processes > 0 && waits_for_cpu() { 0 } else { wanted }
     }
 
     async fn start(self: Arc<Self>, starter: Option<Arc<dyn LogSink>>) {
+        let launch = async {
+            let Some(activity) = self.pool.budget.reserve(&self).await else { return Ok(None) };
+            // Read the stamp first, so a change during startup marks the process as outdated.
+            Ok(Some((self.stamp()?, self.launch(starter.as_ref(), &activity).await?)))
+        };
         let started = tokio::select! {
             biased;
             () = self.pool.closed.cancelled() => Err(ScriptErrorKind::ShutDown),
-            // Read the stamp first, so a change during startup marks the process as outdated.
-            started = async { Ok((self.stamp()?, self.launch(starter.as_ref()).await?)) } => started,
+            started = launch => started,
         };
         let now = Instant::now();
         let mut failed = Vec::new();
@@ -403,7 +366,9 @@ impl Entry {
             let state = &mut *state;
             state.starting -= 1;
             match started {
-                Ok((stamp, process)) => {
+                Ok(None) => {}
+                Ok(Some((stamp, process))) => {
+                    process.activity.enter(Phase::Idle, now);
                     state.pace.started(process.start_time, now);
                     state.next_slot += 1;
                     let id = state.next_slot;
@@ -434,12 +399,12 @@ impl Entry {
     }
 
     /// Stops a process in the background. Pool shutdown waits for it.
-    fn stop(&self, process: Arc<Process>) {
+    fn stop(&self, process: Arc<Process>) -> Option<JoinHandle<()>> {
+        process.activity.enter(Phase::Busy, Instant::now());
         let grace = self.pool.options.limits.stop;
         // Without a runtime, dropping the process kills it.
-        if tokio::runtime::Handle::try_current().is_ok() {
-            self.pool.tasks.spawn(async move { process.stop(grace).await });
-        }
+        let runtime = tokio::runtime::Handle::try_current().ok()?;
+        Some(self.pool.tasks.spawn_on(async move { process.stop(grace).await }, &runtime))
     }
 
     pub(super) fn stop_all(&self) {

@@ -10,15 +10,15 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-async fn call(bench: &Bench, spec: &ScriptSpec, method: &str, params: Value) -> Value {
+pub(super) async fn call(bench: &Bench, spec: &ScriptSpec, method: &str, params: Value) -> Value {
     bench.pool.call(spec, method, &params, &CallOptions::default()).await.unwrap_or_else(|error| panic!("{error}"))
 }
 
-async fn pid(bench: &Bench, spec: &ScriptSpec) -> u64 {
+pub(super) async fn pid(bench: &Bench, spec: &ScriptSpec) -> u64 {
     call(bench, spec, "pid", json!({})).await["pid"].as_u64().unwrap()
 }
 
-fn pids(answers: &[Value]) -> usize {
+pub(super) fn pids(answers: &[Value]) -> usize {
     answers.iter().map(|answer| answer["pid"].as_u64().unwrap()).collect::<BTreeSet<_>>().len()
 }
 
@@ -50,7 +50,7 @@ async fn a_script_that_ends_after_each_call_is_started_for_each() {
 }
 
 /// A script whose "meet" method blocks until `count` processes are running it.
-fn meeting(bench: &Bench) -> ScriptSpec {
+pub(super) fn meeting(bench: &Bench) -> ScriptSpec {
     let meets = r#"case "meet": {
       Deno.writeTextFileSync(`here-${Deno.pid}`, "");
       const here = () => [...Deno.readDirSync(".")].filter((entry) => entry.name.startsWith("here-")).length;

@@ -44,7 +44,7 @@ impl Process {
                 let serves = format!("listening on {} after {start_time:?}", endpoint.address());
                 shared.log.lifecycle(LogLevel::Debug, &serves);
                 let channel = Channel::Http { endpoint, longest: limits.message_bytes };
-                let process = Self::new(Arc::clone(&shared), channel, announced, start_time);
+                let process = Self::new(&launch, Arc::clone(&shared), channel, announced, start_time);
                 process.configure(announced, &launch.configuration, limits.start).await.map(|()| {
                     shared.log.detach_caller();
                     process

@@ -54,7 +54,7 @@ impl Bench {
         let log = Arc::new(Recorded::default());
         // The test binary cannot act as the watcher, which has its own test program.
         let watcher = Watcher::new(WatcherProgram::None);
-        let pool = Pool::new(PoolOptions { limits, log: log.clone(), watcher, configuration: Arc::default() });
+        let pool = Pool::isolated(PoolOptions { limits, log: log.clone(), watcher, configuration: Arc::default() });
         Self { folder: tempfile::tempdir().unwrap(), pool, log }
     }
 

@@ -20,6 +20,7 @@ use super::write_only::Detection;
 use super::{configuration, traffic};
 use denobridge_deno::command::Location;
 use denobridge_deno::object_id::ReportedId;
+use denobridge_deno::pool::Pinned;
 use denobridge_deno::{
     self as deno, CallOptions, Permissions, Pool, PoolOptions, ScriptError, ScriptErrorKind, ScriptSpec, Transport,
 };
@@ -67,7 +68,8 @@ impl Runtime {
         let script =
             ScriptSpec { configuration_digest: configuration::digest(&settings.configuration), ..settings.script };
         let secrets = settings.configuration.secrets.clone();
-        let pool = Arc::new(Pool::new(PoolOptions {
+        let new_pool = if cfg!(test) { Pool::isolated } else { Pool::new };
+        let pool = Arc::new(new_pool(PoolOptions {
             limits: settings.limits,
             log: Arc::new(ScriptLines(Arc::clone(log))),
             watcher: self.shared.watcher.clone().unwrap_or_else(Watcher::shared),
@@ -173,6 +175,11 @@ impl Scripts {
             script,
             ..self.script.clone()
         })
+    }
+
+    /// Prevents other scripts from replacing this script's processes.
+    pub fn pin(&self, spec: &ScriptSpec) -> Option<Pinned> {
+        self.pool.pin(spec)
     }
 
     /// Calls a script. Logging, cancellation and the default progress sink come from `context`.

@@ -7,19 +7,22 @@ use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use denobridge_core::Diagnostics;
+use denobridge_deno::pool::Pinned;
 use serde_json::Value as Json;
 
 /// The open ephemeral resources of a configured provider.
 #[derive(Default)]
 pub(crate) struct Leases(Mutex<HashMap<String, Lease>>);
 
-/// A renewed resource.
+/// An open resource.
 #[derive(Default)]
 struct Lease {
     /// The script's private data, if a renewal replaced it.
     data: Option<Json>,
     /// The diagnostics of the last renewal, if it failed.
     failure: Diagnostics,
+    /// Keeps the script running, because the resource may live in its process, as a tunnel does.
+    _pin: Option<Pinned>,
 }
 
 impl Leases {
@@ -30,6 +33,11 @@ impl Leases {
     /// The script's private data, if a renewal replaced it.
     pub(super) fn newest(&self, key: &str) -> Option<Json> {
         self.leases().get(key)?.data.clone()
+    }
+
+    /// Records an opened resource, and holds `pin` until the resource is closed.
+    pub(super) fn opened(&self, key: &str, pin: Option<Pinned>) {
+        self.leases().insert(key.to_owned(), Lease { _pin: pin, ..Lease::default() });
     }
 
     /// Records a successful renewal and any new private data.

@@ -64,6 +64,7 @@ async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Re
         return Ok(Opened { deferred: Some(Deferred::ProviderConfigUnknown), ..Opened::default() });
     }
     let call = ScriptCall::new(context, ScriptMethod::Open, &config, &[])?;
+    let pin = call.scripts.pin(&call.spec);
     let (response, mut diagnostics) = call.request(&json!({ "props": props_json(&config) })).await?;
     if diagnostics.has_errors() {
         return Ok(failed(diagnostics));
@@ -72,6 +73,7 @@ async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Re
     let data = response.get("privateData").cloned().unwrap_or_default();
     let lease = Lease { key: random_key(), script: script_of(&config), data };
     lease.write(private).map_err(|error| ScriptMethod::Open.failed(error.to_string()))?;
+    call.scripts.leases.opened(&lease.key, pin);
     let outcome = renewal::time(&call, &response)
         .map_err(|wrong| call.wrong(&wrong))
         .and_then(|(renew_at, warning)| Ok((call.with_results(&response, config)?, renew_at, warning)));
@@ -124,6 +126,8 @@ async fn close(context: &Context, private: &PrivateData) -> Result<Diagnostics, 
     let lease = Lease::read(private, ScriptMethod::Close)?;
     let call = lease.call(context, ScriptMethod::Close)?;
     let params = lease.params(&call);
+    // Removing the lease releases its pin before the script receives `close`.
+    let _pin = call.scripts.pin(&call.spec);
     let mut diagnostics = renewal_failures(call.scripts.leases.close(&lease.key));
     match call.send(&params).await {
         Ok(json) => {

@@ -119,3 +119,24 @@ async fn an_answer_that_cannot_be_used_is_closed_again() {
     assert_eq!(text, "error at [props[\"n\"]]: broken\nd");
     assert_eq!(stage.methods(), ["open"]);
 }
+
+#[tokio::test]
+async fn an_open_resource_keeps_its_process_at_the_process_limit() {
+    let stage = Stage::new().await;
+    let resource = host(&stage);
+    let use_other_process = async |index: usize| {
+        let permissions = value(&json!({ "all": true, "deny": [format!("net=127.0.0.1:{}", index + 1)] }));
+        let config = resource.config(&stage.written(&[("permissions", permissions)])).unwrap();
+        resource.close(resource.open(&config).await.expect_ok().unwrap()).await.expect_ok();
+        stage.recorded()[0]["pid"].clone()
+    };
+    let opened = open(&stage).await.0.unwrap();
+    let pid = stage.recorded()[0]["pid"].clone();
+    let closed_pid = use_other_process(0).await;
+    for index in 1..=25 {
+        use_other_process(index).await;
+    }
+    resource.close(opened).await.expect_ok();
+    assert_eq!(stage.recorded()[0]["pid"], pid);
+    assert_ne!(use_other_process(0).await, closed_pid);
+}

@@ -1,0 +1,182 @@
+//! Limits the number of processes across scripts and pools.
+//!
+//! At the limit, a new process replaces an idle one, or waits until one is idle. The limit is soft, because a hard one
+//! would serialize slow calls and deadlock calls that wait for each other: each blocked process allows one more.
+//! [`policy`] makes these decisions.
+//!
+//! An entry may call the budget while it holds its own lock, so the budget only calls entries through a snapshot.
+
+mod policy;
+#[cfg(test)]
+mod tests;
+
+use super::entry::Entry;
+use crate::log::{LogLevel, LogSink};
+use crate::process::Activity;
+use policy::{Decision, Status};
+use std::num::NonZeroUsize;
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::time::{Duration, Instant};
+use tokio::task::JoinHandle;
+
+/// Overrides [`DEFAULT_LIMIT`]. Zero disables the limit.
+const LIMIT_VARIABLE: &str = "DENOBRIDGE_MAX_DENO_PROCESSES";
+/// Keeps small scripts below 400 MB in total.
+pub(super) const DEFAULT_LIMIT: usize = 24;
+
+/// How often the first queued start checks the processes. No event reports that a process is blocked.
+const POLL: Duration = Duration::from_millis(20);
+/// The first queued start exceeds the limit after this time, so constantly busy scripts cannot starve it.
+const MAX_WAIT: Duration = Duration::from_secs(5);
+/// How long a start waits for the process that it replaces to exit.
+const EXIT_WAIT: Duration = Duration::from_millis(500);
+/// The idle timeout above the limit. It lets consecutive slow calls reuse their processes.
+const SURPLUS_IDLE: Duration = Duration::from_secs(1);
+
+static CORES: LazyLock<usize> = LazyLock::new(|| std::thread::available_parallelism().map_or(1, NonZeroUsize::get));
+
+pub(super) struct Budget {
+    limit: Option<NonZeroUsize>,
+    members: Mutex<Vec<Member>>,
+    /// Admits starts one at a time, in order of arrival.
+    queue: tokio::sync::Mutex<()>,
+    /// Held by the task that stops processes above the limit.
+    trimming: tokio::sync::Mutex<()>,
+}
+
+/// A counted process. The references are weak, so a process stops counting however it ends.
+#[derive(Clone)]
+struct Member {
+    entry: Weak<Entry>,
+    activity: Weak<Activity>,
+}
+
+/// A member that still exists.
+struct Resident {
+    entry: Arc<Entry>,
+    activity: Arc<Activity>,
+}
+
+impl Resident {
+    fn status(&self, now: Instant) -> Status {
+        match self.activity.idle_since() {
+            Some(since) => Status::Idle(since),
+            None if self.activity.is_blocked(now) => Status::Blocked,
+            None => Status::Working,
+        }
+    }
+}
+
+impl Budget {
+    /// Creates a budget of `limit` processes. Zero disables the limit.
+    pub(super) fn new(limit: usize) -> Arc<Self> {
+        let (members, queue, trimming) = Default::default();
+        Arc::new(Self { limit: NonZeroUsize::new(limit), members, queue, trimming })
+    }
+
+    /// The process-wide budget. The first call reports an invalid limit to `log`.
+    pub(super) fn shared(log: &dyn LogSink) -> Arc<Self> {
+        static SHARED: OnceLock<Arc<Budget>> = OnceLock::new();
+        Arc::clone(SHARED.get_or_init(|| {
+            let setting = std::env::var_os(LIMIT_VARIABLE).unwrap_or_default();
+            Self::new(parse_limit(&setting.to_string_lossy(), log))
+        }))
+    }
+
+    /// Waits until `entry` may start a process, which counts until the returned activity is dropped.
+    ///
+    /// Returns `None` if the entry no longer needs the process.
+    pub(super) async fn reserve(self: &Arc<Self>, entry: &Arc<Entry>) -> Option<Arc<Activity>> {
+        let activity = Arc::new(Activity::starting());
+        let Some(limit) = self.limit.map(NonZeroUsize::get) else { return Some(activity) };
+        let turn = self.queue.lock().await;
+        let deadline = Instant::now() + MAX_WAIT;
+        let replaced = loop {
+            if !entry.needs_process() {
+                return None;
+            }
+            let (residents, now) = (self.unpinned(), Instant::now());
+            if residents.len() < limit || now >= deadline {
+                break None;
+            }
+            let statuses: Vec<_> = residents.iter().map(|resident| resident.status(now)).collect();
+            match policy::at_limit(limit, &statuses, entry.dormant_since()) {
+                Decision::Exceed => break None,
+                Decision::Replace(index) => {
+                    if let Some(exit) = self.evict(&residents[index]) {
+                        break Some(exit);
+                    }
+                }
+                Decision::Wait => {}
+            }
+            drop(residents);
+            tokio::time::sleep(POLL).await;
+        };
+        self.members().push(Member { entry: Arc::downgrade(entry), activity: Arc::downgrade(&activity) });
+        drop(turn);
+        if self.members().len() > limit {
+            tokio::spawn(Arc::clone(self).trim(limit));
+        }
+        if let Some(exit) = replaced {
+            let _ = tokio::time::timeout(EXIT_WAIT, exit).await;
+        }
+        Some(activity)
+    }
+
+    /// Whether the counted processes already occupy every core.
+    pub(super) fn cpu_is_saturated(&self, now: Instant) -> bool {
+        let activities: Vec<_> = self.members().iter().filter_map(|member| member.activity.upgrade()).collect();
+        activities.iter().filter(|activity| activity.needs_cpu(now)).take(*CORES).count() == *CORES
+    }
+
+    fn members(&self) -> MutexGuard<'_, Vec<Member>> {
+        let mut members = self.members.lock().unwrap_or_else(PoisonError::into_inner);
+        members.retain(|member| member.activity.strong_count() > 0);
+        members
+    }
+
+    /// A snapshot of the processes that the limit applies to.
+    fn unpinned(&self) -> Vec<Resident> {
+        let members = self.members().clone();
+        let upgrade =
+            |member: Member| Some(Resident { entry: member.entry.upgrade()?, activity: member.activity.upgrade()? });
+        members.into_iter().filter_map(upgrade).filter(|resident| !resident.entry.is_pinned()).collect()
+    }
+
+    /// Stops a process unless it has just received a call. The returned task ends when the process has exited.
+    fn evict(&self, resident: &Resident) -> Option<JoinHandle<()>> {
+        let exit = resident.entry.evict(&resident.activity)?;
+        self.members().retain(|member| member.activity.as_ptr() != Arc::as_ptr(&resident.activity));
+        Some(exit)
+    }
+
+    /// Stops idle processes, least recently used first, until the limit holds again.
+    async fn trim(self: Arc<Self>, limit: usize) {
+        while self.members().len() > limit {
+            let Ok(_only_task) = self.trimming.try_lock() else { return };
+            let began = Instant::now();
+            tokio::time::sleep(SURPLUS_IDLE).await;
+            let mut residents = self.unpinned();
+            let surplus = residents.len().saturating_sub(limit);
+            residents.retain(|resident| resident.activity.idle_since().is_some_and(|since| since <= began));
+            residents.sort_by_cached_key(|resident| resident.activity.idle_since());
+            for resident in residents.iter().take(surplus) {
+                self.evict(resident);
+            }
+        }
+    }
+}
+
+fn parse_limit(setting: &str, log: &dyn LogSink) -> usize {
+    if setting.is_empty() {
+        return DEFAULT_LIMIT;
+    }
+    setting.trim().parse().unwrap_or_else(|_| {
+        let warning = format!(
+            "Ignoring {LIMIT_VARIABLE}={setting:?} because it is not a number of processes; using {DEFAULT_LIMIT}.\n\
+             hint: Set it to a positive integer, or to 0 for no limit."
+        );
+        log.log(LogLevel::Warning, "deno", &warning);
+        DEFAULT_LIMIT
+    })
+}

@@ -1,0 +1,127 @@
+//! The process limit with real scripts.
+
+use super::{Budget, CORES, DEFAULT_LIMIT, parse_limit};
+use crate::pool::tests::{call, meeting, pid, pids};
+use crate::tests::{Bench, Recorded, eventually};
+use crate::{CallOptions, Limits, LogLevel, Pool, PoolOptions, ScriptErrorKind, ScriptSpec, Transport};
+use futures::future::join_all;
+use serde_json::json;
+use std::sync::Arc;
+use std::time::Instant;
+
+fn bench(budget: &Arc<Budget>) -> Bench {
+    let mut bench = Bench::new(Limits::default());
+    bench.pool = Pool::with_budget(bench.pool.shared.options.clone(), Arc::clone(budget));
+    bench
+}
+
+/// Specs that differ only in their permissions.
+fn variants<const N: usize>(spec: &ScriptSpec) -> [ScriptSpec; N] {
+    std::array::from_fn(|index| {
+        let mut spec = spec.clone();
+        spec.permissions.allow.push(format!("env=VARIABLE_{index}"));
+        spec
+    })
+}
+
+fn events(bench: &Bench, text: &str) -> usize {
+    bench.log.at(LogLevel::Debug).iter().filter(|line| line.contains(text)).count()
+}
+
+#[test]
+fn pools_share_one_budget_by_default() {
+    let [one, two] = [(); 2].map(|()| Pool::new(PoolOptions::default()));
+    assert!(Arc::ptr_eq(&one.shared.budget, &two.shared.budget));
+}
+
+#[test]
+fn an_invalid_limit_is_reported_and_ignored() {
+    let log = Recorded::default();
+    assert_eq!(["", "0", "7", "-1"].map(|setting| parse_limit(setting, &log)), [DEFAULT_LIMIT, 0, 7, DEFAULT_LIMIT]);
+    assert_eq!(log.at(LogLevel::Warning).len(), 1);
+}
+
+#[tokio::test]
+async fn the_least_recently_used_process_is_shut_down() {
+    let bench = bench(&Budget::new(2));
+    let [hot, cold, new] = variants(&bench.script(""));
+    let (hot_pid, cold_pid) = (pid(&bench, &hot).await, pid(&bench, &cold).await);
+    pid(&bench, &hot).await;
+    pid(&bench, &new).await;
+    assert_eq!(bench.pool.process_count(), 2);
+    bench.log.wait_for("exited").await;
+    assert_eq!(pid(&bench, &hot).await, hot_pid);
+    assert_ne!(pid(&bench, &cold).await, cold_pid);
+    bench.pool.shutdown().await;
+}
+
+#[tokio::test]
+async fn other_pools_http_scripts_and_fresh_processes_count() {
+    let budget = Budget::new(1);
+    let (stdio, http) = (bench(&budget), bench(&budget));
+    let spec = stdio.script("");
+    let served = http.raw_script(include_str!("../../tests/testdata/served.ts"));
+    pid(&stdio, &spec).await;
+    call(&http, &ScriptSpec { transport: Transport::Http, ..served }, "create", json!({ "props": { "key": "a" } }))
+        .await;
+    assert_eq!((stdio.pool.process_count(), http.pool.process_count()), (0, 1));
+    pid(&stdio, &ScriptSpec { fresh: true, ..spec }).await;
+    assert_eq!(http.pool.process_count(), 0);
+    tokio::join!(stdio.pool.shutdown(), http.pool.shutdown());
+}
+
+#[tokio::test]
+async fn calls_that_wait_for_each_other_exceed_the_limit_until_they_finish() {
+    let bench = bench(&Budget::new(2));
+    let specs: [_; 3] = variants(&meeting(&bench));
+    let calls = specs.iter().chain(&specs).map(|spec| call(&bench, spec, "meet", json!({ "count": 6 })));
+    assert_eq!(pids(&join_all(calls).await), 6);
+    eventually("the limit holds again", || bench.pool.process_count() == 2).await;
+    bench.pool.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_pinned_script_keeps_its_process_and_blocks_no_other() {
+    let bench = bench(&Budget::new(1));
+    let [pinned, one, two] = variants(&bench.script(""));
+    let pin = bench.pool.pin(&pinned);
+    let first = pid(&bench, &pinned).await;
+    pid(&bench, &one).await;
+    pid(&bench, &two).await;
+    assert_eq!((pid(&bench, &pinned).await, bench.pool.process_count()), (first, 2));
+    drop(pin);
+    eventually("the limit holds again", || bench.pool.process_count() == 1).await;
+    bench.pool.shutdown().await;
+}
+
+#[tokio::test]
+async fn cancelled_calls_and_failed_starts_leave_nothing_reserved() {
+    let budget = Budget::new(1);
+    let bench = bench(&budget);
+    let [holder, spec] = variants(&bench.raw_script("throw new Error(\"no\");"));
+    let reserved = budget.reserve(&bench.pool.entry(&holder).unwrap()).await;
+    let (params, options) = (json!({}), CallOptions::default());
+    let (queued, ()) = tokio::join!(bench.pool.call(&spec, "pid", &params, &options), async {
+        eventually("the start is queued", || budget.queue.try_lock().is_err()).await;
+        options.cancel.cancel();
+    });
+    assert!(queued.unwrap_err().is_cancelled());
+    eventually("the start is abandoned", || bench.pool.process_count() == 0).await;
+    assert_eq!(events(&bench, ": starting "), 0);
+
+    drop(reserved);
+    let failed = bench.pool.call(&spec, "pid", &params, &CallOptions::default()).await;
+    assert!(matches!(failed.unwrap_err().kind, ScriptErrorKind::EndedAtStart { .. }));
+    assert!(budget.members().is_empty());
+}
+
+#[tokio::test]
+async fn the_cpu_is_saturated_by_one_working_process_per_core() {
+    let budget = Budget::new(usize::MAX);
+    let bench = bench(&budget);
+    let entry = bench.pool.entry(&bench.spec()).unwrap();
+    let mut starting = join_all((0..*CORES).map(|_| budget.reserve(&entry))).await;
+    assert!(budget.cpu_is_saturated(Instant::now()));
+    starting.pop();
+    assert!(!budget.cpu_is_saturated(Instant::now()));
+}

@@ -1,0 +1,54 @@
+//! The operations that the process budget performs on an entry.
+
+use super::Entry;
+use crate::log::LogLevel;
+use crate::process::Activity;
+use std::sync::Arc;
+use std::time::Instant;
+use tokio::task::JoinHandle;
+
+/// Exempts a script's processes from the process limit until it is dropped.
+#[must_use]
+pub struct Pinned {
+    _count: Arc<()>,
+}
+
+impl Entry {
+    pub(in crate::pool) fn pin(&self) -> Pinned {
+        Pinned { _count: Arc::clone(&self.pins) }
+    }
+
+    pub(in crate::pool) fn is_pinned(&self) -> bool {
+        Arc::strong_count(&self.pins) > 1
+    }
+
+    /// Whether every pending start still has a call to serve. Queued calls may be cancelled or get another process.
+    pub(in crate::pool) fn needs_process(&self) -> bool {
+        let state = self.state();
+        state.waiters.iter().filter(|waiter| !waiter.reply.is_closed()).count() >= state.starting
+    }
+
+    /// The end of the last call, if the script has no process left.
+    pub(in crate::pool) fn dormant_since(&self) -> Option<Instant> {
+        let state = self.state();
+        state.last_used.filter(|_| state.slots.is_empty())
+    }
+
+    /// Stops the process with this activity, unless it is needed. The returned task ends when the process has exited.
+    pub(in crate::pool) fn evict(&self, activity: &Arc<Activity>) -> Option<JoinHandle<()>> {
+        let mut state = self.state();
+        let index = state.slots.iter().position(|slot| Arc::ptr_eq(&slot.process.activity, activity))?;
+        if state.slots[index].calls > 0 || !state.waiters.is_empty() || self.is_pinned() {
+            return None;
+        }
+        // Register the task under the lock, so a concurrent shutdown waits for it.
+        let exit = self.stop(state.slots.remove(index).process);
+        drop(state);
+        self.pool.options.log.log(
+            LogLevel::Debug,
+            &self.spec.script,
+            "process limit reached; stopping an idle process",
+        );
+        exit
+    }
+}

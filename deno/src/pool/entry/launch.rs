@@ -1,0 +1,99 @@
+//! Starts a script's process with the transport that the script needs.
+
+use super::Entry;
+use crate::command::Mode;
+use crate::error::ScriptErrorKind;
+use crate::http::Transport;
+use crate::imports::script_arguments;
+use crate::log::{LogLevel, LogSink};
+use crate::pool::PoolOptions;
+use crate::process::{Activity, Launch, Process};
+use crate::script_log::ScriptLog;
+use std::path::PathBuf;
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+/// Locating Deno is logged if it takes longer than this.
+const DOWNLOAD_NOTICE_DELAY: Duration = Duration::from_secs(1);
+
+impl Entry {
+    /// Starts a process and logs its startup to `starter`.
+    pub(super) async fn launch(
+        &self,
+        starter: Option<&Arc<dyn LogSink>>,
+        activity: &Arc<Activity>,
+    ) -> Result<Process, ScriptErrorKind> {
+        let speaks_http = match self.spec.transport {
+            Transport::Http => true,
+            Transport::JsonRpc => false,
+            Transport::Auto => self.is_served(),
+        };
+        let PoolOptions { limits, log, watcher, .. } = &self.pool.options;
+        let starting = starter.unwrap_or(log);
+        let log = || ScriptLog::new(&self.spec.script, Arc::clone(log), starter.cloned());
+        let watcher = || Arc::clone(watcher);
+        if speaks_http {
+            return Process::serve(self.launch_of(Mode::Serve, starting, activity).await?, limits, log(), watcher())
+                .await;
+        }
+        let version = self.stamp().ok();
+        match Process::start(self.launch_of(Mode::Run, starting, activity).await?, limits, log(), watcher()).await {
+            Err(kind) if self.spec.transport == Transport::Auto && kind.is_http_script() => {
+                starting.log(
+                    LogLevel::Debug,
+                    &self.spec.script,
+                    "detected an HTTP script; restarting with `deno serve`",
+                );
+                *self.served.lock().unwrap_or_else(PoisonError::into_inner) = version;
+                Process::serve(self.launch_of(Mode::Serve, starting, activity).await?, limits, log(), watcher()).await
+            }
+            started => started,
+        }
+    }
+
+    /// Whether the current version of the script is known to need `deno serve`.
+    fn is_served(&self) -> bool {
+        let served = self.served.lock().unwrap_or_else(PoisonError::into_inner);
+        served.is_some() && *served == self.stamp().ok()
+    }
+
+    async fn launch_of(
+        &self,
+        mode: Mode,
+        log: &Arc<dyn LogSink>,
+        activity: &Arc<Activity>,
+    ) -> Result<Launch, ScriptErrorKind> {
+        let program = self.program(log).await?;
+        let arguments = script_arguments(
+            mode,
+            &self.location,
+            &self.configuration,
+            &self.spec.permissions,
+            &self.working_directory,
+        )
+        .map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
+        Ok(Launch {
+            program,
+            arguments,
+            working_directory: self.working_directory.clone(),
+            permissions: self.spec.permissions.clone(),
+            inherited: self.spec.inherited.clone(),
+            environment: self.spec.environment.clone(),
+            configuration: Arc::clone(&self.pool.options.configuration),
+            activity: Arc::clone(activity),
+        })
+    }
+
+    /// The Deno to start, which may have to be downloaded first.
+    async fn program(&self, log: &Arc<dyn LogSink>) -> Result<PathBuf, ScriptErrorKind> {
+        let mut located = std::pin::pin!(self.spec.deno.locate());
+        let outcome = tokio::select! {
+            outcome = &mut located => outcome,
+            () = tokio::time::sleep(DOWNLOAD_NOTICE_DELAY) => {
+                log.log(LogLevel::Info, &self.spec.script, "waiting for Deno to download");
+                located.await
+            }
+        };
+        outcome.map_err(|error| ScriptErrorKind::Deno(Box::new(error)))
+    }
+}

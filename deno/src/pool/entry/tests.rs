@@ -1,0 +1,28 @@
+//! When a queued call gets an additional process.
+
+use super::*;
+use crate::Limits;
+use crate::tests::Bench;
+use futures::future::join_all;
+
+#[tokio::test]
+async fn no_process_is_added_while_the_script_only_waits_for_a_core() {
+    let bench = Bench::new(Limits::default());
+    let budget = Budget::new(usize::MAX);
+    let shared = PoolShared { budget: Arc::clone(&budget), ..bench.pool.shared.clone() };
+    let entry = Arc::new(Entry::new(&bench.script(""), shared).unwrap());
+    let lease = entry.acquire(None).await.unwrap();
+    let (reply, _queued) = oneshot::channel();
+    entry.state().waiters.push_back(Waiter { since: Instant::now(), log: None, reply });
+    let cores = std::thread::available_parallelism().unwrap().get();
+    let _starting = join_all((0..cores).map(|_| budget.reserve(&entry))).await;
+
+    let later = Instant::now() + Duration::from_secs(3600);
+    let wanted_if_process_is = |pid| {
+        lease.process().activity.spawned(pid);
+        lease.process().activity.enter(Phase::Busy, later);
+        entry.wanted(&entry.state(), |_| true, later)
+    };
+    let (running, not_running) = (std::process::id(), u32::MAX);
+    assert_eq!((wanted_if_process_is(running), wanted_if_process_is(not_running)), (0, 1));
+}

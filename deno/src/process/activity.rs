@@ -1,0 +1,109 @@
+//! Tracks whether a process is idle, needs the CPU or waits for something else.
+
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+/// A call counts as blocked if its process is asleep after this time.
+const SLOW_CALL: Duration = Duration::from_millis(250);
+/// The same for startup, during which Deno also sleeps briefly on the locks of its cache.
+const SLOW_START: Duration = Duration::from_secs(1);
+/// A call counts as blocked after this time even if it uses the CPU, because it may be polling for another call.
+const OVERDUE_CALL: Duration = Duration::from_secs(2);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Phase {
+    Starting,
+    /// Handling at least one call, which may be `shutdown`.
+    Busy,
+    Idle,
+}
+
+/// The current activity of one process. It exists from before the process is spawned until the process is dropped.
+pub(crate) struct Activity {
+    /// Zero until the process is spawned.
+    pid: AtomicU32,
+    phase: Mutex<(Phase, Instant)>,
+}
+
+impl Activity {
+    pub(crate) fn starting() -> Self {
+        Self { pid: AtomicU32::new(0), phase: Mutex::new((Phase::Starting, Instant::now())) }
+    }
+
+    pub(crate) fn spawned(&self, pid: u32) {
+        self.pid.store(pid, Ordering::Relaxed);
+        self.enter(Phase::Starting, Instant::now());
+    }
+
+    pub(crate) fn enter(&self, phase: Phase, now: Instant) {
+        *self.phase.lock().unwrap_or_else(PoisonError::into_inner) = (phase, now);
+    }
+
+    fn phase(&self) -> (Phase, Instant) {
+        *self.phase.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn idle_since(&self) -> Option<Instant> {
+        let (phase, since) = self.phase();
+        (phase == Phase::Idle).then_some(since)
+    }
+
+    /// Whether the process only needs CPU time to become free.
+    pub(crate) fn needs_cpu(&self, now: Instant) -> bool {
+        match (self.phase(), self.pid.load(Ordering::Relaxed)) {
+            ((Phase::Idle, _), _) => false,
+            ((Phase::Busy, since), _) if now.duration_since(since) >= OVERDUE_CALL => false,
+            (_, pid) => pid == 0 || is_runnable(pid),
+        }
+    }
+
+    /// Whether the process waits for something that may take indefinitely, such as an API or another call.
+    pub(crate) fn is_blocked(&self, now: Instant) -> bool {
+        let slow_from = match self.phase() {
+            (Phase::Starting, since) => since + SLOW_START,
+            (Phase::Busy, since) => since + SLOW_CALL,
+            (Phase::Idle, _) => return false,
+        };
+        now >= slow_from && !self.needs_cpu(now)
+    }
+}
+
+/// Whether a thread of the process is running or waiting for a core. Always `false` without Linux's `/proc`.
+fn is_runnable(pid: u32) -> bool {
+    let threads = std::fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
+    let mut stats = threads.filter_map(|thread| std::fs::read_to_string(thread.path().join("stat")).ok());
+    // The state follows the thread's name, which may contain parentheses. `D` is a short wait, such as a page fault.
+    stats.any(|stat| stat.rsplit_once(") ").is_some_and(|(_, fields)| fields.starts_with(['R', 'D'])))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn busy(pid: u32, now: Instant) -> Activity {
+        let activity = Activity::starting();
+        activity.spawned(pid);
+        activity.enter(Phase::Busy, now);
+        activity
+    }
+
+    #[test]
+    fn a_call_that_does_not_run_is_blocked_once_it_is_slow() {
+        let now = Instant::now();
+        let activity = busy(u32::MAX, now);
+        assert!(!activity.is_blocked(now));
+        assert!(activity.is_blocked(now + SLOW_CALL));
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_running_call_is_blocked_only_once_it_is_overdue() {
+        let now = Instant::now();
+        let activity = busy(std::process::id(), now);
+        assert!(!activity.is_blocked(now + SLOW_CALL));
+        assert!(activity.is_blocked(now + OVERDUE_CALL));
+        activity.enter(Phase::Starting, now);
+        assert!(!activity.is_blocked(now + OVERDUE_CALL));
+    }
+}

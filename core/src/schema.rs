@@ -3,9 +3,14 @@
 //! These types mirror Terraform protocol 6. [`Annotations`] add metadata for Pulumi and for validation that is not sent
 //! to Terraform.
 
+mod catalog;
+mod kind;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+pub use self::catalog::{CatalogError, SchemaCatalog, SchemaDecoder};
+pub use self::kind::SchemaKind;
 use crate::cty::{Type, Value};
 
 /// The format of a description.

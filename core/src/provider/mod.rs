@@ -13,7 +13,8 @@ use std::sync::Arc;
 use async_trait::async_trait;
 
 use crate::call::{Call, CallError};
-use crate::schema::ProviderSchema;
+use crate::diagnostics::Diagnostics;
+use crate::schema::{ProviderSchema, SchemaCatalog};
 
 pub use messages::*;
 
@@ -24,10 +25,20 @@ pub use messages::*;
 pub async fn schema_of(call: &Call, provider: &dyn Provider) -> Result<Arc<ProviderSchema>, String> {
     let response = provider.get_provider_schema(call, GetProviderSchemaRequest {}).await;
     let response = response.map_err(|error| error.to_string())?;
-    match response.diagnostics.errors().next() {
-        Some(error) => Err(format!("{}: {}", error.summary, error.detail)),
-        None => Ok(response.schema),
-    }
+    first_error(&response.diagnostics).map_or(Ok(response.schema), Err)
+}
+
+/// Requests a provider's schema without decoding its types.
+///
+/// # Errors
+/// Returns the message of a failed call or of the first error diagnostic.
+pub async fn catalog_of(call: &Call, provider: &dyn Provider) -> Result<SchemaCatalog, String> {
+    let catalog = provider.schema_catalog(call).await.map_err(|error| error.to_string())?;
+    first_error(catalog.diagnostics()).map_or(Ok(catalog), Err)
+}
+
+fn first_error(diagnostics: &Diagnostics) -> Option<String> {
+    diagnostics.errors().next().map(|error| format!("{}: {}", error.summary, error.detail))
 }
 
 /// Middleware that treats all RPCs alike, for example to count, time or limit them. Use a [`Layer`] to inspect requests
@@ -88,6 +99,12 @@ macro_rules! procedures {
         /// means that there was no response.
         #[async_trait]
         pub trait Provider: Send + Sync {
+            /// The content of [`get_provider_schema`](Self::get_provider_schema), for callers that need few types.
+            /// Override it only if the provider can load its types individually.
+            async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+                Ok(self.get_provider_schema(call, GetProviderSchemaRequest {}).await?.into())
+            }
+
             $(
                 $(#[$doc])*
                 async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {
@@ -102,6 +119,16 @@ macro_rules! procedures {
         pub trait Layer: Send + Sync {
             /// The wrapped provider.
             fn inner(&self) -> &dyn Provider;
+
+            /// See [`Provider::schema_catalog`].
+            ///
+            /// Unlike the other methods, the default does not forward. It calls this layer's
+            /// [`get_provider_schema`](Self::get_provider_schema), which may change the schema, and so decodes every
+            /// type. A layer that leaves the schema unchanged should return `self.inner().schema_catalog(call).await`.
+            async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+                Ok(self.get_provider_schema(call, GetProviderSchemaRequest {}).await?.into())
+            }
+
             $(
                 $(#[$doc])*
                 async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {
@@ -115,6 +142,10 @@ macro_rules! procedures {
 
         #[async_trait]
         impl<L: Layer> Provider for Layered<L> {
+            async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+                self.0.schema_catalog(call).await
+            }
+
             $(
                 async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {
                     self.0.$method(call, request).await
@@ -130,6 +161,10 @@ macro_rules! procedures {
 
         #[async_trait]
         impl<A: Around> Provider for Surrounded<A> {
+            async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+                self.0.around("GetProviderSchema", call, self.0.inner().schema_catalog(call)).await
+            }
+
             $(
                 async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {
                     self.0.around($name, call, self.0.inner().$method(call, request)).await
@@ -139,6 +174,10 @@ macro_rules! procedures {
 
         #[async_trait]
         impl<P: Provider + ?Sized> Provider for Arc<P> {
+            async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+                (**self).schema_catalog(call).await
+            }
+
             $(
                 async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {
                     (**self).$method(call, request).await

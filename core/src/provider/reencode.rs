@@ -10,17 +10,16 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     ApplyResourceChangeRequest, ApplyResourceChangeResponse, CallFunctionRequest, CallFunctionResponse,
-    ConfigureProviderRequest, ConfigureProviderResponse, GetProviderSchemaRequest, ImportResourceStateRequest,
-    ImportResourceStateResponse, Layer, OpenEphemeralResourceRequest, OpenEphemeralResourceResponse,
-    PlanResourceChangeRequest, PlanResourceChangeResponse, Provider, ReadDataSourceRequest, ReadDataSourceResponse,
-    ReadResourceRequest, ReadResourceResponse, UpgradeResourceStateRequest, UpgradeResourceStateResponse,
-    ValidateProviderConfigRequest, ValidateProviderConfigResponse, ValidateResourceConfigRequest,
-    ValidateResourceConfigResponse,
+    ConfigureProviderRequest, ConfigureProviderResponse, ImportResourceStateRequest, ImportResourceStateResponse,
+    Layer, OpenEphemeralResourceRequest, OpenEphemeralResourceResponse, PlanResourceChangeRequest,
+    PlanResourceChangeResponse, Provider, ReadDataSourceRequest, ReadDataSourceResponse, ReadResourceRequest,
+    ReadResourceResponse, UpgradeResourceStateRequest, UpgradeResourceStateResponse, ValidateProviderConfigRequest,
+    ValidateProviderConfigResponse, ValidateResourceConfigRequest, ValidateResourceConfigResponse,
 };
 use crate::call::{Call, CallError};
 use crate::cty::Type;
 use crate::dynamic_value::DynamicValue;
-use crate::schema::ProviderSchema;
+use crate::schema::{Schema, SchemaCatalog, SchemaKind};
 
 /// Test middleware that passes values in their wire encoding.
 pub struct Reencode {
@@ -34,14 +33,14 @@ impl Reencode {
         Self { inner }
     }
 
-    async fn schema(&self, call: &Call) -> Result<Arc<ProviderSchema>, CallError> {
+    async fn schema(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
         // The schema request is shared, so one caller must not cancel it.
         let call = call.clone().with_cancellation(CancellationToken::new());
-        Ok(self.inner.get_provider_schema(&call, GetProviderSchemaRequest::default()).await?.schema)
+        self.inner.schema_catalog(&call).await
     }
 
     async fn resource_type(&self, call: &Call, type_name: &str) -> Result<Option<Type>, CallError> {
-        Ok(self.schema(call).await?.resources.get(type_name).map(crate::schema::Schema::implied_type))
+        Ok(self.schema(call).await?.get(SchemaKind::Resource, type_name)?.map(Schema::implied_type))
     }
 }
 
@@ -61,12 +60,16 @@ impl Layer for Reencode {
         &*self.inner
     }
 
+    async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+        self.inner.schema_catalog(call).await
+    }
+
     async fn validate_provider_config(
         &self,
         call: &Call,
         mut request: ValidateProviderConfigRequest,
     ) -> Result<ValidateProviderConfigResponse, CallError> {
-        let ty = self.schema(call).await?.provider.implied_type();
+        let ty = self.schema(call).await?.provider().implied_type();
         encode(&mut request.config, Some(&ty))?;
         self.inner.validate_provider_config(call, request).await
     }
@@ -76,7 +79,7 @@ impl Layer for Reencode {
         call: &Call,
         mut request: ConfigureProviderRequest,
     ) -> Result<ConfigureProviderResponse, CallError> {
-        let ty = self.schema(call).await?.provider.implied_type();
+        let ty = self.schema(call).await?.provider().implied_type();
         encode(&mut request.config, Some(&ty))?;
         self.inner.configure_provider(call, request).await
     }
@@ -161,7 +164,7 @@ impl Layer for Reencode {
         mut request: ReadDataSourceRequest,
     ) -> Result<ReadDataSourceResponse, CallError> {
         let schema = self.schema(call).await?;
-        let ty = schema.data_sources.get(&request.type_name).map(crate::schema::Schema::implied_type);
+        let ty = schema.get(SchemaKind::DataSource, &request.type_name)?.map(Schema::implied_type);
         encode(&mut request.config, ty.as_ref())?;
         let mut response = self.inner.read_data_source(call, request).await?;
         encode(&mut response.state, ty.as_ref())?;
@@ -174,7 +177,7 @@ impl Layer for Reencode {
         mut request: OpenEphemeralResourceRequest,
     ) -> Result<OpenEphemeralResourceResponse, CallError> {
         let schema = self.schema(call).await?;
-        let ty = schema.ephemeral_resources.get(&request.type_name).map(crate::schema::Schema::implied_type);
+        let ty = schema.get(SchemaKind::EphemeralResource, &request.type_name)?.map(Schema::implied_type);
         encode(&mut request.config, ty.as_ref())?;
         let mut response = self.inner.open_ephemeral_resource(call, request).await?;
         encode(&mut response.result, ty.as_ref())?;
@@ -187,7 +190,7 @@ impl Layer for Reencode {
         mut request: CallFunctionRequest,
     ) -> Result<CallFunctionResponse, CallError> {
         let schema = self.schema(call).await?;
-        let signature = schema.functions.get(&request.name);
+        let signature = schema.functions().get(&request.name);
         if let Some(signature) = signature {
             let parameters = signature.parameters.iter().chain(signature.variadic.iter().cycle());
             for (argument, parameter) in request.arguments.iter_mut().zip(parameters) {

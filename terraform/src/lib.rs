@@ -29,7 +29,7 @@ mod tls;
 mod wire5;
 mod wire6;
 
-pub use client::{DEFAULT_STOP_GRACE, ForeignProvider};
+pub use client::{DEFAULT_STOP_GRACE, ForeignProvider, SchemaStore};
 pub use launch::{LaunchError, LaunchOptions, attach, launch};
 pub use serve::{
     FAREWELL_LIMIT, Protocol, ServeError, ServeOptions, Statuses, WireStatus, refuse_direct_start, serve, serve_debug,

@@ -5,25 +5,29 @@
 //! values are decoded lazily.
 
 mod calls;
+mod encoded;
 mod overheard;
 mod procedures;
+mod schema;
 mod transport;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_core::cty::Type;
-use denobridge_core::provider::{GetProviderSchemaResponse, StopProviderResponse};
-use denobridge_core::schema::ProviderSchema;
+use denobridge_core::provider::StopProviderResponse;
+use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError};
 use tokio::sync::OnceCell;
 use tonic::transport::Channel;
 
 use crate::launch::Process;
 use crate::proto::tfplugin6 as pb;
-use crate::wire6::host::{self, Types};
+use crate::wire6::host::Types;
 use crate::wire6::{Component, ComponentKind, Components};
+use encoded::EncodedClient;
 pub(crate) use overheard::Overheard;
+pub use schema::SchemaStore;
 pub(crate) use transport::Transport;
 
 /// The default grace period after Stop.
@@ -34,10 +38,12 @@ pub struct ForeignProvider {
     /// The display name in messages, such as `hashicorp/random 3.6.3`.
     name: String,
     transport: Transport,
+    encoded: EncodedClient,
     /// The child process, or `None` for a reattached provider.
     process: Option<Process>,
     stop_grace: Duration,
     schema: OnceCell<Arc<Loaded>>,
+    schema_store: Option<Arc<dyn SchemaStore>>,
     /// Schema responses captured by the gRPC proxy.
     overheard: Arc<Overheard>,
     stopped: OnceCell<()>,
@@ -45,24 +51,20 @@ pub struct ForeignProvider {
 
 /// The schema and the types derived from it.
 struct Loaded {
-    answer: GetProviderSchemaResponse,
+    catalog: SchemaCatalog,
     components: Components,
     provider: Type,
     meta: Option<Type>,
 }
 
 impl Loaded {
-    fn new(answer: GetProviderSchemaResponse) -> Self {
+    fn new(catalog: SchemaCatalog) -> Self {
         Self {
             components: Components::default(),
-            provider: answer.schema.provider.implied_type(),
-            meta: answer.schema.provider_meta.as_ref().map(|schema| schema.implied_type()),
-            answer,
+            provider: catalog.provider().implied_type(),
+            meta: catalog.provider_meta().map(|schema| schema.implied_type()),
+            catalog,
         }
-    }
-
-    fn schema(&self) -> &ProviderSchema {
-        &self.answer.schema
     }
 }
 
@@ -74,15 +76,23 @@ impl ForeignProvider {
         process: Option<Process>,
         stop_grace: Duration,
     ) -> Self {
+        let encoded = EncodedClient::new(protocol, channel.clone());
         let transport = Transport::new(protocol, channel);
         let (schema, overheard, stopped) = (OnceCell::new(), Arc::default(), OnceCell::new());
-        Self { name, transport, process, stop_grace, schema, overheard, stopped }
+        Self { name, transport, encoded, process, stop_grace, schema, schema_store: None, overheard, stopped }
     }
 
     /// Sets how long a cancelled call is awaited before it is abandoned.
     #[must_use]
     pub fn with_stop_grace(mut self, stop_grace: Duration) -> Self {
         self.stop_grace = stop_grace;
+        self
+    }
+
+    /// Reuses the schema between runs, if the provider declares that GetProviderSchema is optional.
+    #[must_use]
+    pub fn with_schema_store(mut self, store: Arc<dyn SchemaStore>) -> Self {
+        self.schema_store = Some(store);
         self
     }
 
@@ -115,33 +125,12 @@ impl ForeignProvider {
         if let Some(known) = self.schema.get() {
             return Ok(Arc::clone(known));
         }
-        let loaded = Arc::new(Loaded::new(self.ask_for_schema(call).await?));
-        if !loaded.answer.diagnostics.has_errors() {
+        let loaded = Arc::new(Loaded::new(Box::pin(self.load_catalog(call)).await?));
+        if !loaded.catalog.diagnostics().has_errors() {
             // Concurrent requests can both load the schema. Either result is valid.
             let _ = self.schema.set(Arc::clone(&loaded));
         }
         Ok(loaded)
-    }
-
-    async fn ask_for_schema(&self, call: &Call) -> Result<GetProviderSchemaResponse, CallError> {
-        let response = match self.overheard.schema(self.protocol()) {
-            Some(response) => response,
-            None => self.ask(call, "GetProviderSchema", self.transport.get_provider_schema()).await?,
-        };
-        // Providers older than protocol 6.9 do not implement this RPC.
-        let question = self.transport.get_resource_identity_schemas(pb::get_resource_identity_schemas::Request {});
-        let asked = match self.overheard.identities() {
-            Some(answer) => Ok(answer),
-            None => self.ask(call, "GetResourceIdentitySchemas", question).await,
-        };
-        let (identities, messages) = match asked {
-            Ok(answer) => (answer.identity_schemas, answer.diagnostics),
-            Err(CallError::Unimplemented { .. }) => Default::default(),
-            Err(error) => return Err(error),
-        };
-        let mut answer = host::provider_schema(response, identities);
-        answer.diagnostics.extend(host::diagnostics(messages));
-        Ok(answer)
     }
 
     /// The value types of one component.
@@ -152,10 +141,10 @@ impl ForeignProvider {
     }
 
     fn component(&self, loaded: &Loaded, kind: ComponentKind, type_name: &str) -> Result<Arc<Component>, CallError> {
-        loaded.components.find(loaded.schema(), kind, type_name).ok_or_else(|| {
+        let schema = loaded.catalog.get(kind, type_name)?.ok_or_else(|| {
             // Schema errors may explain why the component is missing.
             let reasons =
-                loaded.answer.diagnostics.errors().map(|error| format!(" {}: {}", error.summary, error.detail));
+                loaded.catalog.diagnostics().errors().map(|error| format!(" {}: {}", error.summary, error.detail));
             CallError::Internal {
                 message: format!(
                     "{} has no {} {type_name:?}.{}",
@@ -164,7 +153,8 @@ impl ForeignProvider {
                     reasons.collect::<String>()
                 ),
             }
-        })
+        })?;
+        Ok(loaded.components.get_or_derive(kind, type_name, schema, loaded.catalog.identities().get(type_name)))
     }
 
     /// Sends Stop at most once, because the Go SDKs also apply it to all later calls.

@@ -5,10 +5,6 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use prost::Message as _;
-
-use crate::proto::{tfplugin5 as pb5, tfplugin6 as pb};
-use crate::wire5;
 
 /// The latest responses that have not been decoded yet.
 #[derive(Default)]
@@ -28,19 +24,14 @@ impl Overheard {
         *lock(&self.identities) = Some(answer);
     }
 
-    /// Returns the schema if a valid one was captured.
-    pub(super) fn schema(&self, protocol: u32) -> Option<pb::get_provider_schema::Response> {
-        let answer = lock(&self.schema).take()?;
-        if protocol == 5 {
-            pb5::get_provider_schema::Response::decode(answer).ok().map(wire5::widened_schema)
-        } else {
-            pb::get_provider_schema::Response::decode(answer).ok()
-        }
+    /// Takes the schema response if one was captured.
+    pub(super) fn take_schema(&self) -> Option<Bytes> {
+        lock(&self.schema).take()
     }
 
-    /// Returns the identity schemas if they were captured.
-    pub(super) fn identities(&self) -> Option<pb::get_resource_identity_schemas::Response> {
-        pb::get_resource_identity_schemas::Response::decode(lock(&self.identities).take()?).ok()
+    /// Takes the identity schemas response if one was captured.
+    pub(super) fn take_identities(&self) -> Option<Bytes> {
+        lock(&self.identities).take()
     }
 }
 

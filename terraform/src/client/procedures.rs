@@ -22,6 +22,7 @@ use denobridge_core::provider::{
     ValidateResourceConfigResponse, ValidateStateStoreConfigRequest, ValidateStateStoreConfigResponse,
     WriteStateBytesRequest, WriteStateBytesResponse,
 };
+use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics};
 use futures::StreamExt as _;
 use tonic::Status;
@@ -57,7 +58,11 @@ impl Provider for ForeignProvider {
         call: &Call,
         _: GetProviderSchemaRequest,
     ) -> Result<GetProviderSchemaResponse, CallError> {
-        Ok(self.loaded(call).await?.answer.clone())
+        Ok(self.loaded(call).await?.catalog.complete()?)
+    }
+
+    async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+        Ok(self.loaded(call).await?.catalog.clone())
     }
 
     async fn validate_provider_config(
@@ -268,7 +273,7 @@ impl Provider for ForeignProvider {
         request: CallFunctionRequest,
     ) -> Result<CallFunctionResponse, CallError> {
         let loaded = self.loaded(call).await?;
-        let signature = loaded.schema().functions.get(&request.name).ok_or_else(|| CallError::Internal {
+        let signature = loaded.catalog.functions().get(&request.name).ok_or_else(|| CallError::Internal {
             message: format!("{} has no function {:?}", self.name, request.name),
         })?;
         let request = host::call_function(request, signature)?;

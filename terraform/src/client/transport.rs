@@ -51,7 +51,6 @@ shared! {
     validate_list_resource_config / validate_list_resource_config;
     validate_action_config / validate_action_config;
     plan_action / plan_action;
-    get_resource_identity_schemas / get_resource_identity_schemas;
     stop_provider / stop;
 }
 
@@ -78,7 +77,7 @@ only_in_6! {
 }
 
 impl Transport {
-    /// Creates a client without a message size limit: large schemas exceed 64 MiB, and the user chose the provider.
+    /// Creates a client without a message size limit: states can be large, and the user chose the provider.
     pub(super) fn new(protocol: u32, channel: Channel) -> Self {
         if protocol == 5 {
             Self::Five(Client5::new(channel).max_decoding_message_size(usize::MAX))
@@ -106,14 +105,6 @@ impl Transport {
         Ok(match self {
             Self::Six(client) => client.clone().get_metadata(request).await?.into_inner(),
             Self::Five(client) => wire5::widened_metadata(client.clone().get_metadata(request).await?.into_inner()),
-        })
-    }
-
-    pub(super) async fn get_provider_schema(&self) -> Result<pb::get_provider_schema::Response, Status> {
-        let request = pb::get_provider_schema::Request {};
-        Ok(match self {
-            Self::Six(client) => client.clone().get_provider_schema(request).await?.into_inner(),
-            Self::Five(client) => wire5::widened_schema(client.clone().get_schema(request).await?.into_inner()),
         })
     }
 

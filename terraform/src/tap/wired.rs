@@ -10,6 +10,7 @@ use denobridge_core::provider::{
     OpenEphemeralResourceRequest, OpenEphemeralResourceResponse, PlanResourceChangeRequest, PlanResourceChangeResponse,
     ReadDataSourceRequest, ReadDataSourceResponse, ReadResourceRequest, ReadResourceResponse,
 };
+use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Provider};
 use tonic::transport::Channel;
 
@@ -46,6 +47,10 @@ macro_rules! passed_on {
         impl Layer for Wired {
             fn inner(&self) -> &dyn Provider {
                 &*self.foreign
+            }
+
+            async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+                self.foreign.schema_catalog(call).await
             }
 
             $(

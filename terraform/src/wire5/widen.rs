@@ -26,7 +26,8 @@ fn schemas(schemas: BTreeMap<String, pb::Schema>) -> BTreeMap<String, pb6::Schem
     schemas.into_iter().map(|(name, found)| (name, schema(found))).collect()
 }
 
-fn schema(schema: pb::Schema) -> pb6::Schema {
+/// The schema of one type. Strings are moved, not copied.
+pub(crate) fn schema(schema: pb::Schema) -> pb6::Schema {
     pb6::Schema { version: schema.version, block: schema.block.map(block) }
 }
 

@@ -4,43 +4,8 @@ use std::collections::HashMap;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use denobridge_core::cty::Type;
-use denobridge_core::schema::{ProviderSchema, Schema};
-
-/// The kinds that requests name by type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum ComponentKind {
-    Resource,
-    DataSource,
-    EphemeralResource,
-    ListResource,
-    Action,
-    StateStore,
-}
-
-impl ComponentKind {
-    /// The capitalized name for messages.
-    pub(crate) fn noun(self) -> &'static str {
-        match self {
-            Self::Resource => "Resource type",
-            Self::DataSource => "Data source",
-            Self::EphemeralResource => "Ephemeral resource type",
-            Self::ListResource => "List resource type",
-            Self::Action => "Action type",
-            Self::StateStore => "State store type",
-        }
-    }
-
-    fn schema<'s>(self, offered: &'s ProviderSchema, type_name: &str) -> Option<&'s Schema> {
-        match self {
-            Self::Resource => offered.resources.get(type_name),
-            Self::DataSource => offered.data_sources.get(type_name),
-            Self::EphemeralResource => offered.ephemeral_resources.get(type_name),
-            Self::ListResource => offered.list_resources.get(type_name),
-            Self::Action => offered.actions.get(type_name),
-            Self::StateStore => offered.state_stores.get(type_name),
-        }
-    }
-}
+pub(crate) use denobridge_core::schema::SchemaKind as ComponentKind;
+use denobridge_core::schema::{IdentitySchema, ProviderSchema, Schema};
 
 /// The types of one component's values.
 #[derive(Debug)]
@@ -68,18 +33,26 @@ impl Components {
         kind: ComponentKind,
         type_name: &str,
     ) -> Option<Arc<Component>> {
+        let schema = offered.of_kind(kind).get(type_name)?;
+        Some(self.get_or_derive(kind, type_name, schema, offered.identities.get(type_name)))
+    }
+
+    /// The component with these schemas. `identity` applies only to resources.
+    pub(crate) fn get_or_derive(
+        &self,
+        kind: ComponentKind,
+        type_name: &str,
+        schema: &Schema,
+        identity: Option<&IdentitySchema>,
+    ) -> Arc<Component> {
         let key = (kind, Arc::from(type_name));
         // A poisoned lock is still a valid map: nothing below can leave one half written.
         if let Some(known) = self.known.read().unwrap_or_else(PoisonError::into_inner).get(&key) {
-            return Some(Arc::clone(known));
+            return Arc::clone(known);
         }
-        let ty = kind.schema(offered, type_name)?.implied_type();
-        let identity = match kind {
-            ComponentKind::Resource => offered.identities.get(type_name).map(|schema| schema.implied_type()),
-            _ => None,
-        };
-        let component = Arc::new(Component { ty, identity });
+        let identity = identity.filter(|_| kind == ComponentKind::Resource).map(IdentitySchema::implied_type);
+        let component = Arc::new(Component { ty: schema.implied_type(), identity });
         self.known.write().unwrap_or_else(PoisonError::into_inner).insert(key, Arc::clone(&component));
-        Some(component)
+        component
     }
 }

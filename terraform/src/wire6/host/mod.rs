@@ -25,7 +25,7 @@ pub(crate) use resource::{
     apply_resource_change, generate_resource_config, import_resource_state, move_resource_state, plan_resource_change,
     read_resource, upgrade_resource_identity, upgrade_resource_state, validate_resource_config,
 };
-pub(crate) use schema::provider_schema;
+pub(crate) use schema::{provider_schema, type_schema};
 pub(crate) use state_store::{
     configure_state_store, delete_state, get_states, lock_state, read_state_bytes, read_state_chunk, unlock_state,
     validate_state_store_config, write_state_chunks,

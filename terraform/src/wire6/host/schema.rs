@@ -3,14 +3,16 @@
 //! An invalid component is skipped with a warning that names the attribute, so the rest of the provider remains usable.
 //! An invalid provider configuration schema is an error.
 
-use std::collections::BTreeMap;
+use std::collections::hash_map::Entry;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
+use bytes::Bytes;
 use denobridge_core::cty::{Type, type_json};
 use denobridge_core::provider::GetProviderSchemaResponse;
 use denobridge_core::schema::{
-    Attribute, AttributeType, Block, Description, DescriptionKind, FunctionParameter, FunctionSignature,
-    IdentityAttribute, IdentitySchema, NestedBlock, NestedObject, Nesting, ProviderSchema, Schema,
+    Attribute, AttributeType, Block, CatalogError, Description, DescriptionKind, FunctionParameter, FunctionSignature,
+    IdentityAttribute, IdentitySchema, NestedBlock, NestedObject, Nesting, ProviderSchema, Schema, SchemaKind,
 };
 use denobridge_core::{Diagnostic, Diagnostics, limits};
 
@@ -33,13 +35,17 @@ pub(crate) fn provider_schema(
     let schema = ProviderSchema {
         provider,
         provider_meta: reader.component("provider_meta block", "", response.provider_meta, schema),
-        resources: reader.components("resource", response.resource_schemas, schema),
+        resources: reader.components(label(SchemaKind::Resource), response.resource_schemas, schema),
         identities: reader.components("identity schema of resource", identities, identity),
-        data_sources: reader.components("data source", response.data_source_schemas, schema),
-        ephemeral_resources: reader.components("ephemeral resource", response.ephemeral_resource_schemas, schema),
-        list_resources: reader.components("list resource", response.list_resource_schemas, schema),
-        state_stores: reader.components("state store", response.state_store_schemas, schema),
-        actions: reader.components("action", actions, schema),
+        data_sources: reader.components(label(SchemaKind::DataSource), response.data_source_schemas, schema),
+        ephemeral_resources: reader.components(
+            label(SchemaKind::EphemeralResource),
+            response.ephemeral_resource_schemas,
+            schema,
+        ),
+        list_resources: reader.components(label(SchemaKind::ListResource), response.list_resource_schemas, schema),
+        state_stores: reader.components(label(SchemaKind::StateStore), response.state_store_schemas, schema),
+        actions: reader.components(label(SchemaKind::Action), actions, schema),
         functions: reader.components("function", response.functions, function),
     };
     GetProviderSchemaResponse {
@@ -49,7 +55,28 @@ pub(crate) fn provider_schema(
     }
 }
 
-const SUMMARY: &str = "Provider has an invalid schema";
+/// Decodes the schema of one type. The error is a user-facing message.
+pub(crate) fn type_schema(kind: SchemaKind, name: &str, wire: pb::Schema) -> Result<Schema, String> {
+    schema(wire).map_err(|fault| skipped(label(kind), name, &fault))
+}
+
+fn label(kind: SchemaKind) -> &'static str {
+    match kind {
+        SchemaKind::Resource => "resource",
+        SchemaKind::DataSource => "data source",
+        SchemaKind::EphemeralResource => "ephemeral resource",
+        SchemaKind::ListResource => "list resource",
+        SchemaKind::StateStore => "state store",
+        SchemaKind::Action => "action",
+    }
+}
+
+fn skipped(kind: &str, name: &str, fault: &str) -> String {
+    let whose = if name.is_empty() { kind.to_owned() } else { format!("{kind} {name}") };
+    format!("The {whose} was skipped: {fault}. This is a bug in the provider; please report it to its developers.")
+}
+
+const SUMMARY: &str = CatalogError::INVALID_SUMMARY;
 
 /// An error message that includes the attribute path.
 type Fault = String;
@@ -84,38 +111,35 @@ impl Reader<'_> {
             Ok(schema) => return Some(schema),
             Err(fault) => fault,
         };
-        let whose = if name.is_empty() { kind.to_owned() } else { format!("{kind} {name}") };
-        let detail = format!(
-            "The {whose} was skipped: {fault}. This is a bug in the provider; please report it to its developers."
-        );
-        self.messages.push(Diagnostic::warning(SUMMARY, detail));
+        self.messages.push(Diagnostic::warning(SUMMARY, skipped(kind, name, &fault)));
         None
     }
 }
 
 fn schema(schema: pb::Schema) -> Result<Schema, Fault> {
-    Ok(Schema { version: schema.version, block: block(schema.block.unwrap_or_default(), 0)? })
+    Ok(Schema {
+        version: schema.version,
+        block: block(schema.block.unwrap_or_default(), 0, &mut ParsedTypes::default())?,
+    })
 }
 
 /// `depth` counts the enclosing blocks and attributes. prost's recursion limit is reached first.
-fn block(block: pb::schema::Block, depth: usize) -> Result<Block, Fault> {
+fn block(block: pb::schema::Block, depth: usize, types: &mut ParsedTypes) -> Result<Block, Fault> {
     if depth > limits::MAX_DEPTH {
         return Err(format!("the schema is nested more than {} levels deep", limits::MAX_DEPTH));
     }
-    let attributes = block.attributes.into_iter().map(|found| attribute(found, depth + 1));
-    let blocks = block.block_types.into_iter().map(|found| nested_block(found, depth + 1));
     Ok(Block {
-        attributes: attributes.collect::<Result<_, _>>()?,
-        blocks: blocks.collect::<Result<_, _>>()?,
+        attributes: convert_all(block.attributes, |found| attribute(found, depth + 1, types))?,
+        blocks: convert_all(block.block_types, |found| nested_block(found, depth + 1, types))?,
         description: description(block.description, block.description_kind),
         deprecation: deprecation(block.deprecated, block.deprecation_message),
         computed: block.computed,
     })
 }
 
-fn nested_block(nested: pb::schema::NestedBlock, depth: usize) -> Result<NestedBlock, Fault> {
+fn nested_block(nested: pb::schema::NestedBlock, depth: usize, types: &mut ParsedTypes) -> Result<NestedBlock, Fault> {
     use pb::schema::nested_block::NestingMode;
-    let name = nested.type_name.clone();
+    let name = Arc::<str>::from(nested.type_name.as_str());
     let nesting = match nested.nesting() {
         NestingMode::Single => Nesting::Single,
         NestingMode::Group => Nesting::Group,
@@ -126,19 +150,19 @@ fn nested_block(nested: pb::schema::NestedBlock, depth: usize) -> Result<NestedB
     };
     Ok(NestedBlock {
         nesting,
-        block: block(nested.block.unwrap_or_default(), depth).map_err(within(&name))?,
+        block: block(nested.block.unwrap_or_default(), depth, types).map_err(within(&name))?,
         // A negative bound means no bound.
         min_items: u64::try_from(nested.min_items).unwrap_or(0),
         max_items: u64::try_from(nested.max_items).unwrap_or(0),
-        name: name.into(),
+        name,
     })
 }
 
-fn attribute(attribute: pb::schema::Attribute, depth: usize) -> Result<Attribute, Fault> {
+fn attribute(attribute: pb::schema::Attribute, depth: usize, types: &mut ParsedTypes) -> Result<Attribute, Fault> {
     let name = attribute.name;
     let ty = match attribute.nested_type {
-        Some(nested) => AttributeType::Nested(object(nested, &name, depth)?),
-        None => AttributeType::Plain(type_of(&attribute.r#type).map_err(within(&name))?),
+        Some(nested) => AttributeType::Nested(object(nested, &name, depth, types)?),
+        None => AttributeType::Plain(types.parse(attribute.r#type).map_err(within(&name))?),
     };
     Ok(Attribute {
         name: name.into(),
@@ -154,7 +178,12 @@ fn attribute(attribute: pb::schema::Attribute, depth: usize) -> Result<Attribute
     })
 }
 
-fn object(nested: pb::schema::Object, name: &str, depth: usize) -> Result<NestedObject, Fault> {
+fn object(
+    nested: pb::schema::Object,
+    name: &str,
+    depth: usize,
+    types: &mut ParsedTypes,
+) -> Result<NestedObject, Fault> {
     use pb::schema::object::NestingMode;
     if depth > limits::MAX_DEPTH {
         return Err(format!("the schema is nested more than {} levels deep", limits::MAX_DEPTH));
@@ -166,8 +195,8 @@ fn object(nested: pb::schema::Object, name: &str, depth: usize) -> Result<Nested
         NestingMode::Map => Nesting::Map,
         NestingMode::Invalid => return Err(format!("attribute {name} has an invalid nesting mode")),
     };
-    let attributes = nested.attributes.into_iter().map(|found| attribute(found, depth + 1).map_err(within(name)));
-    Ok(NestedObject { nesting, attributes: attributes.collect::<Result<_, _>>()? })
+    let attributes = convert_all(nested.attributes, |found| attribute(found, depth + 1, types));
+    Ok(NestedObject { nesting, attributes: attributes.map_err(within(name))? })
 }
 
 fn identity(schema: pb::ResourceIdentitySchema) -> Result<IdentitySchema, Fault> {
@@ -203,6 +232,28 @@ fn parameter(parameter: pb::function::Parameter) -> Result<FunctionParameter, Fa
         allow_unknown: parameter.allow_unknown_values,
         description: description(parameter.description, parameter.description_kind),
     })
+}
+
+/// Converts a list with one allocation of the exact size, which collecting a `Result` does not guarantee.
+fn convert_all<W, S>(wire: Vec<W>, mut convert: impl FnMut(W) -> Result<S, Fault>) -> Result<Vec<S>, Fault> {
+    let mut converted = Vec::with_capacity(wire.len());
+    for item in wire {
+        converted.push(convert(item)?);
+    }
+    Ok(converted)
+}
+
+/// The attribute types of one schema by their JSON. A deeply nested schema repeats a few types thousands of times.
+#[derive(Default)]
+struct ParsedTypes(HashMap<Bytes, Type>);
+
+impl ParsedTypes {
+    fn parse(&mut self, json: Bytes) -> Result<Type, Fault> {
+        match self.0.entry(json) {
+            Entry::Occupied(known) => Ok(known.get().clone()),
+            Entry::Vacant(new) => type_of(new.key()).map(|ty| new.insert(ty).clone()),
+        }
+    }
 }
 
 fn type_of(json: &[u8]) -> Result<Type, Fault> {

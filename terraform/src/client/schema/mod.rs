@@ -1,0 +1,66 @@
+//! Loads a provider's schema as a lazy catalog.
+//!
+//! The GetProviderSchema response stays encoded. [`index`] locates each type in it, and [`store`] reads and writes
+//! cache entries.
+
+mod index;
+mod store;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use denobridge_core::schema::SchemaCatalog;
+use denobridge_core::{Call, CallError};
+use tokio::task::spawn_blocking;
+
+pub use self::store::SchemaStore;
+use super::ForeignProvider;
+
+/// The encoded responses that make up a provider's schema.
+struct Responses {
+    protocol: u32,
+    schema: Bytes,
+    identities: Bytes,
+}
+
+impl ForeignProvider {
+    /// Loads the schema from the store, or else from the provider.
+    pub(super) async fn load_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+        let protocol = self.protocol();
+        if let Some(store) = self.schema_store.as_ref().map(Arc::clone)
+            && let Ok(Some(catalog)) = spawn_blocking(move || store::load(&*store, protocol)).await
+        {
+            // No GetMetadata call is needed instead: terraform-plugin-mux discovers its servers on first use.
+            return Ok(catalog);
+        }
+        let responses = self.request_schema(call).await?;
+        let catalog = index::catalog(&responses).map_err(|error| CallError::Internal {
+            message: format!("failed to decode the schema of {}: {error}", self.name),
+        })?;
+        // Other providers initialize themselves in GetProviderSchema, and diagnostics may apply to this run only.
+        let is_reusable = catalog.capabilities().get_provider_schema_optional && catalog.diagnostics().is_empty();
+        if let Some(store) = self.schema_store.as_ref().filter(|_| is_reusable).map(Arc::clone) {
+            let _ = spawn_blocking(move || store::save(&*store, &responses)).await;
+        }
+        Ok(catalog)
+    }
+
+    async fn request_schema(&self, call: &Call) -> Result<Responses, CallError> {
+        let schema = match self.overheard.take_schema() {
+            Some(response) => response,
+            None => self.ask(call, "GetProviderSchema", self.encoded.get_provider_schema()).await?,
+        };
+        let identities = match self.overheard.take_identities() {
+            Some(response) => Ok(response),
+            None => self.ask(call, "GetResourceIdentitySchemas", self.encoded.get_resource_identity_schemas()).await,
+        };
+        let identities = match identities {
+            // Providers older than protocol 6.9 do not implement this RPC.
+            Err(CallError::Unimplemented { .. }) => Bytes::new(),
+            other => other?,
+        };
+        Ok(Responses { protocol: self.protocol(), schema, identities })
+    }
+}

@@ -1,0 +1,71 @@
+//! The format of a schema cache entry.
+//!
+//! An entry consists of [`MAGIC`], the protocol (32 bits), the length of the GetProviderSchema response (64 bits), that
+//! response, the GetResourceIdentitySchemas response, and a CRC-32 of the store's key and all preceding bytes.
+//! Integers are big-endian.
+//!
+//! An entry is read and verified as a whole, so later changes to the file cannot affect a run.
+
+use std::fs::File;
+use std::io::Read as _;
+
+use bytes::{Buf as _, Bytes};
+use denobridge_core::schema::SchemaCatalog;
+use flate2::Crc;
+
+use super::{Responses, index};
+
+/// Identifies the format and its version.
+const MAGIC: &[u8] = b"denobridge-schema-1";
+
+/// Stores the schema of one provider executable between runs.
+///
+/// The store must guarantee that the entry belongs to that executable. The client defines the content, verifies it and
+/// replaces a corrupt entry. The methods may block, and they ignore errors, because a run does not need the entry.
+pub trait SchemaStore: Send + Sync {
+    /// Identifies the executable. An entry that was saved with another key is rejected.
+    fn key(&self) -> &str;
+
+    /// Opens the entry, if it exists.
+    fn open(&self) -> Option<File>;
+
+    /// Atomically replaces the entry with the concatenation of `parts`.
+    fn save(&self, parts: &[&[u8]]);
+
+    /// Removes the entry, which is corrupt.
+    fn discard(&self);
+}
+
+pub(super) fn save(store: &dyn SchemaStore, responses: &Responses) {
+    let Responses { protocol, schema, identities } = responses;
+    let header = [MAGIC, &protocol.to_be_bytes(), &(schema.len() as u64).to_be_bytes()].concat();
+    store.save(&[&header, schema, identities, &checksum(&[store.key().as_bytes(), &header, schema, identities])]);
+}
+
+/// Returns the stored schema, unless the entry is missing, corrupt or for another protocol.
+pub(super) fn load(store: &dyn SchemaStore, protocol: u32) -> Option<SchemaCatalog> {
+    let mut entry = Vec::new();
+    store.open()?.read_to_end(&mut entry).ok()?;
+    let responses = parse(store.key(), &entry.into()).filter(|responses| responses.protocol == protocol);
+    let catalog = responses.and_then(|responses| index::catalog(&responses).ok());
+    if catalog.is_none() {
+        store.discard();
+    }
+    catalog
+}
+
+fn parse(key: &str, entry: &Bytes) -> Option<Responses> {
+    let (content, _) =
+        entry.split_last_chunk().filter(|(content, stored)| checksum(&[key.as_bytes(), content]) == **stored)?;
+    let mut rest = content.strip_prefix(MAGIC)?;
+    let protocol = rest.try_get_u32().ok()?;
+    let length = usize::try_from(rest.try_get_u64().ok()?).ok()?;
+    let (schema, identities) = rest.split_at_checked(length)?;
+    Some(Responses { protocol, schema: entry.slice_ref(schema), identities: entry.slice_ref(identities) })
+}
+
+fn checksum(parts: &[&[u8]]) -> [u8; 4] {
+    let mut crc = Crc::new();
+    parts.iter().for_each(|part| crc.update(part));
+    crc.sum().to_be_bytes()
+}

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use denobridge_core::provider::*;
+use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostics, Provider};
 use futures::StreamExt as _;
 use tokio::sync::OnceCell;
@@ -28,12 +29,21 @@ impl Integrated {
     /// Fetches the schema if needed. A host that has cached it does not request it.
     async fn learn(&self, call: &Call) -> bool {
         let learned = self.plans_deletions.get_or_try_init(|| async {
-            let answer = self.inner.get_provider_schema(call, GetProviderSchemaRequest {}).await?;
-            self.hooks.learn_schema(&answer);
-            Ok::<_, CallError>(answer.server_capabilities.plan_destroy)
+            let catalog = self.inner.schema_catalog(call).await?;
+            self.hooks.learn_schema(&catalog);
+            Ok::<_, CallError>(catalog.capabilities().plan_destroy)
         });
         // Without a schema, hard integrations fail closed.
         learned.await.is_ok_and(|plans| *plans)
+    }
+
+    /// Stores a schema that the host requested, and returns the capabilities to declare to the host.
+    fn observe_schema(&self, catalog: &SchemaCatalog) -> ServerCapabilities {
+        self.hooks.learn_schema(catalog);
+        let mut capabilities = catalog.capabilities();
+        let _ = self.plans_deletions.set(capabilities.plan_destroy);
+        capabilities.plan_destroy |= self.hooks.wants_plans_of_deletions();
+        capabilities
     }
 }
 
@@ -55,10 +65,14 @@ impl Layer for Integrated {
         request: GetProviderSchemaRequest,
     ) -> Result<GetProviderSchemaResponse, CallError> {
         let mut answer = self.inner.get_provider_schema(call, request).await?;
-        self.hooks.learn_schema(&answer);
-        let _ = self.plans_deletions.set(answer.server_capabilities.plan_destroy);
-        answer.server_capabilities.plan_destroy |= self.hooks.wants_plans_of_deletions();
+        answer.server_capabilities = self.observe_schema(&answer.clone().into());
         Ok(answer)
+    }
+
+    async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+        let catalog = self.inner.schema_catalog(call).await?;
+        let capabilities = self.observe_schema(&catalog);
+        Ok(catalog.with_capabilities(capabilities))
     }
 
     async fn configure_provider(

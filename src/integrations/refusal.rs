@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderResponse, Layer};
+use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Provider};
 
 /// A provider that cannot be configured.
@@ -22,6 +23,10 @@ impl Refusal {
 impl Layer for Refusal {
     fn inner(&self) -> &dyn Provider {
         &*self.inner
+    }
+
+    async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+        self.inner.schema_catalog(call).await
     }
 
     async fn configure_provider(

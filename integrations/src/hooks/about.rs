@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use denobridge_core::cty::{Type, Value};
-use denobridge_core::schema::{Block, Schema};
+use denobridge_core::schema::{Block, Schema, SchemaKind};
 use denobridge_core::{Call, DynamicValue};
 use serde_json::Value as Json;
 
@@ -50,31 +50,16 @@ pub(super) struct Component {
 #[derive(Default)]
 pub(super) struct Components(Mutex<ByName>);
 
-type ByName = HashMap<(ComponentKind, Arc<str>), Arc<Component>>;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum ComponentKind {
-    Resource,
-    DataSource,
-    Ephemeral,
-    Action,
-}
+type ByName = HashMap<(SchemaKind, Arc<str>), Arc<Component>>;
 
 impl Hooks {
     /// A component of the provider, if its schema is known.
-    pub(super) fn component(&self, kind: ComponentKind, name: &Arc<str>) -> Option<Arc<Component>> {
+    pub(super) fn component(&self, kind: SchemaKind, name: &Arc<str>) -> Option<Arc<Component>> {
         let mut components = self.components.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(component) = components.get(&(kind, Arc::clone(name))) {
             return Some(Arc::clone(component));
         }
-        let all = self.schema.get()?;
-        let of_kind = match kind {
-            ComponentKind::Resource => &all.resources,
-            ComponentKind::DataSource => &all.data_sources,
-            ComponentKind::Ephemeral => &all.ephemeral_resources,
-            ComponentKind::Action => &all.actions,
-        };
-        let schema = of_kind.get(name)?.clone();
+        let schema = self.schema.get()?.get(kind, name).ok()??.clone();
         let component = Arc::new(Component { ty: schema.implied_type(), schema });
         components.insert((kind, Arc::clone(name)), Arc::clone(&component));
         Some(component)
@@ -136,7 +121,7 @@ impl Hooks {
 
     /// Decodes and redacts a resource identity.
     fn identity(&self, type_name: &str, identity: Option<&DynamicValue>, known: &Known) -> Option<Json> {
-        let ty = self.schema.get()?.identities.get(type_name)?.implied_type();
+        let ty = self.schema.get()?.identities().get(type_name)?.implied_type();
         let value = identity?.decode(&ty).ok()?;
         redaction::identity(&value, known)
     }

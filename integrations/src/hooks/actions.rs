@@ -2,9 +2,10 @@
 
 use denobridge_core::cty::Value;
 use denobridge_core::provider::InvokeActionRequest;
+use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, Diagnostics};
 
-use super::{About, ComponentKind, Hooks, Pending};
+use super::{About, Hooks, Pending};
 use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::{self, View};
@@ -29,7 +30,7 @@ impl Hooks {
     ) -> Result<Invoking, Diagnostics> {
         let said = self.require_apply(call).await?;
         let name = &request.type_name;
-        let Some(component) = self.component(ComponentKind::Action, name) else {
+        let Some(component) = self.component(SchemaKind::Action, name) else {
             return self
                 .refused(Hook::PreInvokeAction, name, "the provider returned no schema for this type")
                 .map(|_| Invoking(None));

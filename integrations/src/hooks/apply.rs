@@ -2,9 +2,10 @@
 
 use denobridge_core::cty::Value;
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
+use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics};
 
-use super::{About, ComponentKind, Hooks, Pending};
+use super::{About, Hooks, Pending};
 use crate::Hook;
 use crate::protocol::{Action, InstanceEvent};
 use crate::redaction::{self, View};
@@ -30,7 +31,7 @@ impl Hooks {
     ) -> Result<Applying, Diagnostics> {
         let said = self.require_apply(call).await?;
         let name = &request.type_name;
-        let Some(component) = self.component(ComponentKind::Resource, name) else {
+        let Some(component) = self.component(SchemaKind::Resource, name) else {
             return self
                 .refused(Hook::PreApply, name, "the provider returned no schema for this type")
                 .map(|_| Applying(None));

@@ -89,8 +89,8 @@ impl Hooks {
     /// Registers the secrets in the provider's configuration for redaction.
     fn learn_configuration(&self, request: &ConfigureProviderRequest) {
         let Some(schema) = self.schema.get() else { return };
-        if let Ok(config) = request.config.decode(&schema.provider.implied_type()) {
-            self.engine.known().learn_unseen(&schema.provider.block, &config);
+        if let Ok(config) = request.config.decode(&schema.provider().implied_type()) {
+            self.engine.known().learn_unseen(&schema.provider().block, &config);
         }
     }
 

@@ -21,8 +21,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Instant;
 
-use denobridge_core::provider::GetProviderSchemaResponse;
-use denobridge_core::schema::ProviderSchema;
+use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue};
 
 use crate::Hook;
@@ -34,7 +33,7 @@ use crate::redaction::{self, ShortSecrets, View};
 use crate::run::{HostProcess, Place, operation_of};
 use crate::state_file::Addresses;
 
-use about::{About, ComponentKind, Components};
+use about::{About, Components};
 pub(crate) use plan::plan_of_deletion;
 use previews::Previews;
 use repeats::Repeats;
@@ -69,7 +68,7 @@ pub struct Hooks {
     /// Whether this process has already waited for a verdict.
     has_waited: AtomicBool,
     host: Mutex<Host>,
-    schema: OnceLock<Arc<ProviderSchema>>,
+    schema: OnceLock<SchemaCatalog>,
     components: Components,
     sequence: AtomicU64,
     stages: Mutex<Stages>,
@@ -140,9 +139,9 @@ impl Hooks {
     }
 
     /// Stores the provider's schema. Without it, values cannot be sent and hard integrations fail closed.
-    pub(crate) fn learn_schema(&self, answer: &GetProviderSchemaResponse) {
-        if !answer.diagnostics.has_errors() {
-            let _ = self.schema.set(Arc::clone(&answer.schema));
+    pub(crate) fn learn_schema(&self, catalog: &SchemaCatalog) {
+        if !catalog.diagnostics().has_errors() {
+            let _ = self.schema.set(catalog.clone());
         }
     }
 

@@ -4,10 +4,11 @@ use denobridge_core::call::{PulumiMethod, Speculative};
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, decide_action};
 use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeResponse};
+use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics};
 
 use super::repeats::Kind;
-use super::{About, ComponentKind, Hooks, Pending, previews};
+use super::{About, Hooks, Pending, previews};
 use crate::Hook;
 use crate::protocol::{Action, HostKind, InstanceEvent, Phase};
 use crate::redaction::{View, scrubbed_path};
@@ -33,7 +34,7 @@ impl Hooks {
         request: &PlanResourceChangeRequest,
     ) -> Result<Planning, Diagnostics> {
         let name = &request.type_name;
-        let component = self.component(ComponentKind::Resource, name);
+        let component = self.component(SchemaKind::Resource, name);
         let plan = component
             .as_ref()
             .zip(self.subject(call))

@@ -6,9 +6,10 @@ use denobridge_core::cty::Value;
 use denobridge_core::provider::{
     OpenEphemeralResourceRequest, OpenEphemeralResourceResponse, ReadDataSourceRequest, ReadDataSourceResponse,
 };
+use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics, DynamicValue};
 
-use super::{About, ComponentKind, Hooks, Pending};
+use super::{About, Hooks, Pending};
 use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::View;
@@ -31,7 +32,7 @@ impl Hooks {
         call: &Call,
         request: &ReadDataSourceRequest,
     ) -> Result<Reading, Diagnostics> {
-        let of = (Hook::PreReadDataSource, ComponentKind::DataSource);
+        let of = (Hook::PreReadDataSource, SchemaKind::DataSource);
         self.before_reading(call, of, &request.type_name, &request.config).await
     }
 
@@ -69,7 +70,7 @@ impl Hooks {
         call: &Call,
         request: &OpenEphemeralResourceRequest,
     ) -> Result<Reading, Diagnostics> {
-        let of = (Hook::PreOpenEphemeral, ComponentKind::Ephemeral);
+        let of = (Hook::PreOpenEphemeral, SchemaKind::EphemeralResource);
         self.before_reading(call, of, &request.type_name, &request.config).await
     }
 
@@ -104,7 +105,7 @@ impl Hooks {
     async fn before_reading(
         &self,
         call: &Call,
-        (hook, kind): (Hook, ComponentKind),
+        (hook, kind): (Hook, SchemaKind),
         type_name: &Arc<str>,
         config: &DynamicValue,
     ) -> Result<Reading, Diagnostics> {

@@ -4,10 +4,11 @@ use std::sync::PoisonError;
 
 use denobridge_core::cty::Value;
 use denobridge_core::provider::{ImportResourceStateResponse, ReadResourceRequest, ReadResourceResponse};
+use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics, DynamicValue};
 
 use super::about::Component;
-use super::{About, ComponentKind, Hooks, Pending};
+use super::{About, Hooks, Pending};
 use crate::Hook;
 use crate::protocol::InstanceEvent;
 use crate::redaction::{self, View};
@@ -46,7 +47,7 @@ impl Hooks {
         request: &ReadResourceRequest,
     ) -> Result<Refreshing, Diagnostics> {
         let name = &request.type_name;
-        let Some(component) = self.component(ComponentKind::Resource, name) else {
+        let Some(component) = self.component(SchemaKind::Resource, name) else {
             return self
                 .refused(Hook::PreRefresh, name, "the provider returned no schema for this type")
                 .map(|_| Refreshing(None));

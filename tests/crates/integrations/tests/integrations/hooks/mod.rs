@@ -2,6 +2,7 @@
 
 mod bed;
 mod fail_closed;
+mod lazy_schema;
 mod secrets;
 mod wrapper;
 

@@ -1,0 +1,55 @@
+//! Hooks decode only the types that requests use, and fail closed if a type cannot be decoded.
+
+use std::sync::{Arc, Mutex};
+
+use async_trait::async_trait;
+use denobridge_core::provider::{GetProviderSchemaResponse, Layer, Layered};
+use denobridge_core::schema::{CatalogError, Schema, SchemaCatalog, SchemaDecoder, SchemaKind};
+use denobridge_core::{Call, CallError, Provider};
+use denobridge_integrations::Integrated;
+use serde_json::json;
+
+use super::bed::{Bed, Store, hard, new, schema};
+
+#[derive(Clone)]
+struct Decoder {
+    result: Result<Schema, CatalogError>,
+    decoded: Arc<Mutex<Vec<String>>>,
+}
+
+impl SchemaDecoder for Decoder {
+    fn decode(&self, _: SchemaKind, name: &str) -> Result<Schema, CatalogError> {
+        self.decoded.lock().unwrap().push(name.to_owned());
+        self.result.clone()
+    }
+}
+
+struct LazyStore(Arc<Store>, Decoder);
+
+#[async_trait]
+impl Layer for LazyStore {
+    fn inner(&self) -> &dyn Provider {
+        &*self.0
+    }
+
+    async fn schema_catalog(&self, _: &Call) -> Result<SchemaCatalog, CallError> {
+        let names = ["store_thing", "store_unused"].map(|name| (SchemaKind::Resource, name.into()));
+        Ok(SchemaCatalog::lazy(GetProviderSchemaResponse::default(), names, self.1.clone()))
+    }
+}
+
+#[tokio::test]
+async fn hooks_decode_only_the_planned_type_and_deny_if_that_fails() {
+    for result in [Ok(schema().resources["store_thing"].clone()), Err(CatalogError::Invalid("invalid".to_owned()))] {
+        let (fake, decoder) = (hard(json!({})), Decoder { result, decoded: Arc::default() });
+        let mut bed = Bed::new(&[&fake]);
+        let lazy = Layered(LazyStore(Arc::clone(&bed.store), decoder.clone()));
+        bed.provider = Layered(Integrated::new(Arc::new(lazy), Arc::clone(&bed.hooks)));
+
+        assert!(bed.provider.schema_catalog(&Call::new()).await.unwrap().capabilities().plan_destroy);
+        bed.configure(false).await;
+        assert_eq!(bed.plan(None, Some(new("a"))).await.diagnostics.has_errors(), decoder.result.is_err());
+        assert_eq!(*decoder.decoded.lock().unwrap(), ["store_thing"]);
+        bed.finish().await;
+    }
+}

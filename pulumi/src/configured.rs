@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderResponse, Layer, Layered};
+use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, DynamicValue, Provider};
 
 /// The most recent configuration of a provider.
@@ -31,6 +32,10 @@ struct Kept {
 impl Layer for Kept {
     fn inner(&self) -> &dyn Provider {
         &*self.inner
+    }
+
+    async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+        self.inner.schema_catalog(call).await
     }
 
     async fn configure_provider(

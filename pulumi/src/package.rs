@@ -1,14 +1,17 @@
 //! Pulumi packages and the sources that supply them.
 
+use std::collections::HashMap;
+use std::fmt::Display;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, OnceLock, RwLock};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use denobridge_core::provider::{GetProviderSchemaRequest, ServerCapabilities};
-use denobridge_core::schema::{ProviderSchema, Schema};
+use denobridge_core::cty::Type;
+use denobridge_core::provider::catalog_of;
+use denobridge_core::schema::{Schema, SchemaCatalog};
 use denobridge_core::{Call, Provider};
-use denobridge_sdk_gen::{ComponentKind, ComponentNames, Package};
+use denobridge_sdk_gen::{ComponentNames, Package};
 use thiserror::Error;
 
 use crate::configured::LastConfiguration;
@@ -51,6 +54,22 @@ pub struct ServedPackage {
     pub takes_over: Vec<FormerType>,
 }
 
+impl ServedPackage {
+    /// Generates the package schema. The text is not retained, because it is large and the engine requests it once.
+    pub(crate) fn schema_text(&self) -> Result<String, PackageError> {
+        self.package.schema.generate().map_err(|error| self.failed_to("generate the schema", error))
+    }
+
+    fn secret_names(&self) -> Result<SecretNames, PackageError> {
+        let schema = serde_json::from_str(&self.schema_text()?);
+        Ok(SecretNames::of(&schema.map_err(|error| self.failed_to("parse the schema", error))?))
+    }
+
+    pub(crate) fn failed_to(&self, action: &str, reason: impl Display) -> PackageError {
+        PackageError::Unavailable(format!("failed to {action} for package {}: {reason}", self.name))
+    }
+}
+
 /// A resource type in another package that uses the [native state format](Conventions::Own). A program can move such a
 /// resource to this package with an alias. The provider converts the state as for a Terraform `moved` block.
 #[derive(Clone, Debug)]
@@ -83,67 +102,57 @@ pub trait PackageSource: Send + Sync {
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError>;
 }
 
-/// A package with its provider schema loaded.
+/// A package with its provider's schema catalog.
 pub(crate) struct LoadedPackage {
     pub(crate) served: ServedPackage,
-    pub(crate) schema: Arc<ProviderSchema>,
-    pub(crate) capabilities: ServerCapabilities,
+    pub(crate) schema: SchemaCatalog,
     /// The provider is unconfigured because its configuration has unknown values.
     pub(crate) settings_unknown: AtomicBool,
     /// The secrets in the provider's settings, which it may copy to outputs.
     pub(crate) secret_settings: RwLock<SecretInputs>,
     /// Only used for bridged providers.
     pub(crate) last_configuration: LastConfiguration,
-    /// The properties to redact from recordings, computed on first use.
-    secret_names: OnceLock<SecretNames>,
+    /// The properties to redact from recordings. Empty unless the run is recorded.
+    secret_names: SecretNames,
+    /// The implied type of each resource schema that has been used, by token.
+    state_types: Mutex<HashMap<Arc<str>, Type>>,
 }
 
 impl LoadedPackage {
-    pub(crate) async fn load(call: &Call, mut served: ServedPackage) -> Result<Self, PackageError> {
-        let failed = |reason: String| {
-            PackageError::Unavailable(format!(
-                "failed to load the provider schema for package {}: {reason}",
-                served.name
-            ))
-        };
-        let response = served.provider.get_provider_schema(call, GetProviderSchemaRequest {}).await;
-        let response = response.map_err(|error| failed(error.to_string()))?;
-        if let Some(error) = response.diagnostics.errors().next() {
-            return Err(failed(format!("{}: {}", error.summary, error.detail)));
-        }
+    /// Decodes no types, unless the run is recorded: redaction needs the secret properties of the whole package.
+    pub(crate) async fn load(call: &Call, mut served: ServedPackage, is_recorded: bool) -> Result<Self, PackageError> {
+        let schema = catalog_of(call, &*served.provider).await;
+        let schema = schema.map_err(|reason| served.failed_to("load the provider schema", reason))?;
+        let secret_names = if is_recorded { served.secret_names()? } else { SecretNames::default() };
         let last_configuration = LastConfiguration::default();
         if served.conventions == Conventions::GoBridge {
             served.provider = last_configuration.of(served.provider);
         }
-        let (schema, capabilities) = (response.schema, response.server_capabilities);
-        let settings_unknown = AtomicBool::new(false);
-        let secret_names = OnceLock::new();
-        Ok(Self {
-            served,
-            schema,
-            capabilities,
-            settings_unknown,
-            secret_settings: RwLock::default(),
-            last_configuration,
-            secret_names,
-        })
+        let (settings_unknown, secret_settings, state_types) = Default::default();
+        Ok(Self { served, schema, settings_unknown, secret_settings, last_configuration, secret_names, state_types })
     }
 
     /// The properties that the package schema marks as secret.
     pub(crate) fn secret_names(&self) -> &SecretNames {
-        self.secret_names.get_or_init(|| SecretNames::of(&self.served.package.schema.to_value()))
+        &self.secret_names
+    }
+
+    /// Looks up a component by token. The first lookup decodes its schema and builds its name tables.
+    pub(crate) fn component(&self, token: &str) -> Result<Option<Arc<ComponentNames>>, PackageError> {
+        let component = self.served.package.names.try_component(token);
+        Ok(component.map_err(|error| self.served.failed_to(&format!("load `{token}`"), error))?.cloned())
+    }
+
+    /// Caches the implied type of a resource's schema. Deriving it walks the whole schema, however small the state is.
+    pub(crate) fn state_type(&self, token: &Arc<str>, schema: &Schema) -> Type {
+        let mut types = self.state_types.lock().unwrap_or_else(PoisonError::into_inner);
+        types.entry(Arc::clone(token)).or_insert_with(|| schema.implied_type()).clone()
     }
 
     /// The schema of a component; none for functions, which have a signature.
-    pub(crate) fn schema_of(&self, component: &ComponentNames) -> Option<&Schema> {
-        let of_kind = match component.kind {
-            ComponentKind::Resource => &self.schema.resources,
-            ComponentKind::DataSource => &self.schema.data_sources,
-            ComponentKind::EphemeralResource => &self.schema.ephemeral_resources,
-            ComponentKind::Action => &self.schema.actions,
-            ComponentKind::ListResource => &self.schema.list_resources,
-            ComponentKind::Function => return None,
-        };
-        of_kind.get(&component.type_name)
+    pub(crate) fn schema_of(&self, component: &ComponentNames) -> Result<Option<&Schema>, PackageError> {
+        let Some(kind) = component.kind.schema_kind() else { return Ok(None) };
+        let schema = self.schema.get(kind, &component.type_name);
+        schema.map_err(|error| self.served.failed_to(&format!("load `{}`", component.token), error))
     }
 }

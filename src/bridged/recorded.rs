@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use denobridge_core::provider::schema_of;
+use denobridge_core::provider::catalog_of;
 use denobridge_core::recording::Recorder;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{Conventions, PackageError, ServedPackage};
-use denobridge_sdk_gen::{BasePlugin, BridgedOptions, SchemaError, generate_bridged};
+use denobridge_sdk_gen::{BasePlugin, BridgedOptions, SchemaError, generate_bridged_lazily};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -59,29 +59,30 @@ impl RecordedPackage {
         let wanted = value::read(self.parameter.as_bytes());
         let wanted =
             wanted.map_err(|reason| PackageError::InvalidParameter(format!("invalid package parameter: {reason}")))?;
-        self.described(call, plugin, provider, &wanted.view).await
+        let served = self.described(call, plugin, provider, &wanted.view, None).await?;
+        // A recorded run loads every type in Parameterize, so its replay must fail at the same request.
+        served.package.schema.generate().map_err(|error| self.unavailable(&error))?;
+        Ok(served)
     }
 
+    /// Creates the package without decoding its types. If the `identifiers` repair renames nothing, SDKs store
+    /// `parameter_without_identifiers` instead of the recorded parameter.
     pub(super) async fn described(
         &self,
         call: &Call,
         plugin: &PluginIdentity,
         provider: Arc<dyn Provider>,
         view: &View,
+        parameter_without_identifiers: Option<Vec<u8>>,
     ) -> Result<ServedPackage, PackageError> {
-        let unavailable = |reason: &dyn std::fmt::Display| {
-            PackageError::Unavailable(format!(
-                "failed to generate a Pulumi package for the provider {}: {reason}",
-                self.title
-            ))
-        };
-        let schema = schema_of(call, &*provider).await.map_err(|reason| unavailable(&reason))?;
+        let catalog = catalog_of(call, &*provider).await.map_err(|reason| self.unavailable(&reason))?;
         let options = self.options(plugin, view);
-        let package = generate_bridged(&schema, &options).map_err(|error| match error {
+        let package = generate_bridged_lazily(&catalog, &options, parameter_without_identifiers);
+        let package = package.map_err(|error| match error {
             SchemaError::InvalidPackageName { .. } => {
-                unavailable(&format!("{error}\nhint: choose another name with --provider-name"))
+                self.unavailable(&format!("{error}\nhint: choose another name with --provider-name"))
             }
-            other => unavailable(&other),
+            other => self.unavailable(&other),
         })?;
         Ok(ServedPackage {
             provider,
@@ -91,6 +92,11 @@ impl RecordedPackage {
             conventions: Conventions::GoBridge,
             takes_over: Vec::new(),
         })
+    }
+
+    fn unavailable(&self, reason: &dyn std::fmt::Display) -> PackageError {
+        let title = &self.title;
+        PackageError::Unavailable(format!("failed to generate a Pulumi package for the provider {title}: {reason}"))
     }
 
     pub(super) fn options(&self, plugin: &PluginIdentity, view: &View) -> BridgedOptions {

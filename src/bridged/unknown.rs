@@ -4,8 +4,8 @@
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
-use denobridge_core::provider::{GetProviderSchemaRequest, Provider as _};
-use denobridge_core::schema::ProviderSchema;
+use denobridge_core::provider::Provider as _;
+use denobridge_core::schema::{SchemaCatalog, SchemaKind};
 use denobridge_core::suggest::similar;
 use denobridge_terraform::ForeignProvider;
 
@@ -16,22 +16,22 @@ pub(super) async fn warn(call: &Call, plugin: &str, provider: &ForeignProvider, 
     if view.includes.is_empty() && view.excludes.is_empty() {
         return;
     }
-    let Ok(answer) = provider.get_provider_schema(call, GetProviderSchemaRequest {}).await else { return };
-    for notice in notices(&answer.schema, view) {
+    let Ok(catalog) = provider.schema_catalog(call).await else { return };
+    for notice in notices(&catalog, view) {
         call.log(LogLevel::Warn, plugin, &notice);
     }
 }
 
-fn notices(schema: &ProviderSchema, view: &View) -> Vec<String> {
-    let known: Vec<&str> = [
-        schema.resources.keys().map(|name| &**name).collect::<Vec<_>>(),
-        schema.data_sources.keys().map(|name| &**name).collect(),
-        schema.functions.keys().map(|name| &**name).collect(),
-        schema.ephemeral_resources.keys().map(|name| &**name).collect(),
-        schema.actions.keys().map(|name| &**name).collect(),
-        schema.list_resources.keys().map(|name| &**name).collect(),
-    ]
-    .concat();
+fn notices(catalog: &SchemaCatalog, view: &View) -> Vec<String> {
+    let known: Vec<&str> = catalog
+        .names(SchemaKind::Resource)
+        .chain(catalog.names(SchemaKind::DataSource))
+        .chain(catalog.functions().keys())
+        .chain(catalog.names(SchemaKind::EphemeralResource))
+        .chain(catalog.names(SchemaKind::Action))
+        .chain(catalog.names(SchemaKind::ListResource))
+        .map(|name| &**name)
+        .collect();
     let given = [("--include", &view.includes), ("--exclude", &view.excludes)];
     let named = given.into_iter().flat_map(|(option, names)| names.iter().map(move |name| (option, name)));
     let unknown = named.filter(|(_, name)| !known.contains(&name.as_str()));
@@ -44,7 +44,7 @@ fn notices(schema: &ProviderSchema, view: &View) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use denobridge_core::schema::Schema;
+    use denobridge_core::schema::{ProviderSchema, Schema};
 
     use super::*;
 
@@ -60,7 +60,7 @@ mod tests {
             ..View::default()
         };
         assert_eq!(
-            notices(&schema, &view),
+            notices(&schema.into(), &view),
             [
                 "ignoring --include time_statik: not found in the provider schema\nhint: did you mean time_static?",
                 "ignoring --exclude other: not found in the provider schema"

@@ -55,7 +55,7 @@ impl EngineRequest {
     }
 
     fn is_sensitive_setting(&self, field: &Field) -> bool {
-        let attribute = self.package.schema.provider.block.attribute(&field.terraform);
+        let attribute = self.package.schema.provider().block.attribute(&field.terraform);
         field.sensitive || attribute.is_some_and(planning::is_sensitive)
     }
 
@@ -96,7 +96,7 @@ impl EngineRequest {
         }
         let missing = self.missing(&config);
         if !missing.is_empty() {
-            let block = &self.package.schema.provider.block;
+            let block = &self.package.schema.provider().block;
             let setting = |field: &&Field| {
                 let attribute = block.attribute(&field.terraform);
                 let mut description = attribute.map(|attribute| attribute.description.text.clone()).unwrap_or_default();
@@ -146,7 +146,7 @@ impl EngineRequest {
         assets::load(&mut settings).await?;
         let (config, untranslated) = self.config(&settings);
         errors.extend(untranslated);
-        let block = &self.package.schema.provider.block;
+        let block = &self.package.schema.provider().block;
         Ok((planning::unset_computed_blocks(block, &config), errors))
     }
 

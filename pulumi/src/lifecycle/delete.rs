@@ -61,7 +61,7 @@ impl EngineRequest {
 
     async fn destroy_once(&self, prior: Prior) -> Result<(), Failure> {
         let schema = self.schema()?;
-        let ty = schema.implied_type();
+        let ty = self.state_type(schema);
         // This request has no configuration, so providers read the timeout from the state.
         let prior = match self.with_limit(&schema.block, &prior.value) {
             Some(value) => Prior { value, private: self.private_with_limit(&prior.private), ..prior },
@@ -70,7 +70,7 @@ impl EngineRequest {
         let nothing = Value::null(ty.clone());
         let mut planned_private = prior.private.clone();
         let mut planned_identity = None;
-        if self.package.capabilities.plan_destroy {
+        if self.package.schema.capabilities().plan_destroy {
             let request = self.plan_request(&prior, nothing.clone(), nothing.clone());
             let answer = self.ask(|provider, call| provider.plan_resource_change(call, request)).await?;
             self.settle(&answer.diagnostics)?;

@@ -21,7 +21,7 @@ use crate::translate::similar;
 
 impl EngineRequest {
     fn identity_schema(&self) -> Option<&IdentitySchema> {
-        self.package.schema.identities.get(&self.type_name)
+        self.package.schema.identities().get(&self.type_name)
     }
 
     /// Decodes and validates the identity in a response. Set `may_be_unknown` if the object does not exist yet.

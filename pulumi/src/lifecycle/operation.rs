@@ -1,5 +1,6 @@
 //! The context of one engine request: its target, timeouts, cancellation and error reporting.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -114,7 +115,7 @@ impl EngineRequest {
         subject: Subject,
         surroundings: Surroundings,
     ) -> Result<Self, Failure> {
-        match package.served.package.names.resource(&subject.token).cloned() {
+        match package.component(&subject.token)?.filter(|component| component.kind.is_resource()) {
             Some(component) => Ok(Self::new(method, package, subject, Some(component), surroundings)),
             None => Err(unknown_resource(&package, &subject.token)),
         }
@@ -126,7 +127,7 @@ impl EngineRequest {
         token: String,
         surroundings: Surroundings,
     ) -> Result<Self, Failure> {
-        match package.served.package.names.function(&token).cloned() {
+        match package.component(&token)?.filter(|component| !component.kind.is_resource()) {
             Some(component) => {
                 let subject = Subject { token, ..Subject::default() };
                 Ok(Self::new(PulumiMethod::Invoke, package, subject, Some(component), surroundings))
@@ -240,10 +241,18 @@ impl EngineRequest {
     /// The schema of the component, or of the provider's configuration.
     pub(crate) fn schema(&self) -> Result<&Schema, Failure> {
         let schema = match &self.component {
-            Some(component) => self.package.schema_of(component),
-            None => Some(&self.package.schema.provider),
+            Some(component) => self.package.schema_of(component)?,
+            None => Some(self.package.schema.provider()),
         };
         schema.ok_or_else(|| Failure::Bridge(format!("no schema for {}", self.type_name)))
+    }
+
+    /// The implied type of [`Self::schema`].
+    pub(super) fn state_type(&self, schema: &Schema) -> Type {
+        match &self.component {
+            Some(component) => self.package.state_type(&component.token, schema),
+            None => schema.implied_type(),
+        }
     }
 
     pub(super) fn message(&self, what: &str) -> String {
@@ -348,13 +357,8 @@ impl EngineRequest {
 
 /// Removes duplicate messages. Some providers repeat an error for each set element.
 fn distinct(texts: impl IntoIterator<Item = String>) -> Vec<String> {
-    let mut distinct = Vec::new();
-    for text in texts {
-        if !distinct.contains(&text) {
-            distinct.push(text);
-        }
-    }
-    distinct
+    let mut seen = HashSet::new();
+    texts.into_iter().filter(|text| seen.insert(text.clone())).collect()
 }
 
 fn unknown_resource(package: &LoadedPackage, token: &str) -> Failure {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use denobridge_sdk_gen::{mapped_provider, mapping_with_functions};
+use denobridge_sdk_gen::{catalog_mapped_provider, catalog_mapping};
 
 use super::Shared;
 use crate::conventions::Conventions;
@@ -31,7 +31,8 @@ pub(super) fn get(shared: &Shared, request: &GetMappingRequest) -> Result<GetMap
             "no mapping for provider {wanted:?}: this package bridges {provider:?}"
         )));
     }
-    let mapping = mapping_with_functions(&package.schema, &package.served.package.names, &package.served.version);
+    let mapping = catalog_mapping(&package.schema, &package.served.package.names, &package.served.version);
+    let mapping = mapping.map_err(|error| package.served.failed_to("generate the mapping", error))?;
     Ok(GetMappingResponse { provider, data: mapping.to_string().into_bytes() })
 }
 
@@ -44,5 +45,5 @@ fn foreign(shared: &Shared, procedure: &'static str) -> Result<Arc<LoadedPackage
 }
 
 fn provider_of(package: &LoadedPackage) -> String {
-    mapped_provider(&package.schema, &package.served.package.names)
+    catalog_mapped_provider(&package.schema, &package.served.package.names)
 }

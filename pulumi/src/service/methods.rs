@@ -40,7 +40,7 @@ fn terraform_config(package: &LoadedPackage) -> Result<PropertyMap, Failure> {
         return Err(Failure::InvalidRequest(format!("provider {name} is not configured")));
     };
     let config = config
-        .decode(&package.schema.provider.implied_type())
+        .decode(&package.schema.provider().implied_type())
         .map_err(|error| Failure::Bridge(format!("failed to decode the configuration of provider {name}: {error}")))?;
     let settings = match outputs::as_it_is(&config) {
         PropertyValue::Object(settings) => settings,

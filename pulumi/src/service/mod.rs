@@ -59,7 +59,7 @@ pub(crate) struct Shared {
 impl Shared {
     pub(crate) fn new(options: Options, source: Arc<dyn PackageSource>) -> Self {
         let engine = EngineLog::new(options.engine_address.clone());
-        let packages = Packages::new(source);
+        let packages = Packages::new(source, options.recorder.is_some());
         let (leases, running) = (Leases::default(), Mutex::default());
         let (tasks, is_configured) = (TaskTracker::new(), AtomicBool::new(false));
         Self { options, packages, engine, leases, deployment: Arc::default(), running, tasks, is_configured }
@@ -288,7 +288,7 @@ impl ResourceProvider for Service {
             let name = request.subpackage_name;
             let call = shared.general_call(token);
             let package = shared.packages.named(&call, Some(name.as_str()).filter(|name| !name.is_empty())).await?;
-            Ok(GetSchemaResponse { schema: package.served.package.schema.text().to_owned() })
+            Ok(GetSchemaResponse { schema: package.served.schema_text()? })
         })
         .await
     }

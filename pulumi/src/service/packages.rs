@@ -13,6 +13,7 @@ use crate::package::{LoadedPackage, PackageSource, Parameter};
 
 pub(crate) struct Packages {
     source: Arc<dyn PackageSource>,
+    is_recorded: bool,
     parameterized: Mutex<Parameterized>,
     /// The base package, which needs no parameter.
     own: OnceCell<Arc<LoadedPackage>>,
@@ -25,8 +26,8 @@ struct Parameterized {
 }
 
 impl Packages {
-    pub(crate) fn new(source: Arc<dyn PackageSource>) -> Self {
-        Self { source, parameterized: Mutex::default(), own: OnceCell::new() }
+    pub(crate) fn new(source: Arc<dyn PackageSource>, is_recorded: bool) -> Self {
+        Self { source, is_recorded, parameterized: Mutex::default(), own: OnceCell::new() }
     }
 
     /// Loads and registers the package for a parameter.
@@ -39,7 +40,7 @@ impl Packages {
         };
         let package = match known {
             Some(package) => package,
-            None => Arc::new(LoadedPackage::load(call, self.source.resolve(call, parameter.clone()).await?).await?),
+            None => self.load(call, parameter.clone()).await?,
         };
         let name = package.served.name.clone();
         let mut parameterized = self.lock();
@@ -88,11 +89,12 @@ impl Packages {
     }
 
     async fn own(&self, call: &Call) -> Result<Arc<LoadedPackage>, Failure> {
-        let load = async || {
-            let served = self.source.resolve(call, Parameter::None).await?;
-            Ok::<_, Failure>(Arc::new(LoadedPackage::load(call, served).await?))
-        };
-        self.own.get_or_try_init(load).await.cloned()
+        self.own.get_or_try_init(|| self.load(call, Parameter::None)).await.cloned()
+    }
+
+    async fn load(&self, call: &Call, parameter: Parameter) -> Result<Arc<LoadedPackage>, Failure> {
+        let served = self.source.resolve(call, parameter).await?;
+        Ok(Arc::new(LoadedPackage::load(call, served, self.is_recorded).await?))
     }
 
     fn names(&self, own: &str) -> String {

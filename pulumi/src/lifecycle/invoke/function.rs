@@ -18,7 +18,7 @@ use crate::translate::{inputs, outputs};
 
 impl EngineRequest {
     pub(super) async fn call_function(&self, arguments: &PropertyMap) -> Result<Answer, Failure> {
-        let signature = self.package.schema.functions.get(&self.type_name);
+        let signature = self.package.schema.functions().get(&self.type_name);
         let signature =
             signature.ok_or_else(|| Failure::Bridge(format!("missing signature for function {}", self.type_name)))?;
         let mut loaded = arguments.clone();

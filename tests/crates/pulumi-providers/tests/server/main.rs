@@ -13,6 +13,7 @@ mod bridged_provider;
 mod bridged_schema;
 mod errors;
 mod kinds;
+mod lazy_schema;
 mod life;
 mod load;
 mod process;

@@ -12,6 +12,7 @@ pub mod diagnostics;
 pub mod dynamic_value;
 pub mod limits;
 pub mod mask;
+pub mod matching;
 pub mod planning;
 pub mod provider;
 pub mod recording;

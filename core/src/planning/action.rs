@@ -1,5 +1,7 @@
 //! Determines the action of a plan.
 
+use rustc_hash::FxHashSet;
+
 use super::compare::{apply_path, certainly_equal};
 use super::rules::{Rule, Violation};
 use crate::cty::{Path, PathStep, Value};
@@ -57,6 +59,7 @@ pub fn decide_action(block: &Block, prior: &Value, planned: &Value, requires_rep
         (false, false) => {}
     }
     let mut effective: Vec<Path> = Vec::new();
+    let mut seen = FxHashSet::default();
     let mut violations = Vec::new();
     for path in requires_replace {
         match (apply_path(prior, path), apply_path(planned, path)) {
@@ -74,7 +77,7 @@ pub fn decide_action(block: &Block, prior: &Value, planned: &Value, requires_rep
                 };
                 let write_only = attribute_at(&block.attributes, &block.blocks, path.steps())
                     .is_some_and(|attribute| attribute.write_only);
-                if (changes || write_only) && !effective.contains(path) {
+                if (changes || write_only) && seen.insert(path) {
                     effective.push(path.clone());
                 }
             }

@@ -18,6 +18,7 @@ mod empty;
 mod proposed_new_state;
 pub mod rules;
 mod sensitive;
+mod set_index;
 #[cfg(test)]
 mod tests;
 mod write_only;

@@ -5,6 +5,7 @@
 
 use super::compare::{elements, member, same_value, with_elements};
 use super::empty::empty_block;
+use super::set_index::prior_candidates;
 use crate::cty::{PathStep, Type, Value, ValueKind};
 use crate::schema::{Attribute, AttributeType, Block, NestedBlock, NestedObject, Nesting};
 
@@ -122,7 +123,7 @@ fn proposed_nested_attribute(nested: &NestedObject, prior: &Value, config: &Valu
 
 /// The schema of a collection's elements.
 #[derive(Clone, Copy)]
-enum Content<'s> {
+pub(super) enum Content<'s> {
     Block(&'s Block),
     Object(&'s NestedObject),
 }
@@ -138,14 +139,14 @@ impl<'s> Content<'s> {
         }
     }
 
-    fn attributes(self) -> &'s [Attribute] {
+    pub(super) fn attributes(self) -> &'s [Attribute] {
         match self {
             Self::Block(block) => &block.attributes,
             Self::Object(nested) => &nested.attributes,
         }
     }
 
-    fn blocks(self) -> &'s [NestedBlock] {
+    pub(super) fn blocks(self) -> &'s [NestedBlock] {
         match self {
             Self::Block(block) => &block.blocks,
             Self::Object(_) => &[],
@@ -185,26 +186,22 @@ fn proposed_map(content: Content<'_>, prior: &Value, config: &Value) -> Value {
 
 /// Merges matching elements in set order, using each prior element at most once.
 fn proposed_set(content: Content<'_>, prior: &Value, config: &Value) -> Value {
-    let mut unused: Vec<Option<&Value>> = prior.children().map(Some).collect();
-    let proposed = config
-        .children()
-        .map(|element| {
-            let position = unused
-                .iter()
-                .position(|candidate| candidate.is_some_and(|candidate| may_have_become(content, element, candidate)));
-            let prior = position.and_then(|position| unused.get_mut(position)).and_then(Option::take);
-            match prior {
-                Some(prior) => content.proposed(prior, element),
-                None => content.proposed(&Value::null(element.ty()), element),
-            }
-        })
-        .collect();
-    with_elements(config, proposed)
+    let [configured, prior] = [config, prior].map(|set| set.children().collect::<Vec<_>>());
+    let mut unused = prior_candidates(content, &configured, &prior);
+    let proposed = configured.iter().enumerate().map(|(index, element)| {
+        match unused.take(index, |at| may_have_become(content, element, prior[at])) {
+            Some(at) => content.proposed(prior[at], element),
+            None => content.proposed(&Value::null(element.ty()), element),
+        }
+    });
+    with_elements(config, proposed.collect())
 }
 
 /// Whether `prior` equals `config` apart from omitted computed attributes. Only values in `prior` are compared. Nested
 /// sets must be equal, because their elements cannot be correlated.
-fn may_have_become(content: Content<'_>, config: &Value, prior: &Value) -> bool {
+pub(super) fn may_have_become(content: Content<'_>, config: &Value, prior: &Value) -> bool {
+    #[cfg(test)]
+    super::tests::sets::count_comparison();
     if same_value(config, prior) || prior.is_null() || !prior.is_known() {
         return true;
     }
@@ -244,7 +241,7 @@ fn part_of(config: &Value, step: &PathStep, prior: &Value) -> Option<Value> {
     if config.is_known() { config.step(step).cloned() } else { Some(Value::unknown(prior.ty())) }
 }
 
-fn is_set(value: &Value) -> bool {
+pub(super) fn is_set(value: &Value) -> bool {
     match value.kind() {
         ValueKind::Null(ty) | ValueKind::Unknown(ty, _) => matches!(ty, Type::Set(_)),
         ValueKind::Set(..) => true,

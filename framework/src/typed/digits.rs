@@ -3,10 +3,11 @@
 //! An `f64` field rounds the configured number, but Terraform compares all digits. For example, `1 - 0.99` has 154
 //! digits, and Terraform rejects a result with only 17 as inconsistent.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_core::cty::{Number, Value, ValueKind};
+use denobridge_core::matching::{Candidates, Features, Position};
 
 use crate::model::ToValue;
 
@@ -88,20 +89,42 @@ fn by_name(entries: &Entries, held: &Entries, exact: &Entries) -> Arc<Entries> {
 
 /// Set elements have no index, so match each rounded element with the exact element that rounds to it.
 fn by_likeness(items: &[Value], held: &[Value], exact: &[Value]) -> Vec<Value> {
-    let given: Vec<&Value> = exact.iter().filter(|exact| !held.contains(exact)).collect();
-    let shortened = held.iter().filter(|held| !exact.contains(held));
-    let is_left = |held: &Value, exact: &Value| agree(held, exact, &is_left_of);
-    let pairs: Vec<(&Value, &Value)> =
-        shortened.filter_map(|held| Some((held, *given.iter().find(|exact| is_left(held, exact))?))).collect();
-    let one = |item: &Value| {
+    let (given, shortened) = (difference(exact, held), difference(held, exact));
+    let sources = Candidates::new(shortened.iter().copied().map(features), given.iter().copied().map(features));
+    let pairs = shortened.iter().enumerate().filter_map(|(index, held)| {
+        Some((*held, sources.of(index).map(|at| given[at]).find(|exact| agree(held, exact, &is_left_of))?))
+    });
+    let pairs: Vec<(&Value, &Value)> = pairs.collect();
+    let origins = Candidates::new(pairs.iter().map(|(held, _)| features(held)), items.iter().map(features)).reversed();
+    let one = |(index, item): (usize, &Value)| {
         // Unknown values may have become known.
         let is_held = |held: &Value| agree(item, held, &|item, held| item == held || !held.is_known());
-        match pairs.iter().find(|(held, _)| is_held(held)) {
+        match origins.of(index).map(|at| pairs[at]).find(|(held, _)| is_held(held)) {
             Some((held, exact)) => complete(item.clone(), held, exact),
             None => item.clone(),
         }
     };
-    items.iter().map(one).collect()
+    items.iter().enumerate().map(one).collect()
+}
+
+fn difference<'v>(values: &'v [Value], excluded: &[Value]) -> Vec<&'v Value> {
+    let excluded: HashSet<_> = excluded.iter().collect();
+    values.iter().filter(|value| !excluded.contains(value)).collect()
+}
+
+/// The known leaves of a set element, with numbers rounded to doubles.
+fn features(element: &Value) -> Features {
+    fn add(value: &Value, at: Position, features: &mut Features) {
+        match value.kind() {
+            ValueKind::Number(number) => features.add(at, Number::from_f64(number.to_f64())),
+            ValueKind::Null(_) | ValueKind::Bool(_) | ValueKind::String(_) => features.add(at, value),
+            ValueKind::Map(_, entries) | ValueKind::Object(entries) => {
+                entries.iter().for_each(|(key, entry)| add(entry, at.child(key), features))
+            }
+            _ => value.children().enumerate().for_each(|(index, child)| add(child, at.child(index), features)),
+        }
+    }
+    Features::of(|features| add(element, Position::ROOT, features))
 }
 
 /// Whether `item` equals `exact` or its nearest double.
@@ -124,6 +147,8 @@ fn agree(left: &Value, right: &Value, leaves: &impl Fn(&Value, &Value) -> bool) 
     if let (Some(left), Some(right)) = (left.as_elements(), right.as_elements()) {
         return left.len() == right.len() && left.iter().zip(right).all(|(left, right)| agree(left, right, leaves));
     }
+    #[cfg(test)]
+    tests::COMPARISONS.set(tests::COMPARISONS.get() + 1);
     leaves(left, right)
 }
 
@@ -139,6 +164,18 @@ mod tests {
 
     fn number(text: &str) -> Value {
         Value::number(text.parse::<Number>().unwrap())
+    }
+
+    thread_local! {
+        pub(super) static COMPARISONS: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
+    }
+
+    #[test]
+    fn each_set_element_is_compared_only_with_its_own_versions() {
+        let [held, exact] = ["0.01", EXACT]
+            .map(|digits| Value::set(Type::Number, (1..=100).map(|tens| number(&format!("{tens}{digits}")))));
+        assert_eq!(complete(held.clone(), &held, &exact), exact);
+        assert_eq!(COMPARISONS.get(), 200);
     }
 
     #[derive(Model)]

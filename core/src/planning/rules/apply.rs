@@ -6,6 +6,7 @@ use crate::planning::Action;
 use crate::planning::compare::{elements, member, same_value};
 use crate::planning::conformance::type_conforms;
 use crate::planning::sensitive::{is_sensitive, mark_sensitive};
+use crate::planning::set_index::applied_candidates;
 use crate::schema::{Block, NestedBlock, Nesting};
 
 /// Checks the new state against the plan. Known values must match, and unknown values must satisfy their type and
@@ -101,9 +102,7 @@ impl Compatibility {
         }
         match nested.nesting {
             Nesting::Set => {
-                let pairs =
-                    |found: &mut Self, planned: &Value, actual: &Value| found.block(&nested.block, planned, actual);
-                self.set(planned, actual, pairs, |element| mark_sensitive(&nested.block, element));
+                self.set(Some(&nested.block), planned, actual);
                 if length(planned) < length(actual) {
                     self.add(format!("block set length changed from {} to {}", length(planned), length(actual)));
                 }
@@ -167,7 +166,7 @@ impl Compatibility {
                 self.keyed(planned, actual);
             }
             ValueKind::Set(..) => {
-                self.set(planned, actual, Self::value, Value::clone);
+                self.set(None, planned, actual);
                 if length(planned) < length(actual) {
                     self.add(format!("length changed from {} to {}", length(planned), length(actual)));
                 }
@@ -191,41 +190,45 @@ impl Compatibility {
         }
     }
 
-    /// Set elements have no keys, so each only needs a compatible counterpart.
-    fn set(
-        &mut self,
-        planned: &Value,
-        actual: &Value,
-        compare: impl Fn(&mut Self, &Value, &Value),
-        hide: impl Fn(&Value) -> Value,
-    ) {
-        let planned: Vec<&Value> = planned.children().collect();
-        let actual: Vec<&Value> = actual.children().collect();
-        let mut planned_paired = vec![false; planned.len()];
-        let mut actual_paired = vec![false; actual.len()];
-        for (planned, planned_paired) in planned.iter().zip(&mut planned_paired) {
-            for (actual, actual_paired) in actual.iter().zip(&mut actual_paired) {
-                if *planned_paired && *actual_paired {
-                    continue;
-                }
-                let step = PathStep::Element(Box::new((*actual).clone()));
-                if self.apart(|found| found.at(step, |found| compare(found, planned, actual))).is_empty() {
-                    *planned_paired = true;
-                    *actual_paired = true;
-                }
-            }
+    /// Set elements have no keys, so each only needs a compatible counterpart. `block` is the schema of a set of blocks.
+    fn set(&mut self, block: Option<&Block>, planned: &Value, actual: &Value) {
+        let [planned, actual] = [planned, actual].map(|set| set.children().collect::<Vec<_>>());
+        let in_place: Vec<_> =
+            planned.iter().zip(&actual).map(|(planned, actual)| self.is_compatible(block, planned, actual)).collect();
+        if planned.len() == actual.len() && !in_place.contains(&false) {
+            return;
         }
+        let is_displaced = |(index, _): &(usize, _)| in_place.get(*index) != Some(&true);
+        let hide = |element: &Value| block.map_or_else(|| element.clone(), |block| mark_sensitive(block, element));
+        let candidates = applied_candidates(block, &planned, &actual);
         let before = self.found.violations.len();
-        for (element, _) in planned.iter().zip(planned_paired).filter(|(_, paired)| !paired) {
-            self.add(format!("planned set element {:?} does not correlate with any element in actual", hide(element)));
+        for (index, element) in planned.iter().enumerate().filter(is_displaced) {
+            if !candidates.of(index).any(|at| self.is_compatible(block, element, actual[at])) {
+                let element = hide(element);
+                self.add(format!("planned set element {element:?} does not correlate with any element in actual"));
+            }
         }
         if self.found.violations.len() > before {
             // The reverse check would report the same mismatch.
             return;
         }
-        for (element, _) in actual.iter().zip(actual_paired).filter(|(_, paired)| !paired) {
-            self.add(format!("actual set element {:?} does not correlate with any element in plan", hide(element)));
+        let candidates = candidates.reversed();
+        for (index, element) in actual.iter().enumerate().filter(is_displaced) {
+            if !candidates.of(index).any(|at| self.is_compatible(block, planned[at], element)) {
+                let element = hide(element);
+                self.add(format!("actual set element {element:?} does not correlate with any element in plan"));
+            }
         }
+    }
+
+    fn is_compatible(&mut self, block: Option<&Block>, planned: &Value, actual: &Value) -> bool {
+        #[cfg(test)]
+        crate::planning::tests::sets::count_comparison();
+        let violations = self.apart(|found| match block {
+            Some(block) => found.block(block, planned, actual),
+            None => found.value(planned, actual),
+        });
+        violations.is_empty()
     }
 }
 

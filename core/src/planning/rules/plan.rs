@@ -190,14 +190,14 @@ impl Found {
             Nesting::Single | Nesting::Group => return self.planned_block(&nested.block, prior, config, planned),
             Nesting::List => self.planned_count(RULE, config, planned),
             Nesting::Map => self.planned_keys("block key", RULE, config, planned),
-            Nesting::Set => true,
+            Nesting::Set => false,
         };
         for (step, planned) in elements(planned) {
-            let (prior, config) = (counterpart(prior, &step), counterpart(config, &step));
+            let counterparts = comparable.then(|| (counterpart(prior, &step), counterpart(config, &step)));
             self.at(step, |found| {
                 if !planned.is_known() {
                     found.add(RULE, BLOCK_UNKNOWN);
-                } else if comparable && nested.nesting != Nesting::Set {
+                } else if let Some((prior, config)) = counterparts {
                     found.planned_block(&nested.block, &prior, &config, planned);
                 }
             });

@@ -7,6 +7,7 @@ mod plan;
 mod properties;
 mod proposed;
 mod results;
+pub(super) mod sets;
 
 use crate::cty::{Type, Value};
 use crate::schema::{Attribute, Block, NestedBlock, Nesting};

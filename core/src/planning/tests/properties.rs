@@ -43,7 +43,7 @@ fn attributes(depth: u32) -> BoxedStrategy<Vec<Attribute>> {
         .boxed()
 }
 
-fn schema(depth: u32) -> BoxedStrategy<Block> {
+pub(super) fn schema(depth: u32) -> BoxedStrategy<Block> {
     let blocks = if depth == 0 {
         Just(Vec::new()).boxed()
     } else {
@@ -66,7 +66,7 @@ fn schema(depth: u32) -> BoxedStrategy<Block> {
 /// Which values may be made: a configuration has nulls for computed-only attributes and may have unknowns, a state has
 /// neither.
 #[derive(Clone, Copy, PartialEq)]
-enum Role {
+pub(super) enum Role {
     Config,
     State,
 }
@@ -131,7 +131,7 @@ fn objects(nesting: Nesting, ty: Type, object: BoxedStrategy<Value>) -> BoxedStr
     }
 }
 
-fn block_value(schema: &Block, role: Role) -> BoxedStrategy<Value> {
+pub(super) fn block_value(schema: &Block, role: Role) -> BoxedStrategy<Value> {
     let names: Vec<_> = schema.blocks.iter().map(|nested| nested.name.clone()).collect();
     let blocks: Vec<_> = schema
         .blocks

@@ -1,0 +1,83 @@
+//! The pairs of elements that are worth comparing.
+
+use std::collections::BTreeSet;
+
+use rustc_hash::FxHashMap;
+
+use super::{Features, Group, groups};
+
+/// For each element of one collection, the elements of another one that may match it. All are identified by index.
+#[derive(Clone, Default)]
+pub struct Candidates {
+    /// The remaining candidates in each group.
+    groups: Vec<BTreeSet<usize>>,
+    groups_of_element: FxHashMap<usize, Vec<usize>>,
+    groups_of_candidate: FxHashMap<usize, Vec<usize>>,
+}
+
+impl Candidates {
+    /// Finds the subjects that may match each pattern. The iterators are not consumed if one of them is very short.
+    #[must_use]
+    pub fn new(
+        patterns: impl ExactSizeIterator<Item = Features>,
+        subjects: impl ExactSizeIterator<Item = Features>,
+    ) -> Self {
+        Self::from_groups(groups(patterns, subjects))
+    }
+
+    pub(crate) fn from_groups(groups: impl IntoIterator<Item = Group>) -> Self {
+        let mut candidates = Self::default();
+        for (index, Group { patterns, subjects }) in groups.into_iter().enumerate() {
+            for pattern in patterns {
+                candidates.groups_of_element.entry(pattern).or_default().push(index);
+            }
+            for subject in &subjects {
+                candidates.groups_of_candidate.entry(*subject).or_default().push(index);
+            }
+            candidates.groups.push(subjects.into_iter().collect());
+        }
+        candidates
+    }
+
+    /// Swaps the two collections, to find the patterns that may match each subject. Removals are undone.
+    #[must_use]
+    pub fn reversed(self) -> Self {
+        let mut groups = vec![BTreeSet::new(); self.groups.len()];
+        for (element, memberships) in &self.groups_of_element {
+            for group in memberships {
+                groups[*group].insert(*element);
+            }
+        }
+        Self { groups, groups_of_element: self.groups_of_candidate, groups_of_candidate: self.groups_of_element }
+    }
+
+    /// The remaining candidates of an element, in ascending order.
+    pub fn of(&self, element: usize) -> impl Iterator<Item = usize> {
+        let next = move |from: usize| {
+            let groups = self.groups_of_element.get(&element)?;
+            groups.iter().filter_map(|group| self.groups[*group].range(from..).next().copied()).min()
+        };
+        std::iter::successors(next(0), move |previous| next(previous + 1))
+    }
+
+    /// Removes and returns the first candidate of an element that `matches` accepts.
+    pub fn take(&mut self, element: usize, mut matches: impl FnMut(usize) -> bool) -> Option<usize> {
+        let found = self.of(element).find(|candidate| matches(*candidate))?;
+        self.remove(found);
+        Some(found)
+    }
+
+    /// Stops proposing a candidate for any element.
+    pub fn remove(&mut self, candidate: usize) {
+        for group in self.groups_of_candidate.get(&candidate).into_iter().flatten() {
+            self.groups[*group].remove(&candidate);
+        }
+    }
+
+    /// Proposes a removed candidate again.
+    pub fn restore(&mut self, candidate: usize) {
+        for group in self.groups_of_candidate.get(&candidate).into_iter().flatten() {
+            self.groups[*group].insert(candidate);
+        }
+    }
+}

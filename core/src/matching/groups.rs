@@ -1,0 +1,80 @@
+//! Joins patterns with the subjects that have all their features.
+//!
+//! The patterns form a trie, rarest feature first. Each subject follows only the edges whose features it has. This
+//! also separates elements in which no single value is rare, such as all combinations of some ports and some networks.
+
+use rustc_hash::FxHashMap;
+
+use super::Features;
+
+/// Patterns that require the same features, and the subjects that have them. Listing the pairs instead would take
+/// quadratic space when many elements look alike.
+#[derive(Default)]
+pub(crate) struct Group {
+    pub patterns: Vec<usize>,
+    pub subjects: Vec<usize>,
+}
+
+#[derive(Default)]
+struct Node {
+    /// The index of the next node, by feature.
+    edges: FxHashMap<u64, usize>,
+    group: Group,
+}
+
+/// If one side has at most this many elements, comparing all pairs is cheaper than computing features.
+const MAX_UNINDEXED: usize = 2;
+
+/// Groups that contain every pair in which the subject has all features of the pattern.
+pub(crate) fn groups(
+    patterns: impl ExactSizeIterator<Item = Features>,
+    subjects: impl ExactSizeIterator<Item = Features>,
+) -> Vec<Group> {
+    if patterns.len().min(subjects.len()) <= MAX_UNINDEXED {
+        return vec![Group { patterns: (0..patterns.len()).collect(), subjects: (0..subjects.len()).collect() }];
+    }
+    let subjects: Vec<_> = subjects.collect();
+    let mut nodes = trie(patterns, &subjects);
+    let mut pending = Vec::new();
+    for (subject, Features(features)) in subjects.iter().enumerate() {
+        pending.push(0);
+        while let Some(at) = pending.pop() {
+            let Node { edges, group } = &mut nodes[at];
+            if !group.patterns.is_empty() {
+                group.subjects.push(subject);
+            }
+            if edges.len() < features.len() {
+                pending.extend(edges.iter().filter(|(feature, _)| features.contains(*feature)).map(|(_, next)| *next));
+            } else {
+                pending.extend(features.iter().filter_map(|feature| edges.get(feature).copied()));
+            }
+        }
+    }
+    nodes.into_iter().map(|node| node.group).filter(|group| !group.subjects.is_empty()).collect()
+}
+
+/// The nodes of the trie, starting with the root. Patterns with a feature that no subject has are left out.
+fn trie(patterns: impl Iterator<Item = Features>, subjects: &[Features]) -> Vec<Node> {
+    let mut counts = FxHashMap::<u64, usize>::default();
+    for feature in subjects.iter().flat_map(|subject| &subject.0) {
+        *counts.entry(*feature).or_default() += 1;
+    }
+    let mut nodes = vec![Node::default()];
+    for (pattern, Features(features)) in patterns.enumerate() {
+        let path = features.into_iter().map(|feature| Some((*counts.get(&feature)?, feature)));
+        let Some(mut path) = path.collect::<Option<Vec<_>>>() else { continue };
+        // A feature that every subject has excludes none of them.
+        path.retain(|(count, _)| *count < subjects.len());
+        path.sort_unstable();
+        let mut at = 0;
+        for (_, feature) in path {
+            let unused = nodes.len();
+            at = *nodes[at].edges.entry(feature).or_insert(unused);
+            if at == unused {
+                nodes.push(Node::default());
+            }
+        }
+        nodes[at].group.patterns.push(pattern);
+    }
+    nodes
+}

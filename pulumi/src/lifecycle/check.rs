@@ -1,5 +1,6 @@
 //! Check: validates a program's inputs.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use denobridge_core::cty::{Path, Value};
@@ -143,11 +144,12 @@ impl EngineRequest {
     pub(crate) fn told(&self, diagnostics: &Diagnostics) -> Vec<CheckFailure> {
         self.warn(diagnostics);
         let mut failures: Vec<CheckFailure> = Vec::new();
+        let mut seen = HashSet::new();
         for error in diagnostics.errors() {
             let text = self.worded(&diagnostic_text(error, &ObjectNames::default()));
             let failure = self.failure(&error.attribute, &text);
             // Some providers repeat an error for each list element.
-            if !failures.contains(&failure) {
+            if seen.insert((failure.property.clone(), failure.reason.clone())) {
                 failures.push(failure);
             }
         }

@@ -3,8 +3,11 @@
 //! The engine has already substituted the old inputs. This module handles the values that old inputs do not cover:
 //! external drift and values that the provider computes.
 
+mod features;
+
 use std::collections::BTreeSet;
 
+use denobridge_core::matching::Candidates;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use crate::property_value::{Output, PropertyMap, PropertyValue};
@@ -141,16 +144,23 @@ fn partners<'s>(
     paths: &[Steps<'_>],
     element: &Shape,
 ) -> Vec<Option<&'s PropertyValue>> {
-    let mut free: Vec<_> = stored.iter().map(Some).collect();
+    let mut unused: BTreeSet<_> = (0..stored.len()).collect();
     let mut partners = vec![None; items.len()];
     // Exact matches take precedence over those that differ in ignored paths.
     for ignoring in [false, true] {
-        for (index, (item, partner)) in items.iter().zip(&mut partners).enumerate() {
-            let inside = if ignoring { paths_at(paths, index) } else { Vec::new() };
-            if partner.is_none() && !is_all(&inside) {
-                let place = free.iter().position(|stored| stored.is_some_and(|it| agrees(item, it, &inside, element)));
-                *partner = place.and_then(|place| free.get_mut(place)?.take());
-            }
+        let open: Vec<_> = (0..items.len())
+            .filter(|index| partners[*index].is_none())
+            .map(|index| (index, if ignoring { paths_at(paths, index) } else { Vec::new() }))
+            .filter(|(_, inside)| !is_all(inside))
+            .collect();
+        let free: Vec<_> = unused.iter().copied().collect();
+        let mut candidates = Candidates::new(
+            open.iter().map(|(index, inside)| features::of_input(&items[*index], inside, element)),
+            free.iter().map(|index| features::of_stored(&stored[*index], element)),
+        );
+        for (pattern, (index, inside)) in open.into_iter().enumerate() {
+            let found = candidates.take(pattern, |at| agrees(&items[index], &stored[free[at]], &inside, element));
+            partners[index] = found.and_then(|at| stored.get(unused.take(&free[at])?));
         }
     }
     partners
@@ -158,6 +168,8 @@ fn partners<'s>(
 
 /// Whether every non-ignored part that the program sets matches the stored value. Unknown values never match.
 fn agrees(value: &PropertyValue, stored: &PropertyValue, paths: &[Steps<'_>], shape: &Shape) -> bool {
+    #[cfg(test)]
+    super::changes::tests::count_comparison();
     if is_all(paths) || value.is_null() {
         return true;
     }
@@ -188,14 +200,16 @@ fn entries_agree(entries: &PropertyMap, stored: &PropertyMap, paths: &[Steps<'_>
         match (known.shape(name), value, stored) {
             (Some(shape), Some(value), Some(stored)) => agrees(value, stored, &inside, shape),
             // The state may omit empty values.
-            (Some(_), Some(value), None) => {
-                is_all(&inside) || value.children().next().is_none() && text(value).is_none()
-            }
+            (Some(_), Some(value), None) => is_all(&inside) || is_empty(value),
             // A provider can compute unset object fields, but cannot add map keys.
             (Some(_), None, _) => matches!(known, Entries::Fields(_)) || is_all(&inside),
             (None, ..) => true,
         }
     })
+}
+
+fn is_empty(value: &PropertyValue) -> bool {
+    value.children().next().is_none() && text(value).is_none()
 }
 
 /// Formats a primitive. Programs can pass numbers and booleans as strings.
@@ -270,7 +284,11 @@ fn leads_somewhere(state: Option<&PropertyValue>, steps: &[PropertyStep]) -> boo
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
     use super::*;
+    use crate::lifecycle::changes::tests::{assert_linear, elements, shape};
 
     fn object(entries: &[(&str, PropertyValue)]) -> PropertyMap {
         entries.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect()
@@ -284,6 +302,37 @@ mod tests {
 
     fn disk(name: &str, size: f64) -> PropertyValue {
         PropertyValue::Object(object(&[("name", name.into()), ("size", PropertyValue::Number(size))]))
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+        #[test]
+        fn features_exclude_no_element_that_agrees(
+            inputs in elements(),
+            stored in elements(),
+            path in r"name|tags\.a|rules\[0\]\.zone",
+        ) {
+            let (shape, path) = (shape(), path.parse::<PropertyPath>().unwrap());
+            let candidates = Candidates::new(
+                inputs.iter().map(|input| features::of_input(input, &[path.steps()], &shape)),
+                stored.iter().map(|stored| features::of_stored(stored, &shape)),
+            );
+            for (index, input) in inputs.iter().enumerate() {
+                let matches = |at: &usize| agrees(input, &stored[*at], &[path.steps()], &shape);
+                prop_assert!(candidates.of(index).filter(matches).eq((0..stored.len()).filter(matches)));
+            }
+        }
+    }
+
+    #[test]
+    fn ignoring_a_part_of_every_set_element_takes_linear_work() {
+        assert_linear("disks", 30, |count| {
+            let disks = |size| (0..count).map(move |at| disk(&at.to_string(), size));
+            let [value, expected] = [1.0, 2.0].map(|size| PropertyValue::Array(disks(size).collect()));
+            let stored = PropertyValue::Array(disks(2.0).rev().collect());
+            assert_eq!(kept(value, &stored, "[\"*\"].size", &Shape::Set(Shape::Dynamic.into())), expected);
+        });
     }
 
     #[test]

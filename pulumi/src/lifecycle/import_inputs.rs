@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use denobridge_core::matching::PathSet;
 use denobridge_core::planning::Action;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
@@ -43,9 +44,10 @@ impl Trial {
         (self.errors.len(), self.changes.as_ref().map_or(usize::MAX, Vec::len))
     }
 
-    fn blames(&self, choice: &Choice) -> bool {
-        let mut blamed = self.errors.iter().map(|error| &error.property).chain(self.changes.iter().flatten());
-        blamed.any(|name| choice.path.first_property() == Some(name))
+    /// The top-level properties that have an error or a change.
+    fn blamed(&self) -> HashSet<&str> {
+        let names = self.errors.iter().map(|error| &error.property).chain(self.changes.iter().flatten());
+        names.map(String::as_str).collect()
     }
 }
 
@@ -56,7 +58,9 @@ impl EngineRequest {
         let mut best = self.try_inputs(found, self.chosen(all, &choices), usize::MAX).await?;
         let mut trials = 0..MAX_TRIALS;
         while best.cost() != (0, 0) {
-            let (blamed, others): (Vec<_>, Vec<_>) = (0..choices.len()).partition(|at| best.blames(&choices[*at]));
+            let names = best.blamed();
+            let (blamed, others): (Vec<_>, Vec<_>) = (0..choices.len())
+                .partition(|at| choices[*at].path.first_property().is_some_and(|name| names.contains(name)));
             // An error need not name the attribute that causes it.
             let is_rejected = !best.errors.is_empty() || best.changes.is_none();
             let candidates = blamed.into_iter().chain(others.into_iter().filter(move |_| is_rejected));
@@ -187,7 +191,8 @@ fn distance(before: Option<&PropertyValue>, after: Option<&PropertyValue>, shape
             }
         }
     }
-    balance.retain(|(path, _), _| !recomputed.iter().any(|prefix| path.starts_with(prefix)));
+    let recomputed: PathSet<'_, u8> = recomputed.iter().map(String::as_bytes).collect();
+    balance.retain(|(path, _), _| !recomputed.covers(path.as_bytes()));
     let is_blank = |value: Option<&PropertyValue>| value.is_none_or(|value| is_zero(value, shape));
     // An empty collection that becomes null has no primitive values to count.
     let loses_empty = before.is_some() && after.is_none() && is_blank(before);

@@ -12,12 +12,12 @@ use super::{align, inputs, outputs};
 use crate::property_value::{Output, PropertyMap, PropertyValue, ResourceReference, ResourceReferenceId};
 use crate::{Conventions, state};
 
-fn attribute(name: &str, ty: Type) -> Attribute {
+pub(crate) fn attribute(name: &str, ty: Type) -> Attribute {
     Attribute { optional: true, ..Attribute::new(name, ty) }
 }
 
 /// The name table of a block.
-fn names(block: Block) -> Arc<ObjectNames> {
+pub(crate) fn names(block: Block) -> Arc<ObjectNames> {
     let schema = ProviderSchema {
         resources: BTreeMap::from([("p_r".into(), Schema { version: 0, block })]),
         ..ProviderSchema::default()
@@ -27,7 +27,7 @@ fn names(block: Block) -> Arc<ObjectNames> {
     Arc::clone(&package.names.resource("p:index:R").expect("the resource").fields)
 }
 
-fn nested(name: &str, nesting: Nesting, attributes: Vec<Attribute>) -> NestedBlock {
+pub(crate) fn nested(name: &str, nesting: Nesting, attributes: Vec<Attribute>) -> NestedBlock {
     let block = Block { attributes, ..Block::default() };
     NestedBlock { name: name.into(), nesting, block, min_items: 0, max_items: 0 }
 }

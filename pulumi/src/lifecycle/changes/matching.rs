@@ -2,11 +2,12 @@
 //!
 //! Equality is not enough: providers fill in defaults, normalise values, and mix up null and empty.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 
 use denobridge_sdk_gen::{ObjectNames, Shape};
-use similar::{Algorithm, DiffTag};
 
+use super::pairing::Pairing;
+use super::subsequence;
 use super::walk::Sides;
 use crate::property_value::PropertyValue;
 use crate::translate::outputs::element_shape;
@@ -58,6 +59,8 @@ pub(in crate::lifecycle) fn satisfies(
     shape: &Shape,
 ) -> bool {
     use PropertyValue::{Array, Asset, Null, Object};
+    #[cfg(test)]
+    super::tests::count_comparison();
     match (state.map(PropertyValue::plain), input.map(PropertyValue::plain)) {
         (_, None | Some(Null | Asset(_))) => true,
         (None, Some(input)) => is_zero(input, shape),
@@ -97,12 +100,10 @@ pub(super) fn list_edits(
     };
     let (mut removed, mut added): (BTreeSet<_>, BTreeSet<_>) =
         ((0..before.len()).collect(), (0..after.len()).collect());
-    for run in similar::capture_diff_slices(Algorithm::Myers, &keys(before), &keys(after)) {
-        for (old, new) in run.old_range().zip(run.new_range()) {
-            if run.tag() == DiffTag::Equal && stays(old, new) {
-                removed.remove(&old);
-                added.remove(&new);
-            }
+    for (old, new) in subsequence::common(&keys(before), &keys(after)) {
+        if stays(old, new) {
+            removed.remove(&old);
+            added.remove(&new);
         }
     }
     let changed_in_place = positional.iter().filter(|at| !stays(**at, **at)).count();
@@ -116,10 +117,9 @@ pub(super) fn list_edits(
 /// The removed and added elements of a set. Returns `None` if one of them has no index to be displayed at.
 pub(super) fn set_edits<'v>(sides: Sides<'v>, element: &Shape) -> Option<(Placed<'v>, Placed<'v>)> {
     let [before, after, stored, inputs] = [sides.before, sides.after, sides.stored, sides.input].map(items);
-    let sources = Pairing::with_inputs(after, inputs, element).then_most_similar(after, inputs, element);
-    let survivors = Pairing::new(after, before, element, |new, old| {
-        is_unchanged(&before[old], &after[new], sources.partners[new].map(|index| &inputs[index]), element)
-    });
+    let sources = Pairing::with_sources(after, inputs, element);
+    let planned_inputs: Vec<_> = sources.partners.iter().map(|source| source.map(|index| &inputs[index])).collect();
+    let survivors = Pairing::with_prior(after, &planned_inputs, before, element);
     let outputs = Pairing::with_inputs(before, stored, element);
     let removed = survivors.free.iter().map(|&old| Some((outputs.partners[old]?, &before[old])));
     // SDKv2 can plan a blank element in place of a removed one.
@@ -129,13 +129,20 @@ pub(super) fn set_edits<'v>(sides: Sides<'v>, element: &Shape) -> Option<(Placed
     Some((removed.collect::<Option<_>>()?, added.collect::<Option<_>>()?))
 }
 
-fn is_blank_block(value: &PropertyValue, shape: &Shape) -> bool {
+pub(super) fn is_blank_block(value: &PropertyValue, shape: &Shape) -> bool {
     matches!(shape, Shape::Object(_)) && is_unchanged(&PropertyValue::Object(BTreeMap::new()), value, None, shape)
 }
 
 /// Whether a planned value equals the prior one, apart from unset attributes that are computed again or stay blank.
-fn is_unchanged(before: &PropertyValue, after: &PropertyValue, input: Option<&PropertyValue>, shape: &Shape) -> bool {
+pub(super) fn is_unchanged(
+    before: &PropertyValue,
+    after: &PropertyValue,
+    input: Option<&PropertyValue>,
+    shape: &Shape,
+) -> bool {
     use PropertyValue::{Array, Object, Unknown};
+    #[cfg(test)]
+    super::tests::count_comparison();
     match (before, after, object_names(shape)) {
         (Object(before), Object(after), Some(names)) => {
             names.fields().filter(|field| field.is_input()).all(|field| {
@@ -161,72 +168,8 @@ fn is_unchanged(before: &PropertyValue, after: &PropertyValue, input: Option<&Pr
     }
 }
 
-/// A one-to-one assignment of the elements on the left to those on the right.
-struct Pairing {
-    /// For each element on the left, the index of its partner.
-    partners: Vec<Option<usize>>,
-    /// The elements on the right that have no partner.
-    free: BTreeSet<usize>,
-}
-
-impl Pairing {
-    /// Pairs the elements that match. Those with equal keys are tried first, which is both faster and more exact.
-    fn new(
-        left: &[PropertyValue],
-        right: &[PropertyValue],
-        shape: &Shape,
-        matches: impl Fn(usize, usize) -> bool,
-    ) -> Self {
-        let mut by_key: HashMap<String, VecDeque<usize>> = HashMap::new();
-        for (index, item) in right.iter().enumerate() {
-            by_key.entry(key(item, shape)).or_default().push_back(index);
-        }
-        let mut free: BTreeSet<_> = (0..right.len()).collect();
-        let partners = left.iter().enumerate().map(|(index, item)| {
-            let candidates = by_key.get_mut(&key(item, shape))?;
-            let partner = candidates.remove(candidates.iter().position(|other| matches(index, *other))?)?;
-            free.take(&partner)
-        });
-        Self { partners: partners.collect(), free }
-    }
-
-    /// Pairs the elements of a state with the inputs that they satisfy, allowing for defaults that change the key.
-    fn with_inputs(state: &[PropertyValue], inputs: &[PropertyValue], shape: &Shape) -> Self {
-        let matches = |index: usize, input: usize| satisfies(state.get(index), inputs.get(input), shape);
-        let mut pairing = Self::new(state, inputs, shape, matches);
-        for (index, partner) in pairing.partners.iter_mut().enumerate().filter(|(_, partner)| partner.is_none()) {
-            let candidates = pairing.free.iter().copied().filter(|input| matches(index, *input));
-            let most_specific = candidates.max_by_key(|input| inputs[*input].children().count());
-            *partner = most_specific.and_then(|input| pairing.free.take(&input));
-        }
-        pairing
-    }
-
-    /// Pairs the remaining inputs, which the provider normalised, with the elements that resemble them most.
-    fn then_most_similar(mut self, state: &[PropertyValue], inputs: &[PropertyValue], shape: &Shape) -> Self {
-        let words = |value: &PropertyValue| -> BTreeSet<String> {
-            let text = format!("{:?}", value.without_secrets()).to_lowercase();
-            text.split(|c: char| !c.is_alphanumeric()).map(str::to_owned).collect()
-        };
-        let unpaired = (0..state.len()).filter(|index| self.partners[*index].is_none());
-        let mut unpaired: Vec<_> = unpaired.map(|index| (index, words(&state[index]))).collect();
-        for input in std::mem::take(&mut self.free) {
-            let (wanted, unknown) = (words(&inputs[input]), inputs[input].contains_unknown());
-            let best = unpaired.iter().enumerate().max_by_key(|(_, (index, words))| {
-                let element = &state[*index];
-                let plausible = if unknown { element.contains_unknown() } else { !is_blank_block(element, shape) };
-                (plausible, words.intersection(&wanted).count())
-            });
-            if let Some((position, _)) = best {
-                self.partners[unpaired.swap_remove(position).0] = Some(input);
-            }
-        }
-        self
-    }
-}
-
 /// A string that is equal for elements that differ only in computed attributes, blank attributes or the order of sets.
-fn key(value: &PropertyValue, shape: &Shape) -> String {
+pub(super) fn key(value: &PropertyValue, shape: &Shape) -> String {
     let mut parts: Vec<String> = match value.plain() {
         PropertyValue::Object(entries) => {
             let parts = entries.iter().filter_map(|(name, value)| {
@@ -247,7 +190,7 @@ fn key(value: &PropertyValue, shape: &Shape) -> String {
 }
 
 /// A primitive as a string. Programs may pass numbers and booleans as strings.
-fn scalar(value: &PropertyValue) -> Option<String> {
+pub(super) fn scalar(value: &PropertyValue) -> Option<String> {
     match value {
         PropertyValue::String(string) => Some(string.clone()),
         PropertyValue::Number(number) => Some(number.to_string()),

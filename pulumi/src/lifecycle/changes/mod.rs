@@ -3,14 +3,22 @@
 //! A detailed diff holds only paths. The engine takes old values from the stored outputs and new values from the inputs
 //! (`TranslateDetailedDiff`), and never sees the plan. Each path must therefore be truthful about those two.
 
+mod features;
 mod matching;
+mod pairing;
+mod subsequence;
+#[cfg(test)]
+pub(super) mod tests;
 mod walk;
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 
+use denobridge_core::matching::PathSet;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Source};
 
+pub(super) use self::features::element_position;
 pub(super) use self::matching::{is_zero, object_names, satisfies};
 use self::walk::{Cause, Difference, Sides, Walk};
 use super::EngineRequest;
@@ -34,19 +42,19 @@ impl EngineRequest {
         }
         let mut replacing: Vec<&[PropertyStep]> = Vec::new();
         let mut unexplained = Vec::new();
+        let listed = LazyCell::new(|| found.iter().map(|found| found.path.steps()).collect::<PathSet<'_, _>>());
         for cause in &causes {
             // An insertion shifts list elements, so the provider may blame an index that is not displayed.
             let list = cause.steps().split(|step| matches!(step, PropertyStep::Index(_))).next().unwrap_or_default();
-            let is_listed = |steps: &&[PropertyStep]| found.iter().any(|found| overlap(steps, found.path.steps()));
-            match [cause.steps(), list].into_iter().find(is_listed) {
+            match [cause.steps(), list].into_iter().find(|steps| listed.overlaps(steps)) {
                 Some(steps) => replacing.push(steps),
                 None => unexplained.push(cause),
             }
         }
         let mut detailed = DetailedDiff::default();
-        for Difference { path, change, input_diff, .. } in found {
-            let replace = replacing.iter().any(|steps| overlap(steps, path.steps()));
-            detailed.add(path, change, replace, input_diff);
+        let replaced: PathSet<'_, _> = replacing.iter().copied().collect();
+        for Difference { path, change, input_diff, .. } in &found {
+            detailed.add(path.clone(), *change, replaced.overlaps(path.steps()), *input_diff);
         }
         if replacing.is_empty() {
             unexplained.into_iter().for_each(|path| detailed.add(path.clone(), Change::Update, true, true));
@@ -99,9 +107,4 @@ fn differences(field: &Field, plan: &Plan, edit: &Edit<'_>) -> Vec<Difference> {
         return whole(Change::Update, if old_input == input { Cause::SideEffect } else { Cause::Program }, true);
     }
     found
-}
-
-/// Whether one path is a prefix of the other.
-fn overlap(left: &[PropertyStep], right: &[PropertyStep]) -> bool {
-    left.iter().zip(right).all(|(left, right)| left == right)
 }

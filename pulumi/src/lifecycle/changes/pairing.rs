@@ -1,0 +1,138 @@
+//! Pairs the elements of two versions of a set.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use denobridge_core::matching::{Candidates, Features, Lookalikes, Position};
+use denobridge_sdk_gen::Shape;
+
+use super::features::{Side, for_satisfies, for_unchanged};
+use super::matching::{is_blank_block, is_unchanged, key, satisfies};
+use crate::property_value::PropertyValue;
+
+/// A one-to-one assignment of the elements on the left to those on the right.
+pub(super) struct Pairing {
+    /// For each element on the left, the index of its partner.
+    pub(super) partners: Vec<Option<usize>>,
+    /// The elements on the right that have no partner.
+    pub(super) free: BTreeSet<usize>,
+}
+
+impl Pairing {
+    /// Pairs planned elements with the prior elements that they leave unchanged.
+    pub(super) fn with_prior(
+        after: &[PropertyValue],
+        inputs: &[Option<&PropertyValue>],
+        before: &[PropertyValue],
+        shape: &Shape,
+    ) -> Self {
+        let [new_keys, old_keys] = [after, before].map(|side| keys(side, shape));
+        let candidates = Candidates::new(
+            keyed(&new_keys, |new| for_unchanged(&after[new], inputs[new], shape)),
+            keyed(&old_keys, |old| for_unchanged(&before[old], None, shape)),
+        );
+        Self::by_key(&new_keys, &old_keys, candidates, |new, old| {
+            is_unchanged(&before[old], &after[new], inputs[new], shape)
+        })
+    }
+
+    /// Pairs the elements of a state with the inputs that they satisfy. Those with equal keys take precedence.
+    pub(super) fn with_inputs(state: &[PropertyValue], inputs: &[PropertyValue], shape: &Shape) -> Self {
+        let matches = |index: usize, input: usize| satisfies(state.get(index), inputs.get(input), shape);
+        let pattern = |input: usize| for_satisfies(Side::Input, &inputs[input], shape);
+        let subject = |index: usize| for_satisfies(Side::State, &state[index], shape);
+        let [state_keys, input_keys] = [state, inputs].map(|side| keys(side, shape));
+        let candidates = Candidates::new(keyed(&input_keys, pattern), keyed(&state_keys, subject));
+        let mut pairing = Self::by_key(&state_keys, &input_keys, candidates.reversed(), matches);
+
+        // A default changes the key. Such an element takes the most specific input that it satisfies.
+        let unpaired = pairing.unpaired();
+        let mut free: Vec<_> = pairing.free.iter().copied().collect();
+        free.sort_by_cached_key(|input| Reverse((inputs[*input].children().count(), *input)));
+        let mut candidates =
+            Candidates::new(free.iter().copied().map(pattern), unpaired.iter().copied().map(subject)).reversed();
+        for (element, index) in unpaired.into_iter().enumerate() {
+            let found = candidates.take(element, |at| matches(index, free[at]));
+            pairing.partners[index] = found.and_then(|at| pairing.free.take(&free[at]));
+        }
+        pairing
+    }
+
+    /// Like [`Self::with_inputs`], then pairs the inputs that the provider normalised with the most similar elements.
+    pub(super) fn with_sources(state: &[PropertyValue], inputs: &[PropertyValue], shape: &Shape) -> Self {
+        let mut pairing = Self::with_inputs(state, inputs, shape);
+        let mut free = std::mem::take(&mut pairing.free).into_iter().collect::<Vec<_>>();
+        let unpaired = pairing.unpaired();
+        free.truncate(unpaired.len());
+        if free.is_empty() {
+            return pairing;
+        }
+        let is_plausible = |element: &PropertyValue, for_unknown: bool| {
+            if for_unknown { element.contains_unknown() } else { !is_blank_block(element, shape) }
+        };
+        let pattern = |input: &usize| words(&inputs[*input], [inputs[*input].contains_unknown()]);
+        let subject = |index: &usize| {
+            words(&state[*index], [false, true].into_iter().filter(|unknown| is_plausible(&state[*index], *unknown)))
+        };
+        let (patterns, subjects): (Vec<_>, Vec<_>) =
+            (free.iter().map(pattern).collect(), unpaired.iter().map(subject).collect());
+        let mut lookalikes = Lookalikes::new(&patterns, &subjects);
+        // Among equally similar elements, the last one in `queue` wins. `ranks` is its inverse.
+        let mut queue: Vec<_> = (0..unpaired.len()).collect();
+        let mut ranks = queue.clone();
+        for (pattern, input) in free.into_iter().enumerate() {
+            let unknown = inputs[input].contains_unknown();
+            let best = lookalikes.of(pattern).into_iter().max_by_key(|&at| {
+                (is_plausible(&state[unpaired[at]], unknown), patterns[pattern].shared_with(&subjects[at]), ranks[at])
+            });
+            let Some(best) = best else { break };
+            pairing.partners[unpaired[best]] = Some(input);
+            lookalikes.remove(best);
+            queue.swap_remove(ranks[best]);
+            if let Some(&moved) = queue.get(ranks[best]) {
+                ranks[moved] = ranks[best];
+            }
+        }
+        pairing
+    }
+
+    /// Gives each element on the left the first matching candidate with the same key.
+    fn by_key(
+        left: &[String],
+        right: &[String],
+        mut candidates: Candidates,
+        matches: impl Fn(usize, usize) -> bool,
+    ) -> Self {
+        let mut free: BTreeSet<_> = (0..right.len()).collect();
+        let partners = left.iter().enumerate().map(|(index, key)| {
+            free.take(&candidates.take(index, |other| *key == right[other] && matches(index, other))?)
+        });
+        Self { partners: partners.collect(), free }
+    }
+
+    fn unpaired(&self) -> Vec<usize> {
+        (0..self.partners.len()).filter(|index| self.partners[*index].is_none()).collect()
+    }
+}
+
+fn keys(elements: &[PropertyValue], shape: &Shape) -> Vec<String> {
+    elements.iter().map(|element| key(element, shape)).collect()
+}
+
+/// The features of each element, including its key.
+fn keyed(keys: &[String], features: impl Fn(usize) -> Features) -> impl ExactSizeIterator<Item = Features> {
+    keys.iter().enumerate().map(move |(index, key)| {
+        let mut features = features(index);
+        features.add(Position::ROOT, key);
+        features
+    })
+}
+
+/// The lowercase words in a value, and whether it can stand for a known input (`false`) or an unknown one (`true`).
+fn words(value: &PropertyValue, unknown: impl IntoIterator<Item = bool>) -> Features {
+    let text = format!("{:?}", value.without_secrets()).to_lowercase();
+    Features::of(|features| {
+        text.split(|c: char| !c.is_alphanumeric()).for_each(|word| features.add(Position::ROOT, word));
+        unknown.into_iter().for_each(|unknown| features.add(Position::ROOT, unknown));
+    })
+}

@@ -1,0 +1,175 @@
+//! Indexed pairing gives the results of comparing all pairs, with a number of comparisons that grows linearly.
+
+use std::cell::Cell;
+use std::hash::{Hash, Hasher};
+
+use denobridge_core::cty::Type;
+use denobridge_core::schema::{Attribute, Block, Nesting};
+use denobridge_sdk_gen::Shape;
+use proptest::collection::{btree_map, vec};
+use proptest::prelude::*;
+use proptest::sample::select;
+use proptest::test_runner::RngSeed;
+
+use super::matching::{is_unchanged, key, satisfies, set_edits};
+use super::pairing::Pairing;
+use super::subsequence::common;
+use super::walk::Sides;
+use crate::property_value::PropertyValue::{self, Array, Bool, Null, Number, Object, Unknown};
+use crate::translate::tests::{attribute, names, nested};
+
+thread_local! {
+    static COMPARISONS: Cell<usize> = const { Cell::new(0) };
+}
+
+/// Called by each function that compares two values.
+pub(in crate::lifecycle) fn count_comparison() {
+    COMPARISONS.set(COMPARISONS.get() + 1);
+}
+
+/// Asserts that ten times the elements take at most 15 times the comparisons.
+pub(in crate::lifecycle) fn assert_linear(name: &str, count: usize, work: impl Fn(usize)) {
+    let [small, large] = [count, 10 * count].map(|count| {
+        COMPARISONS.set(0);
+        work(count);
+        COMPARISONS.get()
+    });
+    assert!(small > 0 && large <= 15 * small, "{name}: {small} comparisons, then {large}");
+}
+
+/// An object with the attributes `name`, `zone` (computed) and `tags`, and a set `rules` of such objects.
+pub(in crate::lifecycle) fn shape() -> Shape {
+    let zone = Attribute { computed: true, ..attribute("zone", Type::String) };
+    let attributes = vec![attribute("name", Type::String), zone, attribute("tags", Type::map(Type::String))];
+    let blocks = vec![nested("rules", Nesting::Set, attributes.clone())];
+    Shape::Object(names(Block { attributes, blocks, ..Block::default() }))
+}
+
+fn object<const N: usize>(fields: [(&str, PropertyValue); N]) -> PropertyValue {
+    Object(fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+}
+
+/// Sets of [`shape`] with few distinct values, so that many elements match.
+pub(in crate::lifecycle) fn elements() -> impl Strategy<Value = Vec<PropertyValue>> {
+    let leaf = || select(vec![Null, Unknown, Bool(false), Number(0.0), Number(1.0), "".into(), "0".into(), "1".into()]);
+    let flat = || btree_map("name|zone", leaf(), 0..2);
+    let collection = prop_oneof![
+        btree_map("a|b", leaf(), 0..2).prop_map(|tags| ("tags".to_owned(), Object(tags))),
+        vec(flat().prop_map(Object), 0..3).prop_map(|rules| ("rules".to_owned(), Array(rules))),
+    ];
+    vec((flat(), vec(collection, 0..2)).prop_map(|(flat, more)| Object(flat.into_iter().chain(more).collect())), 3..20)
+}
+
+/// Pairs elements with equal keys by a linear search.
+fn exhaustive([left, right]: [&[PropertyValue]; 2], shape: &Shape, matches: impl Fn(usize, usize) -> bool) -> Pairing {
+    let mut pairing = Pairing { partners: Vec::new(), free: (0..right.len()).collect() };
+    for (index, element) in left.iter().enumerate() {
+        let is_partner = |at: &usize| matches(index, *at) && key(element, shape) == key(&right[*at], shape);
+        let found = pairing.free.iter().copied().find(is_partner);
+        pairing.partners.push(found.and_then(|at| pairing.free.take(&at)));
+    }
+    pairing
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+    #[test]
+    fn inputs_are_paired_as_by_a_linear_search(state in elements(), inputs in elements()) {
+        let shape = shape();
+        let matches = |index: usize, input: usize| satisfies(state.get(index), inputs.get(input), &shape);
+        let Pairing { mut partners, mut free } = exhaustive([&state, &inputs], &shape, matches);
+        for (index, partner) in partners.iter_mut().enumerate().filter(|(_, partner)| partner.is_none()) {
+            let matching = free.iter().copied().filter(|input| matches(index, *input));
+            *partner = matching.max_by_key(|input| inputs[*input].children().count()).and_then(|at| free.take(&at));
+        }
+        prop_assert_eq!(Pairing::with_inputs(&state, &inputs, &shape).partners, partners);
+    }
+
+    #[test]
+    fn plans_are_paired_as_by_a_linear_search(before in elements(), after in elements(), inputs in elements()) {
+        let shape = shape();
+        let inputs: Vec<_> = (0..after.len()).map(|at| inputs.get(at)).collect();
+        let matches = |new: usize, old: usize| is_unchanged(&before[old], &after[new], inputs[new], &shape);
+        let expected = exhaustive([&after, &before], &shape, matches);
+        prop_assert_eq!(Pairing::with_prior(&after, &inputs, &before, &shape).partners, expected.partners);
+    }
+}
+
+#[test]
+fn changed_sets_take_linear_work() {
+    fn text(prefix: &str, at: usize) -> PropertyValue {
+        PropertyValue::String(format!("{prefix}{at}"))
+    }
+    /// The prior value, the planned value and the input of an element.
+    type Versions = fn(usize) -> [PropertyValue; 3];
+    let cases: [(&str, Versions); 6] = [
+        ("configured", |at| ["a", "b", "b"].map(|prefix| object([("name", text(prefix, at))]))),
+        ("computed", |at| ["a", "b", "b"].map(|prefix| object([("zone", text(prefix, at))]))),
+        ("normalised", |at| ["a", "b", "B"].map(|prefix| object([("name", text(prefix, at))]))),
+        ("unknown", |at| [text("a", at), Unknown, Unknown].map(|zone| object([("zone", zone)]))),
+        ("defaulted", |at| {
+            ["a".into(), "b".into(), Null].map(|name| object([("name", name), ("zone", text("z", at))]))
+        }),
+        ("nested", |at| {
+            ["a", "b", "b"].map(|prefix| object([("rules", Array(vec![object([("zone", text(prefix, at))])]))]))
+        }),
+    ];
+    let shape = shape();
+    for (name, versions) in cases {
+        assert_linear(name, 40, |count| {
+            let [before, after] = [0, 1].map(|side| Array((0..count).map(|at| versions(at)[side].clone()).collect()));
+            let input = Array((0..count).rev().map(|at| versions(at)[2].clone()).collect());
+            let [before, after, input] = [&before, &after, &input].map(Some);
+            let (removed, added) =
+                set_edits(Sides { before, after, stored: before, old_input: None, input }, &shape).unwrap();
+            assert_eq!((removed.len(), added.len()), (count, count), "{name}");
+            assert!(added.iter().all(|(at, added)| **added == versions(count - 1 - at)[1]), "{name}");
+        });
+    }
+}
+
+#[derive(Eq, PartialOrd, Ord)]
+struct Counted(usize);
+
+impl PartialEq for Counted {
+    fn eq(&self, other: &Self) -> bool {
+        count_comparison();
+        self.0 == other.0
+    }
+}
+
+impl Hash for Counted {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.0.hash(state);
+    }
+}
+
+#[test]
+fn changed_lists_take_linear_work() {
+    /// The new list for a length, and the number of elements that stay.
+    type Edit = fn(usize) -> (Vec<usize>, usize);
+    let cases: [(&str, Edit); 4] = [
+        ("replaced", |count| ((count..2 * count).collect(), 0)),
+        ("reversed", |count| ((0..count).rev().collect(), 1)),
+        ("rotated", |count| ((count / 4..count).chain(0..count / 4).collect(), count / 4 * 3)),
+        ("thinned", |count| ((1..count).step_by(2).collect(), count / 2)),
+    ];
+    for (name, edit) in cases {
+        assert_linear(name, 400, |count| {
+            let (new, staying) = edit(count);
+            let (old, new): (Vec<_>, Vec<_>) =
+                ((0..count).map(Counted).collect(), new.into_iter().map(Counted).collect());
+            let pairs = common(&old, &new);
+            assert_eq!(pairs.len(), staying, "{name}");
+            assert!(pairs.iter().all(|(from, to)| *from == new[*to].0), "{name}");
+            assert!(pairs.is_sorted_by(|one, next| one.0 < next.0 && one.1 < next.1), "{name}");
+        });
+    }
+}
+
+#[test]
+fn a_long_repetitive_list_with_few_edits_keeps_a_minimal_diff() {
+    let old: Vec<_> = (0..3000).map(|at| at % 3).collect();
+    assert_eq!(common(&old, &[&[1, 1], old.as_slice(), &[7]].concat()).len(), old.len());
+}

@@ -1,10 +1,13 @@
 //! Comparing values under the rules of a schema.
 
+use std::cell::LazyCell;
+
 use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::planning::same_value;
 
 use super::defaults::with_static_defaults;
 use super::equality::Equality;
+use super::features::Described;
 use super::pairing::{matching, pair_similar};
 use super::tree::{ABSENT, Key, elements, keys};
 use super::{Functions, Node};
@@ -12,7 +15,7 @@ use crate::typed::schema::Property;
 
 /// The kind of comparison.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Test {
+pub(super) enum Test {
     /// Are both values the same?
     Equal,
     /// Does the first value satisfy the second, a configuration that may leave fields to the server?
@@ -47,7 +50,9 @@ impl Comparer<'_> {
         self.passes(test, node, &with_static_defaults(node, left), &with_static_defaults(node, right))
     }
 
-    fn passes(self, test: Test, node: &Node<'_>, left: &Value, right: &Value) -> bool {
+    pub(super) fn passes(self, test: Test, node: &Node<'_>, left: &Value, right: &Value) -> bool {
+        #[cfg(test)]
+        super::tests::count_comparison();
         // A required attribute without a value was never recorded: it is new, or `read` cannot return it.
         let is_unrecorded = left.is_null() && node.attribute.is_some_and(Property::must_be_given);
         if (right.is_null() && (left.is_null() || (test != Test::Equal && node.is_chosen_later())))
@@ -85,7 +90,10 @@ impl Comparer<'_> {
         };
         if is_unordered(node, &[left, right]) && left.as_entries().or(right.as_entries()).is_none() {
             let count = elements(left).len().max(elements(right).len());
-            return !matching(count, count, &|one, other| passes(&Key::Index(one), &Key::Index(other))).contains(&None);
+            let padded = |array: &Value| (0..count).map(|at| Key::Index(at).of(array).clone()).collect::<Vec<_>>();
+            let candidates = || Described::new(test, node, &padded(left), &padded(right)).candidates().reversed();
+            let fits = |one, other| passes(&Key::Index(one), &Key::Index(other));
+            return !matching(count, count, candidates, &fits).contains(&None);
         }
         keys(&[left, right]).iter().all(|key| passes(key, key))
     }
@@ -95,8 +103,16 @@ impl Comparer<'_> {
         let (actual, wanted) = (elements(actual), elements(wanted));
         let element = |at: usize, partner: usize| node.child_with(&Key::Index(at), &[&actual[partner], &wanted[at]]);
         let fits = |at: usize, partner: usize| self.satisfies(&element(at, partner), &actual[partner], &wanted[at]);
-        let mut pairs = matching(wanted.len(), actual.len(), &fits);
-        pair_similar(&mut pairs, actual.len(), &|at, partner| {
+        let described = LazyCell::new(|| {
+            let complete = |value: &Value| with_static_defaults(&node.child_with(&Key::Index(0), &[value]), value);
+            let [actual, wanted] = [actual, wanted].map(|side| side.iter().map(complete).collect::<Vec<_>>());
+            Described::new(Test::Satisfies, node, &actual, &wanted)
+        });
+        let mut pairs = matching(wanted.len(), actual.len(), || described.candidates(), &fits);
+        if pairs.iter().flatten().count() == wanted.len().min(actual.len()) {
+            return pairs;
+        }
+        pair_similar(&mut pairs, &described, &|at, partner| {
             let (node, actual, wanted) = (element(at, partner), &actual[partner], &wanted[at]);
             let is_shared =
                 |key: &&Key| self.satisfies(&node.child(key, &[actual, wanted]), key.of(actual), key.of(wanted));
@@ -112,7 +128,7 @@ impl Comparer<'_> {
         actual: &'v Value,
         wanted: &Value,
     ) -> impl Fn(&Key) -> &'v Value + use<'v> {
-        // Pairing by content is quadratic in the number of changed elements.
+        // Without rules, pairing by content is not worth its cost.
         let pairs = match wanted.as_elements() {
             Some(items) if !node.has_rules() => (0..items.len()).map(Some).collect(),
             _ => self.pairs(node, actual, wanted),

@@ -1,11 +1,12 @@
 //! The built-in rules of `x-equality`.
 
+use std::collections::HashMap;
+
 use denobridge_core::cty::Value;
 use serde_json::Value as Json;
 use time::OffsetDateTime;
 use time::format_description::well_known::{Iso8601, Rfc2822, Rfc3339};
 
-use super::pairing::matching;
 use super::tree::elements;
 use crate::scripted::values;
 
@@ -47,9 +48,18 @@ impl Equality {
             Self::Timestamp => strings.is_some_and(|(left, right)| same_parsed(left, right, instant)),
             Self::Unordered => {
                 let (left, right) = (elements(left), elements(right));
-                let pairs = || matching(left.len(), right.len(), &|one, other| left[one] == right[other]);
-                !left.is_empty() && left.len() == right.len() && !pairs().contains(&None)
+                !left.is_empty() && left.len() == right.len() && counts(left) == counts(right)
             }
+        }
+    }
+
+    /// A value that is the same for all strings that this rule equates. `None` if the rule does not apply to `text`.
+    pub fn normal_form(self, text: &str) -> Option<Value> {
+        match self {
+            Self::CaseInsensitive => Some(Value::string(text.to_lowercase())),
+            Self::Json => json(text),
+            Self::Timestamp => instant(text).map(|instant| Value::string(instant.unix_timestamp_nanos().to_string())),
+            Self::EmptyIsAbsent | Self::Unordered => None,
         }
     }
 }
@@ -59,7 +69,13 @@ pub fn equal_under(rule: &str, left: &Value, right: &Value) -> bool {
     Equality::named(rule).is_some_and(|rule| rule.equates(left, right))
 }
 
-fn is_empty(value: &Value) -> bool {
+fn counts(values: &[Value]) -> HashMap<&Value, usize> {
+    let mut counts = HashMap::new();
+    values.iter().for_each(|value| *counts.entry(value).or_default() += 1);
+    counts
+}
+
+pub(super) fn is_empty(value: &Value) -> bool {
     value.is_null()
         || value.as_str() == Some("")
         || value.as_elements().is_some_and(<[Value]>::is_empty)

@@ -10,12 +10,15 @@ mod compare;
 mod cursor;
 mod defaults;
 mod equality;
+mod features;
 mod functions;
 mod keywords;
 mod node;
 mod pairing;
 mod plan;
 mod refresh;
+#[cfg(test)]
+mod tests;
 mod tree;
 
 pub(super) use compare::Comparer;

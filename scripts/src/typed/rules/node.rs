@@ -181,6 +181,16 @@ impl<'s> Node<'s> {
         self.is_server_chosen() || self.default_function().is_some()
     }
 
+    /// Whether [`Self::is_chosen_later`] can hold for some choice among the node's union branches.
+    pub(super) fn may_be_chosen_later(&self) -> bool {
+        self.is_output || self.flag(COMPUTED) || self.flag(STABLE) || self.default_function().is_some()
+    }
+
+    /// Whether the schema of an element depends on its index.
+    pub(super) fn is_tuple(&self) -> bool {
+        self.input.get("prefixItems").chain(self.output.get("prefixItems")).next().is_some()
+    }
+
     /// Whether a plan may have a value here although the configuration has none.
     pub fn is_computed(&self) -> bool {
         self.is_chosen_later() || self.equality.contains(&Equality::EmptyIsAbsent)

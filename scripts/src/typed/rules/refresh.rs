@@ -1,5 +1,7 @@
 //! Merging the result of `read` into a stored object, so that only real differences become drift.
 
+use std::collections::HashSet;
+
 use denobridge_core::cty::Value;
 
 use super::compare::is_unordered;
@@ -33,8 +35,9 @@ pub(in crate::typed) fn refreshed(comparer: Comparer<'_>, node: &Node<'_>, prior
     }
     let remote = &in_prior_order(comparer, node, prior, remote);
     let counterpart = comparer.counterparts(node, prior, remote);
-    let merged = map_children(remote, node.for_value(remote).keys(&[remote]), |key, child| {
-        let node = node.for_value(remote).child_with(key, &[counterpart(key), child]);
+    let branch = node.for_value(remote);
+    let merged = map_children(remote, branch.keys(&[remote]), |key, child| {
+        let node = branch.child_with(key, &[counterpart(key), child]);
         let is_omitted = counterpart(key).is_null() && node.is_plain_option();
         match prior.is_null() {
             true if child.is_null() => imported(&node),
@@ -83,7 +86,8 @@ fn in_prior_order(comparer: Comparer<'_>, node: &Node<'_>, prior: &Value, remote
         return remote.clone();
     }
     let known: Vec<usize> = comparer.pairs(node, remote, prior).into_iter().flatten().collect();
-    let added = (0..elements(remote).len()).filter(|index| !known.contains(index));
+    let paired: HashSet<_> = known.iter().copied().collect();
+    let added = (0..elements(remote).len()).filter(|index| !paired.contains(index));
     Value::tuple(known.iter().copied().chain(added).map(|index| Key::Index(index).of(remote).clone()))
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, LazyLock};
 
-use denobridge_core::cty::{PathStep, Type, Value};
+use denobridge_core::cty::{PathStep, Type, Value, ValueKind};
 
 /// Represents a missing value.
 pub(super) static ABSENT: LazyLock<Value> = LazyLock::new(|| Value::null(Type::Dynamic));
@@ -70,7 +70,9 @@ pub(super) fn map_children(value: &Value, keys: BTreeSet<Key>, mut map: impl FnM
 pub(super) fn with_missing(value: Value, key: &Key, child: &Value) -> Value {
     match (value.as_entries(), key) {
         (Some(fields), Key::Field(name)) if !fields.contains_key(name) => {
-            Value::object(fields.clone()).with_attribute(Arc::clone(name), child.clone()).with_marks(value.marks())
+            let is_object = matches!(value.kind(), ValueKind::Object(_));
+            let object = if is_object { value } else { Value::object(fields.clone()).with_marks(value.marks()) };
+            object.with_attribute(Arc::clone(name), child.clone())
         }
         _ => value,
     }

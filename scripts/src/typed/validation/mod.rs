@@ -6,7 +6,10 @@ mod messages;
 #[cfg(test)]
 mod tests;
 
+use std::collections::HashSet;
+
 use denobridge_core::cty::{Path, Value};
+use denobridge_core::matching::PathSet;
 use denobridge_core::{Diagnostic, Diagnostics};
 use jsonschema::error::ValidationErrorKind;
 use jsonschema::{ValidationError, Validator};
@@ -25,7 +28,7 @@ pub(super) struct Checker {
 }
 
 /// A constraint violation.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Problem {
     pub path: Path,
     /// The text that follows the attribute name, such as `must be at least 1`.
@@ -61,17 +64,19 @@ impl Checker {
         let value = if value.is_null() { &nothing } else { value };
         let (instance, unknown) = values::to_json_with_unknowns(value, "");
         let unknown: Vec<Vec<String>> = unknown.iter().map(|path| path.iter().skip(1).map(step).collect()).collect();
+        let unknown = unknown.iter().map(Vec::as_slice).collect();
         let mut problems = Vec::new();
         for error in self.validator.iter_errors(&instance) {
             self.add(&error, &unknown, &mut problems);
         }
+        let mut seen = HashSet::new();
+        problems.retain(|problem| seen.insert(problem.clone()));
         problems
     }
 
-    fn add(&self, error: &ValidationError<'_>, unknown: &[Vec<String>], problems: &mut Vec<Problem>) {
+    fn add(&self, error: &ValidationError<'_>, unknown: &PathSet<'_, String>, problems: &mut Vec<Problem>) {
         let steps = steps(error);
-        let depends = |path: &Vec<String>| path.iter().zip(&steps).all(|(left, right)| left == right);
-        if unknown.iter().any(depends) {
+        if unknown.overlaps(&steps) {
             return;
         }
         let located = located(&self.properties, &steps);
@@ -82,10 +87,7 @@ impl Checker {
             return branch.iter().for_each(|error| self.add(error, unknown, problems));
         }
         let rule = messages::rule(error, &self.schema, located.sensitive);
-        let problem = Problem { path: located.path, rule };
-        if !problems.contains(&problem) {
-            problems.push(problem);
-        }
+        problems.push(Problem { path: located.path, rule });
     }
 }
 

@@ -9,8 +9,7 @@ use denobridge_bench_procfs::Process;
 use serde_json::{Value, json};
 use xtask::process;
 
-/// How long a descendant may outlive the command before it counts as leaked.
-const GRACE: Duration = Duration::from_secs(10);
+pub use kernel::adopt_orphans;
 
 /// The cost and the output of a successful command.
 pub struct Usage {
@@ -35,39 +34,47 @@ impl Usage {
 /// Runs a command and passes its running processes to `observe` at every `interval`.
 ///
 /// # Errors
-/// The command failed or left a process running.
+/// The command failed.
 pub fn measure(
     command: &mut Command,
     interval: Duration,
     mut observe: impl FnMut(Vec<Process>) + Send,
 ) -> Result<Usage> {
     // Otherwise init would reap the children of a killed plugin, and their CPU time would be lost.
-    kernel::adopt_orphans()?;
+    adopt_orphans()?;
     let unrelated = &Process::current().children();
-    let children = move || Process::current().children().into_iter().filter(move |child| !unrelated.contains(child));
     let (cpu_before, started) = (kernel::cpu_of_reaped_children()?, Instant::now());
     let (captured, elapsed) = std::thread::scope(|scope| {
         let (_running, finished) = mpsc::channel::<()>();
         scope.spawn(move || {
             while finished.recv_timeout(interval) == Err(RecvTimeoutError::Timeout) {
-                observe(children().flat_map(Process::tree).collect());
+                observe(children_except(unrelated).flat_map(Process::tree).collect());
             }
         });
         (process::capture(command), started.elapsed())
     });
-    while let Some(orphan) = children().next() {
-        ensure!(started.elapsed() < elapsed + GRACE, "process {} outlived the command by {GRACE:?}", orphan.0);
-        children().try_for_each(kernel::reap_if_exited)?;
-        std::thread::sleep(Duration::from_millis(10));
-    }
+    kill_orphans(unrelated)?;
     Ok(Usage { cpu: kernel::cpu_of_reaped_children()? - cpu_before, elapsed, stdout: captured?.success()? })
+}
+
+/// Kills and reaps the children of this process, except `unrelated`. The Go bridge often leaves its provider running.
+pub fn kill_orphans(unrelated: &[Process]) -> Result<()> {
+    while let Some(orphan) = children_except(unrelated).next() {
+        kernel::kill_and_reap(orphan)?;
+    }
+    Ok(())
+}
+
+fn children_except(unrelated: &[Process]) -> impl Iterator<Item = Process> {
+    Process::current().children().into_iter().filter(move |child| !unrelated.contains(child))
 }
 
 #[cfg(target_os = "linux")]
 mod kernel {
     use nix::sys::resource::{UsageWho, getrusage};
+    use nix::sys::signal::{SIGKILL, kill};
     use nix::sys::time::TimeValLike as _;
-    use nix::sys::wait::{WaitPidFlag, waitpid};
+    use nix::sys::wait::waitpid;
     use nix::unistd::Pid;
 
     use super::*;
@@ -76,8 +83,10 @@ mod kernel {
         Ok(nix::sys::prctl::set_child_subreaper(true)?)
     }
 
-    pub fn reap_if_exited(child: Process) -> Result<()> {
-        waitpid(Pid::from_raw(child.0.try_into()?), Some(WaitPidFlag::WNOHANG))?;
+    pub fn kill_and_reap(child: Process) -> Result<()> {
+        let child = Pid::from_raw(child.0.try_into()?);
+        kill(child, SIGKILL)?;
+        waitpid(child, None)?;
         Ok(())
     }
 
@@ -96,7 +105,7 @@ mod kernel {
         anyhow::bail!("adopting orphans requires Linux")
     }
 
-    pub fn reap_if_exited(_: Process) -> Result<()> {
+    pub fn kill_and_reap(_: Process) -> Result<()> {
         anyhow::bail!("reaping orphans requires Linux")
     }
 
@@ -115,9 +124,9 @@ mod tests {
     fn orphans_are_included_and_earlier_children_are_not() {
         let mut server = Command::new("cat").stdin(Stdio::piped()).spawn().unwrap();
         let directory = tempfile::tempdir().unwrap();
-        // The shell exits immediately. Its orphan spins until the observer has seen it use `work`.
+        // The shell exits immediately. One orphan spins until the observer has seen it use `work`, and the other lingers.
         let mut command = Command::new("sh");
-        command.args(["-c", "until [ -e seen ]; do :; done &"]).current_dir(&directory);
+        command.args(["-c", "until [ -e seen ]; do :; done & sleep 60 >&- 2>&- &"]).current_dir(&directory);
         let (work, mut observed) = (Duration::from_millis(50), Vec::new());
         let usage = measure(&mut command, Duration::from_millis(5), |processes| {
             if processes.iter().any(|process| process.cpu().is_ok_and(|cpu| cpu > work)) {
@@ -125,7 +134,8 @@ mod tests {
             }
             observed.extend(processes);
         });
-        server.wait().unwrap();
+        assert!(server.wait().unwrap().success());
+        assert_eq!(Process::current().children(), []);
         assert!(usage.unwrap().cpu >= work);
         assert!(!observed.contains(&Process(server.id())));
     }

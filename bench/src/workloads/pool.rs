@@ -26,8 +26,7 @@ pub fn run(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[Tool::Deno, Tool::Pulumi, Tool::PulumiYaml])?;
     let scripts = bench.scaled(50);
     // The warm-up lets Deno compile and cache the SDK.
-    measure(bench, &tools, 1, None)?;
-    let [limited, unlimited] = bench.compare(&[None, Some("0")], |&limit| measure(bench, &tools, scripts, limit))?;
+    measure(bench, &tools, &[0], None)?;
 
     let title = format!("`pulumi up --parallel 32` with {scripts} scripts of {RESOURCES_PER_SCRIPT} resources each");
     let columns = [
@@ -38,16 +37,24 @@ pub fn run(bench: &Bench) -> Result<Table> {
         ("elapsed, s", "elapsed_s"),
     ];
     let mut table = Table::new(&title, &columns);
-    table.row("default limit", &limited)?;
-    table.row("no limit", &unlimited)?;
-    table.target("memory of the plugin and Deno, MB", limited.median("memory_mb")?, 400.0);
-    table.target("elapsed time / no limit", limited.ratio(&unlimited, "elapsed_s")?, 1.0);
+    let resources = 0..scripts * RESOURCES_PER_SCRIPT;
+    let grouped: Vec<usize> = resources.clone().map(|index| index / RESOURCES_PER_SCRIPT).collect();
+    // This is the worst order for eviction: a script is needed again only after all the others.
+    let interleaved = resources.map(|index| index % scripts).collect();
+    for (name, order) in [("grouped by script", grouped), ("interleaved", interleaved)] {
+        let [limited, unlimited] = bench.compare(&[None, Some("0")], |&limit| measure(bench, &tools, &order, limit))?;
+        table.row(&format!("{name}: default limit"), &limited)?;
+        table.row(&format!("{name}: no limit"), &unlimited)?;
+        table.target(&format!("{name}: memory of the plugin and Deno, MB"), limited.median("memory_mb")?, 400.0);
+        table.target(&format!("{name}: elapsed time / no limit"), limited.ratio(&unlimited, "elapsed_s")?, 1.0);
+    }
     Ok(table)
 }
 
-fn measure(bench: &Bench, tools: &Paths, scripts: usize, limit: Option<&str>) -> Result<Value> {
+/// Deploys one resource for each script number in `order`.
+fn measure(bench: &Bench, tools: &Paths, order: &[usize], limit: Option<&str>) -> Result<Value> {
     let directory = bench.directory()?;
-    write_project(bench, &directory, scripts)?;
+    write_project(bench, &directory, order)?;
     let pulumi = |arguments: &[&str]| {
         let mut command = Command::new(tools.get(Tool::Pulumi)?);
         xtask::pulumi::isolate(&mut command, &directory.join("home"), &directory);
@@ -68,7 +75,7 @@ fn measure(bench: &Bench, tools: &Paths, scripts: usize, limit: Option<&str>) ->
         memory = memory.max(named("deno").chain(named("pulumi-resource")).flat_map(Process::proportional_mib).sum());
     })?;
     // Pulumi counts the stack as a resource.
-    usage.expect_output(&format!(" {} created", scripts * RESOURCES_PER_SCRIPT + 1))?;
+    usage.expect_output(&format!(" {} created", order.len() + 1))?;
     let mut measured = usage.to_json();
     measured["processes"] = json!(processes);
     measured["starts"] = json!(take_deno_starts(&directory)?);
@@ -76,13 +83,12 @@ fn measure(bench: &Bench, tools: &Paths, scripts: usize, limit: Option<&str>) ->
     Ok(measured)
 }
 
-fn write_project(bench: &Bench, directory: &Path, scripts: usize) -> Result<()> {
+fn write_project(bench: &Bench, directory: &Path, order: &[usize]) -> Result<()> {
     bench.pulumi_plugin(directory)?;
     let script = SCRIPT.replace("../../..", &bench.project.root().to_string_lossy());
-    (0..scripts).try_for_each(|index| std::fs::write(directory.join(format!("{index}.ts")), &script))?;
-    // Consecutive resources use different scripts, which is the worst order for eviction.
-    let resources = (0..scripts * RESOURCES_PER_SCRIPT).map(|index| {
-        let (name, path) = (format!("r{index:04}"), format!("{}.ts", index % scripts));
+    order.iter().try_for_each(|index| std::fs::write(directory.join(format!("{index}.ts")), &script))?;
+    let resources = order.iter().enumerate().map(|(index, script)| {
+        let (name, path) = (format!("r{index:04}"), format!("{script}.ts"));
         let properties = json!({ "path": path, "props": { "name": name }, "permissions": { "allow": ["write"] } });
         (name, json!({ "type": "denobridge:index:Script", "properties": properties }))
     });

@@ -56,10 +56,13 @@ pub fn run(bench: &Bench) -> Result<Table> {
     command.args(["-m", "benchmark", &count.to_string()]).current_dir(bench.project.path("tests/real"));
     command.arg(tools.get(Tool::PulumiSdk)?).arg(bench.binary()?).arg(tools.get(Tool::GoBridge)?);
     println!("deploying the stacks, which takes a few minutes …");
+    usage::adopt_orphans()?;
+    let unrelated = Process::current().children();
     let mut fixture = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().context("failed to start Python")?;
     let table = compare(bench, &mut fixture, count);
     // `wait` closes the fixture's stdin, which stops its servers.
     fixture.wait()?;
+    usage::kill_orphans(&unrelated)?;
     table
 }
 

@@ -30,7 +30,8 @@ pub fn aws(bench: &Bench) -> Result<Table> {
     let mut table = Table::new("Loading the AWS provider", &COLUMNS);
     let [cold, warm, go] = measure(bench, &mut table, Tool::Provider("aws"), "parameterize")?;
     let [schema, _, go_schema] = measure(bench, &mut table, Tool::Provider("aws"), "get-schema")?;
-    ensure!(schema.ratio(&go_schema, "resources")? == 1.0, "the bridges generated different numbers of resources");
+    // denobridge also exposes actions as resources.
+    ensure!(schema.ratio(&go_schema, "resources")? >= 1.0, "denobridge generated fewer resources than the Go bridge");
     for (name, ours, go, cpu, memory) in [
         ("Parameterize, cold cache", &cold, &go, 0.3, 0.5),
         ("Parameterize, warm cache", &warm, &go, 0.05, 0.2),

@@ -9,6 +9,7 @@ import json
 import shlex
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -87,6 +88,7 @@ def _deploy_with_pulumi(session: Session, count: int, bridge: Path, python: Path
     session.once(Installation, lambda: Installation(session, bridge))
     workspace, config = _workspace(session, count)
     pulumi = Pulumi(workspace)
+    pulumi.packages["aws"] = replace(pulumi.packages["aws"], fill_required=True)
     _install_whole_package(pulumi, bridge)
     _install_sdk_host(workspace, python)
     _remove_tuning(workspace)

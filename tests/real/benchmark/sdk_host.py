@@ -27,7 +27,7 @@ def _resolve(value: Any, outputs: dict[str, Any]) -> Any:
         case list():
             return [_resolve(item, outputs) for item in value]
         case dict():
-            return {key: _resolve(item, outputs) for key, item in value.items()}
+            return {key: _resolve(item, outputs) for key, item in value.items() if item is not None}
         case str() if _REFERENCE.search(value):
             parts = _REFERENCE.split(value)
             parts[1::2] = [outputs[reference] for reference in parts[1::2]]

@@ -12,6 +12,8 @@ from harness.sandbox import SetupError
 @dataclass(frozen=True)
 class Package:
     schema: dict[str, Any]
+    # Whether omitted fields that the schema requires are set to null. The Go bridge requires some optional fields.
+    fill_required: bool = False
 
     def declaration(self) -> dict[str, Any]:
         """The file that serves as the package's SDK in a YAML project."""
@@ -69,7 +71,9 @@ class Package:
             case list():
                 return [self._value(item, spec.get("items", {})) for item in value]
             case dict() if object_type:
-                return self._properties(value, self.schema["types"][object_type]["properties"])
+                definition = self.schema["types"][object_type]
+                nulls = dict.fromkeys(definition.get("required", []) if self.fill_required else [])
+                return nulls | self._properties(value, definition["properties"])
             case dict():
                 return {key: self._value(item, {}) for key, item in value.items()}
             case str():

@@ -63,7 +63,7 @@ impl EngineRequest {
         response: &ApplyResourceChangeResponse,
         reasons: &mut Vec<String>,
     ) -> Option<Prior> {
-        let (block, ty) = (&schema.block, schema.implied_type());
+        let (block, ty) = (&schema.block, self.state_type(schema));
         // An apply without changes must still return an object.
         let expected = if plan.action == Action::NoOp { Action::Update } else { plan.action };
         let mut actual = response.new_state.decode(&ty).unwrap_or_else(|error| {

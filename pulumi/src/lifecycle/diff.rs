@@ -118,7 +118,10 @@ impl EngineRequest {
     }
 
     async fn diff_from(&self, prior: Prior, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
-        let ignored = ignored::resolvable(edit.ignored, &outputs::root(&prior.value, self.fields()));
+        let ignored = match edit.ignored {
+            [] => Vec::new(),
+            paths => ignored::resolvable(paths, &outputs::root(&prior.value, self.fields())),
+        };
         let config = self.config_over(edit.inputs.clone(), &prior.value, &ignored)?;
         let plan = self.plan(prior, config).await?;
         if plan.action == Action::NoOp && plan.config.is_wholly_known() {

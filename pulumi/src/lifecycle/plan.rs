@@ -70,7 +70,7 @@ impl EngineRequest {
         }
         self.settle(&answer.diagnostics)?;
         self.require(&rules::deferral(false, answer.deferred))?;
-        let planned = self.decode(&answer.planned_state, &schema.implied_type())?;
+        let planned = self.decode(&answer.planned_state, &self.state_type(schema))?;
         self.require(&rules::object_conforms(block, &planned))?;
         let mut violations = rules::write_only_null(block, &planned);
         if !answer.legacy_type_system {

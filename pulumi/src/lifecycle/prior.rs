@@ -41,7 +41,7 @@ impl Prior {
 impl EngineRequest {
     /// No state: the resource does not exist.
     pub(crate) fn nothing(&self) -> Result<Prior, Failure> {
-        Ok(Prior::new(Value::null(self.schema()?.implied_type()), Bytes::new()))
+        Ok(Prior::new(Value::null(self.state_type(self.schema()?)), Bytes::new()))
     }
 
     /// Rejects state written by a newer provider version, which this version cannot interpret.
@@ -89,10 +89,10 @@ impl EngineRequest {
             }
         });
         let value = match answer.await? {
-            None => json::decode(&stored.raw, &schema.implied_type()).map_err(StateError::Raw)?,
+            None => json::decode(&stored.raw, &self.state_type(schema)).map_err(StateError::Raw)?,
             Some(answer) => {
                 self.settle(&answer.diagnostics)?;
-                let value = self.decode(&answer.upgraded_state, &schema.implied_type())?;
+                let value = self.decode(&answer.upgraded_state, &self.state_type(schema))?;
                 self.require(&rules::upgraded_state(&schema.block, &value))?;
                 value
             }
@@ -121,9 +121,11 @@ impl EngineRequest {
         ignored: &[PropertyPath],
     ) -> Result<Value, Failure> {
         self.take_unknown(&mut properties);
-        let known = outputs::root(prior, self.fields());
-        ignored::keep_ignored(&mut properties, &known, ignored, self.fields());
-        stored_assets::restore(&mut properties, &known);
+        if !ignored.is_empty() || properties.values().any(stored_assets::lacks_content) {
+            let known = outputs::root(prior, self.fields());
+            ignored::keep_ignored(&mut properties, &known, ignored, self.fields());
+            stored_assets::restore(&mut properties, &known);
+        }
         let (config, errors) = self.config(&properties);
         if !errors.is_empty() {
             let reasons: Vec<_> = errors.iter().map(|error| format!("property `{}`: {error}", error.path())).collect();

@@ -101,7 +101,7 @@ impl EngineRequest {
         let answer = self.ask(|provider, call| provider.read_resource(call, request)).await?;
         self.settle(&answer.diagnostics)?;
         self.require(&rules::deferral(false, answer.deferred))?;
-        let value = self.decode(&answer.new_state, &schema.implied_type())?;
+        let value = self.decode(&answer.new_state, &self.state_type(schema))?;
         if value.is_null() {
             return Ok(None);
         }
@@ -132,8 +132,8 @@ impl EngineRequest {
             found.retain(|found| found.type_name == self.type_name);
         }
         let value = match found.first() {
-            Some(found) => self.decode(&found.state, &schema.implied_type())?,
-            None => Value::null(schema.implied_type()),
+            Some(found) => self.decode(&found.state, &self.state_type(schema))?,
+            None => Value::null(self.state_type(schema)),
         };
         if value.is_null() && found.len() == 1 {
             return Ok(None);

@@ -12,6 +12,7 @@
 //! A provider is reinstalled if it differs from its record or has none, as after an interruption or an installation by
 //! the Go bridge. Files are rehashed only when their metadata changes.
 
+mod fallback;
 mod lock;
 mod record;
 mod unpack;
@@ -26,11 +27,12 @@ use tempfile::TempDir;
 use crate::address::ProviderAddress;
 use crate::environment::Environment;
 use crate::error::InstallError;
-use crate::hashes::{PackageHash, Sum};
+use crate::hashes::PackageHash;
 use crate::limits::Limits;
 use crate::platform::Platform;
 use crate::source::provider_folder;
 
+use fallback::{Fallback, record_name};
 pub(crate) use lock::Lock;
 pub(crate) use record::Record;
 use record::State;
@@ -44,6 +46,7 @@ pub const CACHE_VARIABLE: &str = "PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR";
 pub(crate) struct Cache {
     root: PathBuf,
     platform: Platform,
+    fallback: Fallback,
 }
 
 /// The cache location of one provider version.
@@ -52,6 +55,7 @@ pub(crate) struct Entry {
     /// The parent of the platform folders.
     version_folder: PathBuf,
     platform: String,
+    fallback: Fallback,
 }
 
 /// The state of an entry.
@@ -70,12 +74,16 @@ impl Cache {
     pub(crate) fn of(environment: &Environment, platform: Platform) -> Result<Self, InstallError> {
         let pulumi_home = || environment.folder("PULUMI_HOME").or_else(|| Some(environment.home()?.join(".pulumi")));
         let root = environment.folder(CACHE_VARIABLE).or_else(|| Some(pulumi_home()?.join("dynamic_tf_plugins")));
-        Ok(Self { root: root.ok_or(InstallError::NoFolder)?, platform })
+        Ok(Self { root: root.ok_or(InstallError::NoFolder)?, platform, fallback: Fallback::default() })
+    }
+
+    pub(crate) fn with_fallback(self, folder: PathBuf) -> Self {
+        Self { fallback: Fallback(Some(folder)), ..self }
     }
 
     pub(crate) fn entry(&self, address: &ProviderAddress, version: &Version) -> Entry {
         let version_folder = provider_folder(&self.root, address).join(version.to_string());
-        Entry { version_folder, platform: self.platform.to_string() }
+        Entry { version_folder, platform: self.platform.to_string(), fallback: self.fallback.clone() }
     }
 
     /// The versions of a provider that denobridge installed.
@@ -87,13 +95,11 @@ impl Cache {
 
     /// Hashes an external folder, which may change at any time.
     pub(crate) fn hash_of_foreign(&self, folder: &Path) -> Result<PackageHash, InstallError> {
-        let name = format!("{}.json", Sum::of(folder.as_os_str().as_encoded_bytes()));
-        let kept = self.root.join(".checked").join(name);
+        let kept = self.root.join(".checked").join(record_name(folder));
         let known = Record::read(&kept).unwrap_or_default();
-        let (record, is_new) = known.updated(folder)?;
+        let (record, is_new) = known.updated(folder, &self.fallback.read(&kept))?;
         if is_new {
-            // With a read-only cache, the next run hashes the files again.
-            let _ = kept.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| record.write(&kept));
+            self.fallback.write(&kept, &record);
         }
         Ok(record.hash_of_files())
     }
@@ -115,7 +121,7 @@ impl Entry {
         let Some(record) = Record::read(&self.record_path()).filter(|_| folder.is_dir()) else {
             return Ok(Found::Nothing);
         };
-        let state = match record.compare(&folder) {
+        let state = match record.compare(&folder, &self.fallback.read(&self.record_path())) {
             // Another process is replacing it right now.
             Err(InstallError::Io { error, .. }) if error.kind() == io::ErrorKind::NotFound => {
                 return Ok(Found::Nothing);
@@ -125,8 +131,7 @@ impl Entry {
         Ok(match state {
             State::Same => Found::Good(record),
             State::MetadataChanged(newer) => {
-                // With a read-only cache, the next run hashes the files again.
-                let _ = newer.write(&self.record_path());
+                self.fallback.write(&self.record_path(), &newer);
                 Found::Good(newer)
             }
             State::Changed(how) => Found::Changed(how),

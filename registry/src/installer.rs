@@ -75,6 +75,7 @@ pub struct Installer {
     policy: Policy,
     platform: Platform,
     cache: Cache,
+    hash_only_to_verify: bool,
     /// Created lazily, so that using a cached provider does not load certificates.
     http: OnceLock<Http>,
 }
@@ -110,8 +111,22 @@ impl Installer {
             policy: Policy::from(environment),
             cache: Cache::of(environment, platform.clone())?,
             platform,
+            hash_only_to_verify: false,
             http: OnceLock::new(),
         })
+    }
+
+    /// Stores file checksums in `folder` when the provider cache is read-only, so that later runs need not hash again.
+    #[must_use]
+    pub fn with_checksum_fallback(self, folder: PathBuf) -> Self {
+        Self { cache: self.cache.with_fallback(folder), ..self }
+    }
+
+    /// Skips hashing an unpacked provider in a mirror or plugin cache if there are no [`Requirement::recorded`] hashes
+    /// to verify. [`InstalledProvider::hashes`] is then empty.
+    #[must_use]
+    pub fn hash_only_to_verify(self) -> Self {
+        Self { hash_only_to_verify: true, ..self }
     }
 
     /// Finds a provider, and installs it if needed.

@@ -22,6 +22,7 @@ pub mod limits;
 mod platform;
 mod signature;
 mod source;
+mod stamp;
 mod verification;
 
 pub use address::ProviderAddress;
@@ -36,4 +37,5 @@ pub use http::FetchError;
 pub use installer::{InstalledProvider, Installer, Requirement};
 pub use platform::Platform;
 pub use signature::KeyError;
+pub use stamp::FileStamp;
 pub use verification::{ENFORCE_EXPIRATION, ENFORCE_VALIDATION, VerificationError};

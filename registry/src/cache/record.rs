@@ -1,7 +1,7 @@
 //! The checksum of each installed file, with the file's metadata at the time of hashing.
 
 use std::collections::BTreeMap;
-use std::fs::{self, Metadata};
+use std::fs;
 use std::io::{self, Write as _};
 use std::path::Path;
 
@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::unpack::sum_of;
 use crate::error::InstallError;
 use crate::hashes::{PackageHash, Sum};
+use crate::stamp::FileStamp;
 
 /// The format version. Records of other versions are ignored.
 const FORM: u32 = 1;
@@ -29,17 +30,7 @@ pub(crate) struct Record {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct FileRecord {
     sum: Sum,
-    stamp: Stamp,
-}
-
-/// File metadata used to detect changes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Stamp {
-    size: u64,
-    /// The device and inode, where available.
-    identity: Option<(u64, u64)>,
-    /// The modification time and, where available, the status change time, in seconds and nanoseconds.
-    times: Vec<(i64, i64)>,
+    stamp: FileStamp,
 }
 
 /// How files compare to their record.
@@ -56,7 +47,7 @@ impl Record {
         let mut files = BTreeMap::new();
         for (name, sum) in sums {
             let path = folder.join(&name);
-            let stamp = Stamp::of(&path.symlink_metadata().map_err(InstallError::io(path))?);
+            let stamp = FileStamp::of(&path.symlink_metadata().map_err(InstallError::io(path))?);
             files.insert(name, FileRecord { sum, stamp });
         }
         Ok(Self { form: FORM, files, ..Self::default() })
@@ -95,8 +86,8 @@ impl Record {
     }
 
     /// Compares a folder with the record, reading only files whose metadata changed.
-    pub(super) fn compare(&self, folder: &Path) -> Result<State, InstallError> {
-        let (now, is_new) = self.updated(folder)?;
+    pub(super) fn compare(&self, folder: &Path, fallback: &Self) -> Result<State, InstallError> {
+        let (now, is_new) = self.updated(folder, fallback)?;
         if !is_new {
             return Ok(State::Same);
         }
@@ -116,28 +107,30 @@ impl Record {
         }
     }
 
-    /// Returns the folder's current record and whether it changed.
-    pub(super) fn updated(&self, folder: &Path) -> Result<(Self, bool), InstallError> {
+    /// Returns the folder's current record and whether it changed. A file is hashed only if neither this
+    /// record nor `fallback` has its current metadata.
+    pub(super) fn updated(&self, folder: &Path, fallback: &Self) -> Result<(Self, bool), InstallError> {
         let mut now = Self { form: FORM, files: BTreeMap::new(), ..self.clone() };
-        let mut is_new = false;
         let mut names = Vec::new();
         list(folder, "", &mut names)?;
         for name in names {
             let path = folder.join(&name);
             // Follow symbolic links, as execution does.
-            let stamp = Stamp::of(&path.metadata().map_err(InstallError::io(&path))?);
-            let known = self.files.get(&name).filter(|known| known.stamp == stamp);
+            let stamp = FileStamp::of(&path.metadata().map_err(InstallError::io(&path))?);
+            let known = [self, fallback]
+                .into_iter()
+                .filter_map(|record| record.files.get(&name))
+                .find(|known| known.stamp == stamp);
             let sum = match known {
                 Some(known) => known.sum,
                 None => {
-                    is_new = true;
                     let mut file = fs::File::open(&path).map_err(InstallError::io(&path))?;
                     sum_of(&mut file).map_err(InstallError::io(&path))?
                 }
             };
             now.files.insert(name, FileRecord { sum, stamp });
         }
-        is_new |= now.files.len() != self.files.len();
+        let is_new = now.files != self.files;
         Ok((now, is_new))
     }
 }
@@ -155,25 +148,4 @@ fn list(folder: &Path, prefix: &str, names: &mut Vec<String>) -> Result<(), Inst
         }
     }
     Ok(())
-}
-
-impl Stamp {
-    #[cfg(unix)]
-    fn of(file: &Metadata) -> Self {
-        use std::os::unix::fs::MetadataExt as _;
-        let times = vec![(file.mtime(), file.mtime_nsec()), (file.ctime(), file.ctime_nsec())];
-        Self { size: file.len(), identity: Some((file.dev(), file.ino())), times }
-    }
-
-    #[cfg(windows)]
-    fn of(file: &Metadata) -> Self {
-        use std::os::windows::fs::MetadataExt as _;
-        let time = |ticks: u64| (i64::try_from(ticks).unwrap_or(i64::MAX), 0);
-        Self { size: file.len(), identity: None, times: vec![time(file.last_write_time()), time(file.creation_time())] }
-    }
-
-    #[cfg(not(any(unix, windows)))]
-    fn of(file: &Metadata) -> Self {
-        Self { size: file.len(), identity: None, times: Vec::new() }
-    }
 }

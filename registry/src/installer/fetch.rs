@@ -75,6 +75,9 @@ impl Installer {
     ) -> Result<InstalledProvider, InstallError> {
         let address = &requirement.address;
         let path = executable::required(&folder, &address.provider_type, &folder.display().to_string())?;
+        if self.hash_only_to_verify && requirement.recorded.is_empty() {
+            return Ok(InstalledProvider { path, version: version.clone(), hashes: Vec::new(), warnings });
+        }
         let place = folder.display().to_string();
         let cache = self.cache.clone();
         let hashes = vec![blocking(move || cache.hash_of_foreign(&folder)).await?];

@@ -8,6 +8,7 @@ mod configuration;
 mod crowd;
 mod faults;
 mod go_bridge;
+mod hashing;
 mod machine;
 mod signatures;
 mod terraform;

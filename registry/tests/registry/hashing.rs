@@ -1,0 +1,55 @@
+//! An unpacked provider is hashed at most once, and only if the hash is needed.
+
+use std::fs;
+use std::path::PathBuf;
+
+use denobridge_registry::{InstallError, Installer, PackageHash, Requirement, Sum};
+use denobridge_registry_testing::{Authority, platform};
+
+use super::machine::Machine;
+
+const EXECUTABLE: &str = "terraform-provider-x";
+
+fn mirrored() -> (Machine, Installer, Requirement, PathBuf) {
+    let machine = Machine::new(&Authority::new());
+    let folder = machine.path("mirror/unreachable.example/acme/x/1.0.0").join(platform());
+    fs::create_dir_all(&folder).unwrap();
+    fs::write(folder.join(EXECUTABLE), "one").unwrap();
+    machine.configure("provider_installation { filesystem_mirror { path = \"mirror\" } }");
+    let installer = Installer::from_environment(&machine.environment()).unwrap();
+    (machine, installer, Requirement::parse("unreachable.example/acme/x", "1.0.0").unwrap(), folder.join(EXECUTABLE))
+}
+
+fn hashes(content: &[u8]) -> Vec<PackageHash> {
+    vec![PackageHash::of_files([(EXECUTABLE, Sum::of(content))])]
+}
+
+#[tokio::test]
+async fn hashing_is_skipped_only_without_recorded_hashes() {
+    let (_machine, installer, requirement, _) = mirrored();
+    let installer = installer.hash_only_to_verify();
+    assert!(installer.install(&requirement).await.unwrap().hashes.is_empty());
+    let result = installer.install(&Requirement { recorded: hashes(b"other"), ..requirement }).await;
+    assert!(matches!(result, Err(InstallError::NotAsRecorded { .. })), "{result:?}");
+}
+
+#[tokio::test]
+async fn an_unchanged_file_is_hashed_once_even_if_the_provider_cache_is_unwritable() {
+    for (is_writable, records) in [(true, ".pulumi/dynamic_tf_plugins/.checked"), (false, "fallback")] {
+        let (machine, installer, requirement, executable) = mirrored();
+        if !is_writable {
+            fs::write(machine.path(".pulumi"), "").unwrap();
+        }
+        let installer = installer.with_checksum_fallback(machine.path("fallback"));
+        assert_eq!(installer.install(&requirement).await.unwrap().hashes, hashes(b"one"));
+
+        // The marker is returned only if the file is not hashed again.
+        let record = fs::read_dir(machine.path(records)).unwrap().next().unwrap().unwrap().path();
+        let text = fs::read_to_string(&record).unwrap();
+        fs::write(&record, text.replace(&Sum::of(b"one").to_string(), &Sum::of(b"marker").to_string())).unwrap();
+        assert_eq!(installer.install(&requirement).await.unwrap().hashes, hashes(b"marker"));
+
+        fs::write(executable, "changed").unwrap();
+        assert_eq!(installer.install(&requirement).await.unwrap().hashes, hashes(b"changed"));
+    }
+}

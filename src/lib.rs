@@ -5,6 +5,7 @@
 //! parameters to a [`bridged`] provider or a [`typed`] script package, and [`wrapped`] proxies a third-party provider.
 
 pub mod bridged;
+mod cache;
 pub mod cli;
 mod generic_package;
 mod identity;

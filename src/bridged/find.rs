@@ -6,12 +6,13 @@ use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
 use denobridge_process::files::without_dots;
 use denobridge_pulumi::PackageError;
-use denobridge_registry::{Environment, InstallError, Installer, LocalProvider, Requirement};
+use denobridge_registry::{Environment, InstallError, Installer, LocalProvider, PackageHash, Requirement};
 use denobridge_terraform::launch::Reattach;
 use semver::Version;
 
 use super::value::Record;
-use super::{WantedProvider, reattach};
+use super::{Purpose, WantedProvider, reattach};
+use crate::cache;
 
 /// The module name in log entries.
 const MODULE: &str = "registry";
@@ -45,6 +46,14 @@ pub(super) struct Found {
 }
 
 impl Found {
+    /// The checksums of the installation. Empty if the provider was not verified.
+    pub(super) fn checksums(&self) -> &[PackageHash] {
+        match &self.record {
+            Record::Remote { hashes, .. } => hashes,
+            Record::Local { .. } => &[],
+        }
+    }
+
     /// The source address, or the provider type for a local provider.
     pub(super) fn address(&self) -> String {
         match &self.record {
@@ -61,6 +70,7 @@ impl Found {
 pub(super) async fn find(
     call: &Call,
     wanted: &WantedProvider,
+    purpose: Purpose,
     environment: &Environment,
 ) -> Result<Found, PackageError> {
     let report = |error: InstallError| match error {
@@ -85,7 +95,7 @@ pub(super) async fn find(
             requirement.address.for_display(),
             reattach::variables()
         ))),
-        None => installed(call, requirement, environment).await.map_err(report),
+        None => installed(call, requirement, purpose, environment).await.map_err(report),
     }
 }
 
@@ -101,8 +111,20 @@ fn attached(requirement: Requirement, running: Reattach) -> Found {
     }
 }
 
-async fn installed(call: &Call, requirement: Requirement, environment: &Environment) -> Result<Found, InstallError> {
-    let installed = Installer::from_environment(environment)?.install(&requirement).await?;
+async fn installed(
+    call: &Call,
+    requirement: Requirement,
+    purpose: Purpose,
+    environment: &Environment,
+) -> Result<Found, InstallError> {
+    let mut installer = Installer::from_environment(environment)?;
+    if let Some(root) = cache::root(environment) {
+        installer = installer.with_checksum_fallback(root.join(cache::CHECKSUMS));
+    }
+    if purpose == Purpose::Run {
+        installer = installer.hash_only_to_verify();
+    }
+    let installed = installer.install(&requirement).await?;
     for warning in &installed.warnings {
         call.log(LogLevel::Warn, MODULE, warning);
     }

@@ -67,6 +67,15 @@ enum WantedProvider {
     },
 }
 
+/// The reason for starting a provider.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Purpose {
+    /// Generate an SDK, which needs checksums to record and a schema from the provider itself.
+    Add,
+    /// Serve an existing SDK.
+    Run,
+}
+
 /// Options that filter and adjust the generated package.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct View {
@@ -166,18 +175,26 @@ impl Bridge {
         mut wanted: Wanted,
         parameter: Option<&[u8]>,
     ) -> Result<ServedPackage, PackageError> {
-        let found = find::find(call, &wanted.provider, &self.environment).await?;
+        let purpose = if parameter.is_some() { Purpose::Run } else { Purpose::Add };
+        let found = find::find(call, &wanted.provider, purpose, &self.environment).await?;
         if parameter.is_none() {
             self.plugin.refuse_own_name(wanted.view.package.as_ref().unwrap_or(&found.name))?;
         }
-        let provider = Arc::new(start::start(call, &found, &self.environment, Arc::clone(&self.watcher)).await?);
+        let watcher = Arc::clone(&self.watcher);
+        let provider = Arc::new(start::start(call, &found, purpose, &self.environment, watcher).await?);
         if parameter.is_none() {
             // Skipped for an existing SDK, which may resolve to a provider version with fewer components.
             unknown::warn(call, &self.plugin.name, &provider, &wanted.view).await;
-            // Record `identifiers` only where it has an effect, so that other providers keep their parameter.
-            if wanted.view.repairs.has_identifiers() {
-                let needed = self.has_invalid_names(call, &found, &provider, &wanted.view).await;
-                wanted.view.repairs = wanted.view.repairs.with_identifiers(needed);
+        }
+        // SDKs store `identifiers` only where it has an effect, so that other providers keep their parameter. That
+        // depends on every type, so GetSchema decides, unless a recording needs the parameter now.
+        let mut without_identifiers = None;
+        if parameter.is_none() && wanted.view.repairs.has_identifiers() {
+            let plain = View { repairs: wanted.view.repairs.clone().with_identifiers(false), ..wanted.view.clone() };
+            if self.layers.recorder().is_none() {
+                without_identifiers = Some(value::write(&found.record, &plain));
+            } else if !self.has_invalid_names(call, &found, &provider, &wanted.view).await {
+                wanted.view = plain;
             }
         }
         let parameter = parameter.map_or_else(|| value::write(&found.record, &wanted.view), <[u8]>::to_vec);
@@ -186,7 +203,7 @@ impl Bridge {
             package.note(recorder);
         }
         let asked = self.layers.around(Arc::clone(&provider) as _, &found.address());
-        let served = package.described(call, &self.plugin, asked, &wanted.view).await?;
+        let served = package.described(call, &self.plugin, asked, &wanted.view, without_identifiers).await?;
         self.keep(provider);
         Ok(served)
     }

@@ -11,11 +11,13 @@ use denobridge_process::children::{self, Watcher};
 use denobridge_pulumi::PackageError;
 use denobridge_registry::Environment;
 use denobridge_terraform::launch::{DEFAULT_START_LIMIT, Spawner, Started};
-use denobridge_terraform::{ForeignProvider, LaunchError, LaunchOptions, attach, launch};
+use denobridge_terraform::{ForeignProvider, LaunchError, LaunchOptions, SchemaStore, attach, launch};
 use futures::future::BoxFuture;
 
+use super::Purpose;
 use super::find::{Found, Place};
 use super::log::ProviderLog;
+use crate::cache::{SchemaCache, SchemaInputs};
 
 /// Overrides the handshake timeout, in seconds. A slow disk or a virus scanner may need more than
 /// [`DEFAULT_START_LIMIT`].
@@ -28,9 +30,11 @@ const START_TIMEOUT: &str = "DENOBRIDGE_PROVIDER_START_TIMEOUT";
 pub(super) async fn start(
     call: &Call,
     found: &Found,
+    purpose: Purpose,
     environment: &Environment,
     watcher: Arc<Watcher>,
 ) -> Result<ForeignProvider, PackageError> {
+    let store = schema_store(call, found, purpose, environment)?;
     let started = match &found.place {
         Place::Running(running) => attach(&found.title, running).await,
         Place::Program(program) => {
@@ -40,6 +44,10 @@ pub(super) async fn start(
             launch(LaunchOptions { start_limit, ..LaunchOptions::new(&found.title, program, log, spawner) }).await
         }
     };
+    let started = started.map(|provider| match store {
+        Some(store) => provider.with_schema_store(store),
+        None => provider,
+    });
     // After Ctrl-C, the response is the only record of what the provider created.
     started.map(|provider| provider.with_stop_grace(Duration::MAX)).map_err(|error| {
         let advice = match error {
@@ -48,6 +56,25 @@ pub(super) async fn start(
         };
         PackageError::Unavailable(format!("{error}{advice}"))
     })
+}
+
+/// The provider's entry in the schema cache, or `None` if the schema must not be cached.
+fn schema_store(
+    call: &Call,
+    found: &Found,
+    purpose: Purpose,
+    environment: &Environment,
+) -> Result<Option<Arc<dyn SchemaStore>>, PackageError> {
+    let cache = SchemaCache::of(environment).map_err(PackageError::InvalidParameter)?;
+    let (Some(cache), Place::Program(program)) = (cache, &found.place) else { return Ok(None) };
+    let checksums = found.checksums().to_vec();
+    // The provider inherits the variables of this process, which can differ from `environment`.
+    let inputs = SchemaInputs { program: program.clone(), checksums, environment: Environment::of_process() };
+    let Some(mut entry) = cache.entry(inputs, Arc::clone(call.log_sink())) else { return Ok(None) };
+    if purpose == Purpose::Add {
+        entry.invalidate();
+    }
+    Ok(Some(Arc::new(entry)))
 }
 
 pub(crate) fn start_limit(environment: &Environment) -> Result<Duration, PackageError> {

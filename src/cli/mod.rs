@@ -1,6 +1,7 @@
 //! The command-line interface. Each command is a module with its `Arguments` and a `run` function.
 
 mod build;
+mod cache;
 mod check;
 mod contract;
 mod doctor;
@@ -49,6 +50,8 @@ enum Command {
     Install(install::Arguments),
     /// Check the installed tools and plugins for problems.
     Doctor(doctor::Arguments),
+    /// Locate or clean the cache.
+    Cache(cache::Arguments),
     /// Print the OpenRPC specification of a script kind, or the OpenAPI specification for HTTP scripts.
     Contract(contract::Arguments),
     /// Start the provider in debug mode for Terraform to attach to.
@@ -89,6 +92,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Dev(arguments) => block_on(build::dev::run(arguments)),
         Command::Install(arguments) => install::run(&arguments),
         Command::Doctor(arguments) => block_on(doctor::run(&arguments)),
+        Command::Cache(arguments) => cache::run(&arguments),
         Command::Contract(arguments) => contract::run(&arguments),
         Command::Serve(arguments) => block_on(serve::run(arguments)),
         Command::Integrations(arguments) => block_on(integrations::run(arguments)),

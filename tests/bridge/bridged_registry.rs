@@ -64,6 +64,7 @@ impl Machine {
         command
             .env("PATH", std::env::join_paths(path).unwrap())
             .env("HOME", self.folder.path())
+            .env("DENOBRIDGE_CACHE", self.path("denobridge-cache"))
             .env("PULUMI_HOME", self.path("pulumi-home"))
             .env("PULUMI_BACKEND_URL", format!("file://{}", self.folder.path().display()))
             .env("PULUMI_CONFIG_PASSPHRASE", "correct horse battery staple")

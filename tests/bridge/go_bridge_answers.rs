@@ -47,6 +47,7 @@ fn start(folder: &Path) -> Result<(Plugin, String)> {
     let program = folder.join("pulumi-resource-terraform-provider");
     link(Path::new(env!("CARGO_BIN_EXE_denobridge")), &program)?;
     let mut command = Command::new(&program);
+    command.env("DENOBRIDGE_CACHE", folder.join("cache"));
     command.current_dir(folder).env("PULUMI_HOME", folder).stdin(Stdio::null()).stdout(Stdio::piped());
     let mut plugin = Plugin(command.stderr(Stdio::null()).spawn().context("cannot start the plugin")?);
     let mut port = String::new();

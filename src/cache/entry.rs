@@ -1,0 +1,131 @@
+//! Reads and writes schema entries. Entries are replaced atomically, so processes share the cache without locks.
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write as _};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_registry::Environment;
+use denobridge_terraform::SchemaStore;
+
+use super::folder::Folder;
+use super::key::{Key, SchemaInputs};
+
+/// Overrides [`DEFAULT_MAX_BYTES`]. Zero disables the cache.
+pub(super) const MAX_BYTES: &str = "DENOBRIDGE_SCHEMA_CACHE_MAX_BYTES";
+const DEFAULT_MAX_BYTES: u64 = 256 << 20;
+
+/// An entry's modification time records its last use with this precision, so that most reads write nothing.
+const USE_PRECISION: Duration = Duration::from_secs(60 * 60);
+
+/// The cache of provider schemas.
+pub(crate) struct SchemaCache {
+    folder: Folder,
+    max_bytes: u64,
+}
+
+/// The location of one schema in the cache.
+pub(crate) struct Entry {
+    cache: SchemaCache,
+    inputs: SchemaInputs,
+    key: Key,
+    is_invalidated: bool,
+    log: Arc<dyn LogSink>,
+}
+
+impl SchemaCache {
+    /// Returns `None` if the cache is disabled or the user has no cache folder.
+    ///
+    /// # Errors
+    /// Fails if the size limit is invalid.
+    pub fn of(environment: &Environment) -> Result<Option<Self>, String> {
+        let max_bytes = environment.variable(MAX_BYTES).map_or(Ok(DEFAULT_MAX_BYTES), |text| {
+            text.parse().map_err(|_| {
+                format!(
+                    "invalid {MAX_BYTES}: expected a number of bytes, found {text:?}\n\
+                     hint: to disable the schema cache, set the variable to 0"
+                )
+            })
+        })?;
+        let root = super::root(environment).filter(|_| max_bytes > 0);
+        Ok(root.map(|root| Self { folder: Folder(root.join(super::SCHEMAS)), max_bytes }))
+    }
+
+    /// Returns `None` if the provider cannot be cached. Call this before the provider starts, so that the entry detects
+    /// inputs that change during the start.
+    pub fn entry(self, inputs: SchemaInputs, log: Arc<dyn LogSink>) -> Option<Entry> {
+        Some(Entry { cache: self, key: inputs.key()?, inputs, is_invalidated: false, log })
+    }
+}
+
+impl Entry {
+    /// Forces a request to the provider, and removes the schemas cached for that provider in all environments.
+    pub fn invalidate(&mut self) {
+        self.is_invalidated = true;
+        let removed = self.cache.folder.files().and_then(|files| {
+            files.iter().filter(|file| file.digest == self.key.provider).try_for_each(|file| file.remove())
+        });
+        self.log_failure("remove", removed);
+    }
+
+    pub(super) fn path(&self) -> PathBuf {
+        self.cache.folder.0.join(format!("{}.schema", self.key.name))
+    }
+
+    /// Whether the inputs are unchanged. Otherwise, the running provider may not match the key.
+    fn is_current(&self) -> bool {
+        self.inputs.key().as_ref() == Some(&self.key)
+    }
+
+    fn write(&self, parts: &[&[u8]]) -> io::Result<()> {
+        let SchemaCache { folder, max_bytes } = &self.cache;
+        if parts.iter().map(|part| part.len() as u64).sum::<u64>() <= *max_bytes {
+            fs::create_dir_all(&folder.0)?;
+            // With this name, a file left by a killed process is evicted like an entry.
+            let prefix = format!("{}-", self.key.provider);
+            let mut file = tempfile::Builder::new().prefix(&prefix).suffix(".tmp").tempfile_in(&folder.0)?;
+            parts.iter().try_for_each(|part| file.write_all(part))?;
+            file.persist(self.path())?;
+        }
+        folder.shrink_to(*max_bytes)
+    }
+
+    /// A cache failure only costs time, so it is never an error.
+    fn log_failure(&self, verb: &str, result: io::Result<()>) {
+        if let Err(error) = result {
+            let message = format!("failed to {verb} a cached schema in {}: {error}", self.cache.folder.0.display());
+            self.log.log(LogLevel::Debug, "cache", &message, &[]);
+        }
+    }
+}
+
+impl SchemaStore for Entry {
+    fn key(&self) -> &str {
+        &self.key.name
+    }
+
+    fn open(&self) -> Option<File> {
+        if self.is_invalidated || !self.is_current() {
+            return None;
+        }
+        let path = self.path();
+        let used = path.metadata().ok().filter(fs::Metadata::is_file)?.modified().ok()?;
+        if !used.elapsed().is_ok_and(|age| age < USE_PRECISION) {
+            let file = OpenOptions::new().write(true).open(&path);
+            self.log_failure("record the use of", file.and_then(|file| file.set_modified(SystemTime::now())));
+        }
+        File::open(path).ok()
+    }
+
+    fn save(&self, parts: &[&[u8]]) {
+        if self.is_current() {
+            self.log_failure("write", self.write(parts));
+        }
+    }
+
+    fn discard(&self) {
+        self.log_failure("remove", fs::remove_file(self.path()));
+    }
+}

@@ -1,0 +1,83 @@
+//! Derives a cache key from the inputs that can decide a provider's schema, without hashing the executable.
+
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
+use std::fs::{self, File};
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+use denobridge_registry::{Environment, FileStamp, PackageHash, Platform, Sum};
+use serde::Serialize;
+
+use super::variables;
+use crate::identity::VERSION;
+use crate::sidecar::Sidecar;
+
+/// The first bytes of ELF, 64-bit Mach-O, universal Mach-O and Windows executables.
+const NATIVE_FORMATS: [&[u8]; 4] = [b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe", b"MZ"];
+
+/// The extensions of files from which a provider may load its schema. Tracking all files would include logs.
+const DATA_EXTENSIONS: [&str; 6] = ["hcl", "json", "jsonc", "toml", "yaml", "yml"];
+
+/// The inputs that can decide a provider's schema.
+pub(crate) struct SchemaInputs {
+    /// The executable, by the path that starts it.
+    pub program: PathBuf,
+    /// The checksums of the verified installation. If empty, file metadata identifies the provider.
+    pub checksums: Vec<PackageHash>,
+    /// The environment that the provider inherits.
+    pub environment: Environment,
+}
+
+/// Identifies a cache entry.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Key {
+    /// The digest of the provider's identity.
+    pub provider: Sum,
+    /// `PROVIDER-CONTEXT`, where the second digest covers environment variables and data files.
+    pub name: String,
+}
+
+impl SchemaInputs {
+    /// The key for the current state of the file system, or `None` if the provider must not be cached.
+    pub(super) fn key(&self) -> Option<Key> {
+        let resolved = self.program.canonicalize().ok()?;
+        // A launcher script, a wrapper and a script package all serve a schema that is defined elsewhere.
+        if !is_native(&resolved) || Sidecar::beside(Some(&self.program), Some(&resolved)).ok()?.is_some() {
+            return None;
+        }
+        let variables: Vec<_> = variables::relevant(&self.environment).collect();
+        let mut files: BTreeSet<_> = variables.iter().map(|(_, value)| self.environment.resolve(value)).collect();
+        // One executable can serve several providers, selected by its name.
+        let (name, metadata) = (self.program.file_name()?, resolved.metadata().ok()?);
+        let provider = if self.checksums.is_empty() {
+            for program in [&self.program, &resolved] {
+                files.extend(fs::read_dir(program.parent()?).ok()?.flatten().map(|entry| entry.path()));
+            }
+            digest(&(name, resolved.as_os_str(), FileStamp::of(&metadata)))?
+        } else {
+            // The checksums cover the files beside the executable, but list every platform.
+            digest(&(name, &self.checksums, Platform::current().to_string(), metadata.len()))?
+        };
+        let stamps: Vec<_> = files.iter().filter_map(|path| data_file_stamp(path)).collect();
+        let context = digest(&(VERSION, variables, stamps))?;
+        Some(Key { provider, name: format!("{provider}-{context}") })
+    }
+}
+
+fn is_native(program: &Path) -> bool {
+    let mut start = [0; 4];
+    File::open(program).and_then(|mut file| file.read_exact(&mut start)).is_ok()
+        && NATIVE_FORMATS.iter().any(|magic| start.starts_with(magic))
+}
+
+/// The name and metadata of an existing data file, other than Pulumi's project and stack files.
+fn data_file_stamp(path: &Path) -> Option<(&OsStr, FileStamp)> {
+    let name = path.file_name().filter(|name| !name.as_encoded_bytes().starts_with(b"Pulumi."))?;
+    path.extension().filter(|extension| DATA_EXTENSIONS.iter().any(|data| extension.eq_ignore_ascii_case(data)))?;
+    Some((name, FileStamp::of(&path.metadata().ok()?)))
+}
+
+fn digest(value: &impl Serialize) -> Option<Sum> {
+    serde_json::to_vec(value).ok().map(|json| Sum::of(&json))
+}

@@ -1,0 +1,47 @@
+//! Caches the schemas of bridged providers on disk.
+//!
+//! `key` decides whether a provider can be cached and names its entry, `variables` selects the environment variables
+//! in that name, and `folder` lists and evicts files. The Terraform client encodes and verifies an entry's content.
+
+mod entry;
+mod folder;
+mod key;
+#[cfg(all(test, unix))]
+mod tests;
+mod variables;
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use denobridge_deno::install::cache_folder_of;
+use denobridge_registry::Environment;
+
+pub(crate) use entry::SchemaCache;
+use folder::Folder;
+pub(crate) use key::SchemaInputs;
+
+/// The subfolder for provider schemas.
+const SCHEMAS: &str = "schemas";
+/// The subfolder for the checksums that a read-only provider cache cannot store.
+pub(crate) const CHECKSUMS: &str = "checksums";
+/// The subfolder in which `denobridge_scripts` stores script schemas.
+const DESCRIPTIONS: &str = "descriptions";
+
+/// The user's cache folder, which may not exist yet.
+pub(crate) fn root(environment: &Environment) -> Option<PathBuf> {
+    cache_folder_of(std::env::consts::OS, &|name| environment.variable(name).map(Into::into))
+}
+
+/// Removes cached schemas and checksums, and returns the size of each removed file.
+///
+/// Deno and the script library stay: running scripts use them, and restoring Deno needs the network.
+pub(crate) fn clean(root: &Path) -> io::Result<Vec<u64>> {
+    let mut sizes = Vec::new();
+    for name in [SCHEMAS, CHECKSUMS, DESCRIPTIONS] {
+        for file in Folder(root.join(name)).files()? {
+            file.remove()?;
+            sizes.push(file.size);
+        }
+    }
+    Ok(sizes)
+}

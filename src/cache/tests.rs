@@ -1,0 +1,257 @@
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::os::unix::fs::symlink;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use denobridge_core::Call;
+use denobridge_registry::{PackageHash, Sum};
+use denobridge_terraform::SchemaStore as _;
+
+use super::entry::{Entry, MAX_BYTES};
+use super::*;
+
+const PROGRAM: &str = "real/terraform-provider-x";
+const LINK: &str = "linked/terraform-provider-x";
+/// An empty cache and a provider behind a symbolic link.
+struct Fixture {
+    folder: tempfile::TempDir,
+    program: &'static str,
+    checksums: Vec<PackageHash>,
+    variables: BTreeMap<String, String>,
+}
+
+impl Fixture {
+    fn local() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let variables = [("DENOBRIDGE_CACHE".to_owned(), folder.path().join("cache").display().to_string())].into();
+        let fixture = Self { folder, program: LINK, checksums: Vec::new(), variables };
+        fixture.write(PROGRAM, "\x7fELF one");
+        fs::create_dir(fixture.path("linked")).unwrap();
+        symlink(fixture.path(PROGRAM), fixture.path(LINK)).unwrap();
+        fixture
+    }
+
+    fn installed() -> Self {
+        Self { checksums: vec![PackageHash::Files(Sum::of(b"one"))], ..Self::local() }
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    fn write(&self, name: &str, content: &str) {
+        fs::create_dir_all(self.path(name).parent().unwrap()).unwrap();
+        fs::write(self.path(name), content).unwrap();
+    }
+
+    fn set(&mut self, name: &str, value: &str) -> &mut Self {
+        self.variables.insert(name.to_owned(), value.to_owned());
+        self
+    }
+
+    fn environment(&self) -> Environment {
+        Environment::new(self.variables.clone(), self.folder.path())
+    }
+
+    fn try_entry(&self) -> Option<Entry> {
+        let (program, checksums) = (self.path(self.program), self.checksums.clone());
+        let inputs = SchemaInputs { program, checksums, environment: self.environment() };
+        SchemaCache::of(&self.environment()).unwrap()?.entry(inputs, Arc::clone(Call::new().log_sink()))
+    }
+
+    fn entry(&self) -> Entry {
+        self.try_entry().unwrap()
+    }
+
+    /// Stores a schema of six bytes.
+    fn saved(&self) -> Entry {
+        let entry = self.entry();
+        entry.save(&[b"sch", b"ema"]);
+        assert_eq!(read(&entry).as_deref(), Some("schema"));
+        entry
+    }
+
+    fn hits_after(&mut self, change: impl FnOnce(&mut Self)) -> bool {
+        self.saved();
+        change(self);
+        self.entry().open().is_some()
+    }
+}
+
+fn read(entry: &Entry) -> Option<String> {
+    entry.open().map(|file| io::read_to_string(file).unwrap())
+}
+
+fn set_modified(path: &Path, seconds: u64) {
+    File::open(path).unwrap().set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(seconds)).unwrap();
+}
+
+#[test]
+fn replacing_a_local_provider_misses_even_with_the_same_size_and_time() {
+    let mut fixture = Fixture::local();
+    set_modified(&fixture.path(PROGRAM), 1);
+    assert!(fixture.hits_after(|_| {}));
+    assert!(!fixture.hits_after(|fixture| {
+        fixture.write("new", "\x7fELF two");
+        set_modified(&fixture.path("new"), 1);
+        fs::rename(fixture.path("new"), fixture.path(PROGRAM)).unwrap();
+    }));
+}
+
+#[test]
+fn the_name_of_the_executable_is_part_of_the_key() {
+    assert!(!Fixture::local().hits_after(|fixture| {
+        fixture.program = "linked/terraform-provider-y";
+        symlink(fixture.path(PROGRAM), fixture.path(fixture.program)).unwrap();
+    }));
+}
+
+#[test]
+fn an_installation_is_keyed_by_checksum_and_not_by_location() {
+    let mut fixture = Fixture::installed();
+    assert!(fixture.hits_after(|fixture| {
+        fixture.program = "reinstalled/terraform-provider-x";
+        fixture.write(fixture.program, "\x7fELF one");
+    }));
+    assert!(!fixture.hits_after(|fixture| fixture.checksums = vec![PackageHash::Files(Sum::of(b"two"))]));
+}
+
+#[test]
+fn only_irrelevant_variables_can_change_without_a_miss() {
+    let mut fixture = Fixture::installed();
+    for (name, value, hits) in [
+        ("ARM_FIVEPOINTZERO_BETA", "true", false),
+        ("ARM_FIVEPOINTZERO_BETA", "false", false),
+        ("AWS_SESSION_TOKEN", "", false),
+        ("AWS_SESSION_TOKEN", "first token", false),
+        ("AWS_SESSION_TOKEN", "second token", true),
+        ("VAULT_SKIP_CHILD_TOKEN", "true", false),
+        ("VAULT_SKIP_CHILD_TOKEN", "false", false),
+        ("PULUMI_CONFIG", "{}", true),
+        ("OLDPWD", "/", true),
+    ] {
+        assert_eq!(fixture.hits_after(|fixture| _ = fixture.set(name, value)), hits, "{name}={value}");
+    }
+}
+
+#[test]
+fn data_files_beside_the_provider_or_named_by_a_variable_are_tracked() {
+    let mut fixture = Fixture::local();
+    fixture.set("SPECIFICATION", "api/v1.yaml").set("REQUESTS", "requests.log");
+    for (file, hits) in [
+        ("linked/provider.json", false),
+        ("real/provider.json", false),
+        ("api/v1.yaml", false),
+        ("linked/Pulumi.dev.yaml", true),
+        ("linked/index.ts", true),
+        ("requests.log", true),
+    ] {
+        for content in ["created", "then edited"] {
+            assert_eq!(fixture.hits_after(|fixture| fixture.write(file, content)), hits, "{file} {content}");
+        }
+    }
+}
+
+#[test]
+fn launchers_and_executables_with_a_sidecar_are_never_cached() {
+    for (file, content) in [(PROGRAM, "#!/bin/sh"), ("real/x.denobridge.json", "{}"), ("linked/x.denobridge.json", "")]
+    {
+        for fixture in [Fixture::local(), Fixture::installed()] {
+            fixture.saved();
+            fixture.write(file, content);
+            assert!(fixture.try_entry().is_none(), "{file}");
+        }
+    }
+}
+
+#[test]
+fn a_provider_that_changes_while_it_starts_bypasses_the_cache() {
+    let fixture = Fixture::local();
+    let entry = fixture.saved();
+    fixture.write(PROGRAM, "\x7fELF rebuilt");
+    assert_eq!(read(&entry), None);
+    entry.save(&[b"rebuilt"]);
+    assert_eq!(fs::read(entry.path()).unwrap(), b"schema");
+}
+
+#[test]
+fn invalidation_covers_all_environments_of_one_provider() {
+    let mut fixture = Fixture::installed();
+    let other_provider = fixture.saved();
+    fixture.checksums.clear();
+    let other_environment = fixture.saved();
+    let mut entry = fixture.set("FLAG", "1").saved();
+    entry.invalidate();
+    fixture.saved();
+    assert_eq!([other_provider, other_environment, entry].map(|entry| entry.open().is_some()), [true, false, false]);
+}
+
+#[test]
+fn the_least_recently_used_files_are_evicted() {
+    let mut fixture = Fixture::local();
+    fixture.set(MAX_BYTES, "12");
+    let [used, unused] = ["1", "2"].map(|value| fixture.set("FLAG", value).saved());
+    let abandoned = used.path().with_extension("tmp");
+    fs::write(&abandoned, "s").unwrap();
+    for (path, seconds) in [(&used.path(), 1), (&unused.path(), 2), (&abandoned, 3)] {
+        set_modified(path, seconds);
+    }
+    used.open().unwrap();
+    let new = fixture.set("FLAG", "3").saved();
+    let oversized = fixture.set("FLAG", "4").entry();
+    oversized.save(&[&[0; 13]]);
+    assert_eq!([used, unused, new, oversized].map(|entry| entry.path().exists()), [true, false, true, false]);
+    assert!(!abandoned.exists());
+}
+
+#[test]
+fn a_limit_of_zero_disables_the_cache_and_an_invalid_limit_is_an_error() {
+    let mut fixture = Fixture::local();
+    assert!(fixture.set(MAX_BYTES, "0").try_entry().is_none());
+    let error = SchemaCache::of(&fixture.set(MAX_BYTES, "1GB").environment()).err().unwrap();
+    assert!(error.starts_with(&format!("invalid {MAX_BYTES}: expected a number of bytes, found \"1GB\"")), "{error}");
+}
+
+#[test]
+fn a_failed_write_leaves_no_file() {
+    let fixture = Fixture::local();
+    let entry = fixture.entry();
+    fs::create_dir_all(entry.path()).unwrap();
+    entry.save(&[b"schema"]);
+    assert_eq!(read(&entry), None);
+    assert_eq!(fs::read_dir(fixture.path("cache/schemas")).unwrap().count(), 1);
+}
+
+#[test]
+fn concurrent_writers_never_expose_a_partial_entry() {
+    let fixture = Fixture::local();
+    let contents = ["a", "b", "c", "d"].map(|letter| letter.repeat(4096));
+    std::thread::scope(|scope| {
+        for content in &contents {
+            let (entry, contents) = (fixture.entry(), &contents);
+            scope.spawn(move || {
+                for _ in 0..25 {
+                    entry.save(&content.as_bytes().chunks(64).collect::<Vec<_>>());
+                    assert!(contents.contains(&read(&entry).unwrap()));
+                }
+            });
+        }
+    });
+}
+
+#[test]
+fn cleaning_spares_open_entries_downloads_and_unknown_files() {
+    let fixture = Fixture::local();
+    let entry = fixture.saved();
+    let open = entry.open().unwrap();
+    fixture.write(&format!("cache/descriptions/{}.json", Sum::of(b"")), "[]");
+    let spared = ["cache/notes.txt", "cache/schemas/mine.json", "cache/deno/v2.1.4/deno"];
+    for file in spared {
+        fixture.write(file, "");
+    }
+    assert_eq!(clean(&fixture.path("cache")).unwrap(), [6, 2]);
+    assert_eq!(read(&entry), None);
+    assert_eq!(io::read_to_string(open).unwrap(), "schema");
+    assert!(spared.iter().all(|file| fixture.path(file).exists()));
+}

@@ -1,0 +1,46 @@
+//! `denobridge cache`: locates and cleans the user's cache.
+
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use denobridge_deno::install::{CACHE_VARIABLE, cache_folder};
+
+/// Arguments of `denobridge cache`.
+#[derive(Debug, Args)]
+pub struct Arguments {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Print the cache directory.
+    Dir,
+    /// Remove cached provider schemas, script schemas and checksums.
+    ///
+    /// Safe while Terraform or Pulumi is running. Downloaded providers and Deno versions are not removed.
+    Clean,
+}
+
+/// Runs the subcommand.
+pub fn run(arguments: &Arguments) -> ExitCode {
+    super::tell(report(&arguments.command))
+}
+
+fn report(command: &Command) -> Result<String, String> {
+    let root = cache_folder().ok_or_else(|| {
+        format!("failed to locate the cache: the home directory is unknown\nhint: set {CACHE_VARIABLE}")
+    })?;
+    let folder = root.display();
+    match command {
+        Command::Dir => Ok(format!("{folder}\n")),
+        Command::Clean => {
+            let sizes = crate::cache::clean(&root).map_err(|error| {
+                format!("failed to clean {folder}: {error}\nhint: check that the cache is a writable directory")
+            })?;
+            let noun = if sizes.len() == 1 { "file" } else { "files" };
+            let kibibytes = sizes.iter().sum::<u64>().div_ceil(1024);
+            Ok(format!("Removed {} {noun} ({kibibytes} KiB) from {folder}\n", sizes.len()))
+        }
+    }
+}

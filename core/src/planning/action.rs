@@ -61,7 +61,8 @@ pub fn decide_action(block: &Block, prior: &Value, planned: &Value, requires_rep
     let mut effective: Vec<Path> = Vec::new();
     let mut seen = FxHashSet::default();
     let mut violations = Vec::new();
-    for path in requires_replace {
+    // A path cannot name a set element, so providers repeat the path of the whole set for each changed element.
+    for path in requires_replace.iter().filter(|path| seen.insert(*path)) {
         match (apply_path(prior, path), apply_path(planned, path)) {
             (None, None) => violations.push(Violation::new(
                 Rule::RequiresReplacePath,
@@ -77,7 +78,7 @@ pub fn decide_action(block: &Block, prior: &Value, planned: &Value, requires_rep
                 };
                 let write_only = attribute_at(&block.attributes, &block.blocks, path.steps())
                     .is_some_and(|attribute| attribute.write_only);
-                if (changes || write_only) && seen.insert(path) {
+                if changes || write_only {
                     effective.push(path.clone());
                 }
             }

@@ -109,3 +109,12 @@ fn each_element_is_compared_a_constant_number_of_times() {
         }
     }
 }
+
+#[test]
+fn a_repeated_replacement_path_is_evaluated_once() {
+    let object = Value::object([("name", Value::string("a"))]);
+    let paths = vec![crate::cty::Path::root().attribute("missing"); 3];
+    let decision = crate::planning::decide_action(&Block::default(), &object, &object, &paths);
+    // Each evaluation of a missing path reports one violation.
+    assert_eq!(decision.violations.len(), 1);
+}

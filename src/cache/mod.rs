@@ -6,7 +6,8 @@
 mod entry;
 mod folder;
 mod key;
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 mod tests;
 mod variables;
 

@@ -13,7 +13,8 @@ use crate::terraform::{self, PHASES, RESOURCE, SCRIPT, Terraform, project, scrip
 /// The baseline is `time_static`, a Go resource that does no work. The built-in `terraform_data` shows Terraform's own cost.
 pub fn under_terraform(bench: &Bench) -> Result<Table> {
     let terraform = Terraform::new(bench)?;
-    let [count, reads, scripts] = [500, 2000, 100].map(|size| bench.scaled(size));
+    // Terraform itself takes minutes to destroy a few thousand data sources.
+    let [count, reads, scripts] = [500, 500, 100].map(|size| bench.scaled(size));
     let native = |kind: &str, body: &str| format!("resource \"{kind}\" \"bench\" {{\ncount = {count}\n{body}\n}}\n");
     let many_scripts = project(bench, &scripted(RESOURCE, scripts, "${count.index}.ts"))?;
     (0..scripts).try_for_each(|index| std::fs::write(many_scripts.join(format!("{index}.ts")), SCRIPT))?;

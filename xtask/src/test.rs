@@ -30,11 +30,11 @@ const INCLUDE_SLOW: [&str; 3] = ["--include-ignored", "--skip", FULL_DISK_TEST];
 /// The longest test executable, which starts first.
 const END_TO_END: &str = "denobridge test end_to_end";
 
-/// Selects the end-to-end cases of `--quick`.
-const QUICK_CASES: &str = "/life_cycle";
+/// Selects the end-to-end cases of `--quick`, without their variants, whose names have a suffix in parentheses.
+const QUICK_CASES: [&str; 3] = ["/life_cycle", "--skip", "("];
 
-/// The test executable that runs the compiler. `--quick` leaves it out.
-const COMPILE_FAIL: &str = "denobridge-framework test compile_fail";
+/// The test executables that `--quick` leaves out, because they run the compiler or many Pulumi commands.
+const NOT_QUICK: [&str; 2] = ["denobridge-framework test compile_fail", "denobridge test bridge"];
 
 /// Command-line options.
 #[derive(Args)]
@@ -42,7 +42,7 @@ pub struct Options {
     /// Skip the formatting, lint, documentation and licence checks.
     #[arg(long)]
     no_lint: bool,
-    /// Run only the Rust formatting, link and licence checks, the Rust tests and the end-to-end lifecycle cases.
+    /// Run only the Rust formatting, link and licence checks, most Rust tests and the end-to-end lifecycle cases.
     #[arg(long, conflicts_with_all = ["all", "cargo_test"])]
     quick: bool,
     /// Also run the slow tests: those in `tests/*/slow.txt`, every re-encoded case, the cache test with the Go bridge, and
@@ -112,7 +112,7 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     parts.print();
     if options.quick {
         println!(
-            "not run: linters, TypeScript tests, doctests, compile-fail tests, most end-to-end cases, release \
+            "not run: linters, TypeScript tests, doctests, compile-fail and bridge tests, most end-to-end cases, release \
              compatibility and real providers\nhint: run `cargo xtask test` before you commit"
         );
     } else if !options.all {
@@ -133,8 +133,8 @@ fn select_jobs(project: &Project, tools: &Paths, suite: &Suite, options: &Option
     }
     for program in suite.programs() {
         let arguments: &[&str] = match program.label.as_str() {
-            COMPILE_FAIL if options.quick => continue,
-            END_TO_END if options.quick => &[QUICK_CASES],
+            label if options.quick && NOT_QUICK.contains(&label) => continue,
+            END_TO_END if options.quick => &QUICK_CASES,
             _ if options.all => &INCLUDE_SLOW,
             _ => &[],
         };

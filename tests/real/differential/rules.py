@@ -83,7 +83,7 @@ def update_after_failure(difference: Difference, result: StepResult) -> bool:
 
 def ambiguous_dependency(difference: Difference, result: StepResult) -> bool:
     """The engine does not say which output a dependent uses, so the dependent is kept at first, with a warning."""
-    warning = f'"{difference.resource}" is not deleted before the resource that it depends on'
+    warning = f'"{difference.resource}" will not be deleted before its dependency'
     return difference.kind is Kind.ORDER and warning in result.pulumi.outcome.diagnostics
 
 

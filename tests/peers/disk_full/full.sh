@@ -2,7 +2,7 @@
 cache=$PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR
 host=$(cat "$SANDBOX/registry/host")
 schema() { pulumi package get-schema "$PROGRAMS/pulumi-resource-denobridge" -- "$host/acme/time"; }
-said() { refused schema | grep -o "error: .*" | sed "s#/\.[a-z0-9_]*-[^/]*/#/ASIDE/#"; }
+said() { refused schema | grep -oE "(error|hint): .*" | sed "s#/\.[a-z0-9_]*-[^/]*/#/ASIDE/#"; }
 left() { find "$cache" -type f ! -name '*.lock' -printf 'left behind: %P\n' | sed "s|$host|HOST|"; }
 mount -t tmpfs -o size=1m none "$cache"
 

@@ -82,7 +82,9 @@ impl Sidecar {
         }
         let Form { form } = serde_json::from_str(&self.text).map_err(|error| self.error(error))?;
         if form != FORM {
-            return Err(self.error(format!("format {form} requires a later version of denobridge")));
+            return Err(
+                self.error(format!("unsupported format version {form}; a later version of denobridge is required"))
+            );
         }
         serde_json::from_str(&self.text).map_err(|error| self.error(error))
     }

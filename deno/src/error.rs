@@ -391,10 +391,10 @@ impl ScriptError {
                 "The operation was cancelled before the script was called.".to_owned()
             }
             Kind::Cancelled { grace: Duration::ZERO } => {
-                format!("\"{method}\" was still running and may have made changes.")
+                format!("\"{method}\" was cancelled before it finished and may have made changes.")
             }
             Kind::Cancelled { grace } => {
-                format!("\"{method}\" was still running {grace:?} after cancellation and may have made changes.")
+                format!("\"{method}\" did not stop within {grace:?} of cancellation and may have made changes.")
             }
             Kind::ShutDown => "The provider is shutting down.".to_owned(),
             Kind::Unreachable { address, reason, .. } => format!("The request to {address} failed: {reason}."),

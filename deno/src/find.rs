@@ -130,7 +130,9 @@ impl FindError {
                 "Install Deno 2 (https://docs.deno.com/runtime/getting_started/installation/), or set \
                  `deno_binary_path` in the provider configuration or the environment variable DENOBRIDGE_DENO to its path."
             }
-            Self::Unknown => "Use a path that is known during planning, or apply its dependencies first.",
+            Self::Unknown => {
+                "Use a path that is known during planning, or first apply the resources that it depends on."
+            }
             Self::InvalidVersion { .. } => {
                 "Use a version such as \"v2.1.4\", a range such as \"^2.1\" or \">=2.1, <2.4\", or \"latest\"."
             }
@@ -141,10 +143,12 @@ impl FindError {
                      denobridge uses \"deno\" from PATH or downloads it."
                 );
             }
-            Self::TooOld { .. } => "Run `deno upgrade`, or unset the path to download a newer version.",
+            Self::TooOld { .. } => {
+                "Run `deno upgrade`, or unset the Deno path so that denobridge downloads a newer version."
+            }
             Self::OtherVersion { .. } => "Change `deno_version`, or unset DENOBRIDGE_DENO.",
             Self::NotAllowed { .. } => {
-                "Install a matching Deno and add it to PATH or set `deno_binary_path`, or set `deno_download = true`."
+                "Set `deno_download = true`, or install a matching Deno version and select it with PATH or `deno_binary_path`."
             }
             Self::NotInstalled { advice, .. } => return sentence(advice),
         };

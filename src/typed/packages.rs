@@ -287,7 +287,9 @@ fn warnings(kept: &Kept, now: &Offer, skipped: &Skipped, again: &str) -> Vec<Str
         let hint = match skipped.contains_key(file) {
             true => format!("fix {file}"),
             false => {
-                format!("restore {file} if a stack still has such resources. Otherwise, regenerate the SDK: {again}")
+                format!(
+                    "restore {file} if any stack still has resources of this type. Otherwise, regenerate the SDK: {again}"
+                )
             }
         };
         warnings.push(format!("the resource {resource} of the package {} is unavailable\nhint: {hint}", kept.name));
@@ -303,7 +305,9 @@ fn warnings(kept: &Kept, now: &Offer, skipped: &Skipped, again: &str) -> Vec<Str
 /// Formats the changes since SDK generation.
 fn change_notice(name: &str, changes: &Changes, again: &str) -> String {
     let mut lines = vec![match changes.breaking.is_empty() {
-        true => format!("the package {name} has additions that are missing from its SDK:"),
+        true => {
+            format!("the package {name} has changed since its SDK was generated; the SDK is missing these additions:")
+        }
         false => {
             format!("the package {name} has breaking changes since its SDK was generated:")
         }

@@ -104,7 +104,7 @@ impl ScriptParameter {
         let wrong = |error: serde_json::Error| format!("failed to parse JSON: {error}");
         let Outer { denobridge: Form { form } } = serde_json::from_slice(parameter).map_err(wrong)?;
         if form != FORM {
-            return Err(format!("format {form} requires a later version of the plugin"));
+            return Err(format!("unsupported format version {form}; a later version of the plugin is required"));
         }
         serde_json::from_slice(parameter).map_err(wrong)
     }

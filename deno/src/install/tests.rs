@@ -250,7 +250,7 @@ async fn what_the_user_is_told() {
     let text = texts.join("\n\n").replace(files.path().to_str().unwrap(), "DIR").replace(&server.address, "SERVER");
     insta::assert_snapshot!(text, @r#"
     Deno is too old: DIR/old is Deno 1.46.3, but 2.0.0 or newer is required because the script libraries use Deno 2 lock files and `jsr:` workspaces.
-    Run `deno upgrade`, or unset the path to download a newer version.
+    Run `deno upgrade`, or unset the Deno path so that denobridge downloads a newer version.
 
     Invalid Deno executable: "DIR/other" (from `deno_binary_path`) is not a Deno executable: `--version` printed "v22".
     Point `deno_binary_path` to the Deno executable, such as /usr/local/bin/deno. If no path is set, denobridge uses "deno" from PATH or downloads it.
@@ -259,7 +259,7 @@ async fn what_the_user_is_told() {
     Change `deno_version`, or unset DENOBRIDGE_DENO.
 
     No matching Deno version: Deno ^2.5 is not installed, and `deno_download` is false.
-    Install a matching Deno and add it to PATH or set `deno_binary_path`, or set `deno_download = true`.
+    Set `deno_download = true`, or install a matching Deno version and select it with PATH or `deno_binary_path`.
 
     Deno could not be downloaded: Deno ^3 is not installed, and the download failed: the mirror's latest release, 2.9.0, does not match "^3".
     Set `deno_version` to an exact, published version, or install a matching Deno on PATH.

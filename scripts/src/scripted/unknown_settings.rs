@@ -12,7 +12,10 @@ pub(super) fn refresh_skipped() -> Diagnostic {
 }
 
 pub(super) fn import_failed() -> Diagnostic {
-    error("the object cannot be imported", "first apply the resources that the provider depends on, with `-target`")
+    error(
+        "the object cannot be imported",
+        "use `-target` to apply the resources that the provider depends on, then retry the import",
+    )
 }
 
 pub(super) fn data_source_failed() -> Diagnostic {

@@ -95,7 +95,9 @@ impl Adviser {
             );
         }
         if includes(&self.deny, entry) {
-            return Some(format!("hint: `permissions.deny` in the provider configuration denies {entry:?}"));
+            return Some(format!(
+                "hint: {entry:?} is blocked by `permissions.deny` in the provider configuration; remove the matching entry to allow it"
+            ));
         }
         if includes(asks, entry) {
             let asked = format!("Package {} requests this permission for {file}, but it is not granted.", self.package);

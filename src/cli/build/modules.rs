@@ -35,7 +35,7 @@ pub(super) enum ModulesError {
         reason: String,
     },
     /// The files share no root folder.
-    #[error("{} has no parent folder in common with the other files of the package", path.display())]
+    #[error("{} does not share a parent folder with the other files in the package", path.display())]
     Apart {
         /// A file outside the root.
         path: PathBuf,

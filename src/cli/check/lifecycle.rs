@@ -98,7 +98,8 @@ impl<'a, 'p> Lifecycle<'a, 'p> {
         self.unless_interrupted()?;
         let step = self.resource.import(id(self.state.as_ref()?)).await;
         if !self.reporter.succeeded("import", &step.report) {
-            self.reporter.hint("`read` must work from the id alone, with null props; otherwise pass --skip-import");
+            self.reporter
+                .hint("import calls `read` with only the ID and null props; handle that case, or pass --skip-import");
             return None;
         }
         let plan = self.plan(config, Some(&step.value?)).await?;
@@ -130,7 +131,7 @@ impl<'a, 'p> Lifecycle<'a, 'p> {
 
     async fn is_gone(&mut self, resource: &ResourceHost<'_>, state: &ResourceState) -> bool {
         let step = resource.refresh(state).await;
-        let hint = "`read` must return `{ exists: false }` once `delete` has returned";
+        let hint = "`read` must return `{ exists: false }` after the object is deleted";
         if !self.reporter.succeeded("refresh after destroy", &step.report) {
             self.reporter.hint(hint);
         } else if step.value.is_some() {

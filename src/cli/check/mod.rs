@@ -30,9 +30,7 @@ use subject::Subject;
 pub(super) use arguments::Arguments;
 
 const PERMISSION_HINT: PermissionHint = PermissionHint(|entry| {
-    format!(
-        "hint: `permissions` in denobridge.json must request {entry:?}, and --allow or --allow-requested must grant it"
-    )
+    format!("hint: add {entry:?} to `permissions` in denobridge.json, then grant it with --allow or --allow-requested")
 });
 
 /// Runs the command. Exits with 1 if there is any finding.

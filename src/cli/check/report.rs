@@ -75,7 +75,7 @@ impl<'a, 'p> Reporter<'a, 'p> {
         for path in unknown.map(|(name, _)| Path::root().attribute(&**name)) {
             if is_unchanged(&path, &before.value, &state.value) && self.stable.insert(path.clone()) {
                 self.findings.printer.note(&format!(
-                    r#"note: `{}` was unknown in the plan but did not change; if it never does, add "x-stable": true"#,
+                    r#"note: `{}` was unknown in the plan but did not change; if updates never change it, add "x-stable": true to its schema"#,
                     self.script_path(&path)
                 ));
             }
@@ -87,10 +87,12 @@ impl<'a, 'p> Reporter<'a, 'p> {
         let changed: Vec<_> =
             self.changes(plan).iter().map(|change| format!("`{}`", self.script_path(&change.path))).collect();
         if state.is_none() {
-            self.hint("`create` reported no id; if it created an object before failing, delete that object manually");
+            self.hint(
+                "`create` did not report an ID; if it created an object before failing, delete that object manually",
+            );
         } else if plan.action == Action::Update && !changed.is_empty() {
             self.hint(&format!(
-                r#"the update changed {}; add "x-replaces": true to any prop that cannot change in place"#,
+                r#"the failed update tried to change {}; add "x-replaces": true to any prop that cannot change in place"#,
                 changed.join(", ")
             ));
         }
@@ -104,13 +106,13 @@ impl<'a, 'p> Reporter<'a, 'p> {
             let is_prop = path.first_attribute().is_some_and(|root| self.props(config).attribute(root).is_some());
             if is_prop && is_unchanged(path, previous, config) {
                 self.fail(
-                    &format!("unexpected replacement: `{name}` forces replacement even though it is the same in both examples"),
-                    r#"add "x-stable": true if the server chooses the value, or "x-equality" if it rewrites it"#,
+                    &format!("unexpected replacement: `{name}` forces replacement even though its configured value did not change"),
+                    r#"add "x-stable": true to the prop if the server chooses its value, or "x-equality" if the server normalizes the value"#,
                 );
             } else if is_prop && !self.subject.prop_declares(name.first_attribute().unwrap_or_default(), "x-replaces") {
                 self.warn(
                     &format!("`modifyPlan` forces replacement when `{name}` changes"),
-                    r#"add "x-replaces": true to the props that need it, instead of returning `requiresReplacement`"#,
+                    r#"add "x-replaces": true to each prop that forces replacement, instead of returning `requiresReplacement`"#,
                 );
             } else {
                 self.findings.printer.note(&format!("note: changing `{name}` forces replacement"));
@@ -196,11 +198,13 @@ impl<'a, 'p> Reporter<'a, 'p> {
 fn fix(cause: Cause) -> String {
     let fix = match cause {
         Cause::Equality(equality) => return format!(r#"add "x-equality": "{equality}""#),
-        Cause::ServerFilled => r#"the server fills in this prop; add "x-computed": true"#,
+        Cause::ServerFilled => r#"the server sets this prop when it is omitted; add "x-computed": true to its schema"#,
         Cause::NotReturned => {
             "return this prop from `read`, or move it under `writeOnly` if the server never returns it"
         }
-        Cause::NotUpdated => r#"`update` did not apply this change; apply it there, or add "x-replaces": true"#,
+        Cause::NotUpdated => {
+            r#"`update` did not change this prop; handle the prop in `update`, or add "x-replaces": true to its schema"#
+        }
         Cause::Unexplained => r#"if the values are equivalent, add "x-equality": (left, right) => boolean"#,
     };
     fix.to_owned()

@@ -87,7 +87,8 @@ impl Settings {
         }
         super::configure(host, &config, printer).await.map_err(|failure| {
             failure.print(printer);
-            let hint = "hint: pass the settings that `config` in denobridge.json declares with --config JSON";
+            let hint =
+                "hint: pass the provider settings with --config JSON; see `config` in denobridge.json for their schema";
             Failure::Message(format!("the provider configuration is invalid\n  {hint}"))
         })
     }

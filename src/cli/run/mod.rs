@@ -147,7 +147,7 @@ fn code(ended: Ended, is_refused: bool) -> u8 {
     let Ended::With(code) = ended else { return ended.code() };
     if is_refused && (code == 0 || code == HAS_CHANGES) {
         show(&format!(
-            "denobridge run: exiting with code 1 instead of {code} because a hard integration rejected the run \
+            "denobridge run: exiting with code 1 instead of {code} because an integration with fail_mode \"hard\" rejected the run \
              (see above)"
         ));
         return 1;

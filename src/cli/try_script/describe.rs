@@ -58,7 +58,9 @@ pub(super) fn render(script: &str, outcome: Outcome) -> Result<String, String> {
             "{script} does not declare a schema\n  \
              hint: pass a schema to the script library's provider class, or implement the `schema` method"
         )),
-        Outcome::NotAScript => Err(format!("{script} is not a provider script: it does not serve any requests")),
+        Outcome::NotAScript => {
+            Err(format!("{script} is not a provider script: it does not define a provider or respond to requests"))
+        }
         Outcome::Failed(reason) => Err(format!("{script}: {}", redact_urls(&reason))),
     }
 }

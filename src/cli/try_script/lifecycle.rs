@@ -68,7 +68,7 @@ pub(super) async fn step(
     };
     if let Some(id) = &target.import {
         if state.is_some() {
-            return Err(format!("{} already contains an object\n  hint: import into a new state file", file.shown()));
+            return Err(format!("{} already tracks an object\n  hint: import into a new state file", file.shown()));
         }
         printer.heading("import");
         let imported = session.import(id).await;

@@ -137,7 +137,7 @@ impl<'s> Session<'s> {
         for (name, member) in [("state", "state"), ("sensitive_state", "sensitiveState")] {
             if has(before, name) && !has(after, name) {
                 let summary = format!("`read` did not return `{member}`");
-                let detail = "The field is stored as null, so references to it will be empty after the next refresh.\n\
+                let detail = "The next refresh will store the field as null, which breaks references to it.\n\
                  hint: return the complete state from `read`, as `create` and `update` do";
                 self.findings.warn(&summary, detail);
             }

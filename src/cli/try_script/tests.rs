@@ -184,7 +184,7 @@ async fn an_import_is_followed_by_no_change() {
     let (good, shown) = desk.step(&props, &["--plan"]).await;
     assert!(good && plan_of(&shown) == "no change", "{shown}");
     let (good, shown) = desk.step(&props, &["--import", &file]).await;
-    assert!(!good && shown.contains("already contains an object"), "{shown}");
+    assert!(!good && shown.contains("already tracks an object"), "{shown}");
 }
 
 #[tokio::test]

@@ -49,7 +49,10 @@ pub(super) async fn target(run: &Run<'_>) -> Result<Option<Target>, Failure> {
     let provider = match provider(run, &location, description, manifest.as_ref()) {
         Ok(provider) => provider,
         Err(reason) if manifest.is_some() => {
-            return Err(format!("{reason}\n  hint: pass --no-schema to run the script outside its package").into());
+            return Err(format!(
+                "{reason}\n  hint: pass --no-schema to ignore the schema and run the script on its own"
+            )
+            .into());
         }
         // A standalone script may be meant for the generic provider only.
         Err(reason) => {
@@ -68,7 +71,7 @@ pub(super) async fn target(run: &Run<'_>) -> Result<Option<Target>, Failure> {
 }
 
 fn warn_untyped(run: &Run<'_>, reason: &str) {
-    let detail = format!("{reason}\nhint: --no-schema skips the schema and this warning");
+    let detail = format!("{reason}\nhint: pass --no-schema to skip loading the schema and silence this warning");
     run.printer.diagnostic(&Diagnostic::warning("Running the script without a schema", detail));
 }
 
@@ -85,7 +88,7 @@ fn kind(arguments: &Arguments, description: &Description) -> Result<Kind, String
     if arguments.kind.is_some_and(|given| given != declared) {
         let (script, declared) = (redact_urls(&arguments.script), json!(description.kind));
         return Err(format!(
-            "--kind does not match {script}, which declares the kind {declared}\n  \
+            "--kind does not match {script}, whose schema declares the kind {declared}\n  \
              hint: omit --kind, or pass --no-schema"
         ));
     }
@@ -96,7 +99,7 @@ fn kind(arguments: &Arguments, description: &Description) -> Result<Kind, String
 fn select_function(description: &mut Description, wanted: &str) -> Result<(), String> {
     if !description.functions.contains_key(wanted) {
         let names: Vec<_> = description.functions.keys().map(String::as_str).collect();
-        return Err(format!("--function must name one of the script's functions: {}", names.join(", ")));
+        return Err(format!("--function must be one of the functions that the script defines: {}", names.join(", ")));
     }
     description.functions.retain(|name, _| name == wanted);
     Ok(())
@@ -112,11 +115,17 @@ fn provider(
     let has_props = run.inputs.props.iter().flat_map(input::fields).next().is_some();
     let is_list = run.arguments.kind == Some(Kind::List);
     let unsupported = [
-        (is_list && description.list.is_none(), "the script declares no schema for `list`"),
-        (!is_list && has_props && description.props.is_none(), "the script declares no schema for its props"),
+        (
+            is_list && description.list.is_none(),
+            "--kind list requires a `list` schema, but the script does not declare one",
+        ),
+        (
+            !is_list && has_props && description.props.is_none(),
+            "props were passed, but the script does not declare a props schema",
+        ),
         (
             !run.inputs.write_only.is_null() && description.write_only_props.is_none(),
-            "the script declares no write-only props",
+            "write-only props were passed, but the script's schema does not declare any",
         ),
         (
             manifest.is_none() && has_props && run.arguments.import.is_some(),
@@ -169,8 +178,9 @@ fn component_target(run: &Run<'_>, host: Host, kind: Kind) -> Result<Target, Str
         Kind::List => &all.list_resources,
         Kind::Resource | Kind::Function => &all.resources,
     };
-    let (type_name, schema) =
-        schemas.first_key_value().ok_or("the script does not declare a resource or other component")?;
+    let (type_name, schema) = schemas
+        .first_key_value()
+        .ok_or("the script does not declare a resource, data source, ephemeral resource or action")?;
     let configuration = |props: &Json| {
         let props = input::fields(props).chain(input::fields(&run.inputs.write_only)).collect();
         input::value(&names::configuration(&schema.block, &props))
@@ -181,7 +191,8 @@ fn component_target(run: &Run<'_>, host: Host, kind: Kind) -> Result<Target, Str
 }
 
 fn function_target(run: &Run<'_>, host: Host) -> Result<Target, String> {
-    let (name, signature) = host.schema().functions.first_key_value().ok_or("the script declares no function")?;
+    let (name, signature) =
+        host.schema().functions.first_key_value().ok_or("the script does not declare any functions")?;
     let argument = |(index, json): (usize, &Json)| match signature.parameters.get(index).or(signature.variadic.as_ref())
     {
         Some(parameter) => input::value(&names::to_argument(&parameter.ty, json)),

@@ -176,7 +176,7 @@ fn with_states(
             diagnostics.push(call.failed(format_args!(
                 "returned a `{member}` from \"{method}\" that differs from the `plannedState` of \"modifyPlan\". \
                  Dependent resources were planned with incorrect values.\n\n\
-                 hint: use `plannedState` only for values that are certain"
+                 hint: return a value in `plannedState` only if it cannot change during apply"
             )));
         }
         object = object.with_attribute(name, value);

@@ -211,7 +211,7 @@ async fn a_planned_state_is_known_before_apply_and_must_come_true() {
 
     Object ID: "x"
 
-    hint: use `plannedState` only for values that are certain
+    hint: return a value in `plannedState` only if it cannot change during apply
     "#);
     assert_eq!(attribute(&after.unwrap(), "state"), &value(&json!({ "made": true })));
 }

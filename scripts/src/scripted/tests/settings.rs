@@ -229,7 +229,7 @@ async fn a_call_that_is_cancelled_or_late_ends() {
     let text = stage.text(&step.report.diagnostics);
     assert!(text.contains("was cancelled") && text.contains("may have made changes"), "{text}");
     assert!(
-        text.contains("still running 500ms after cancellation") && text.contains("increase `stop_timeout`"),
+        text.contains("did not stop within 500ms of cancellation") && text.contains("increase `stop_timeout`"),
         "{text}"
     );
 

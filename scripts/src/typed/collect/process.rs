@@ -318,7 +318,7 @@ fn told(reported: Reported, limit: Duration) -> Outcome {
 }
 
 fn late(limit: Duration) -> String {
-    format!("timed out after {limit:?} waiting for the schema (set by {LIMIT_VARIABLE}, in seconds)")
+    format!("timed out after {limit:?} waiting for the schema (timeout set by {LIMIT_VARIABLE}, in seconds)")
 }
 
 fn why(failure: &Failure) -> String {

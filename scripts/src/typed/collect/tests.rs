@@ -198,7 +198,10 @@ async fn a_script_that_keeps_deno_busy_costs_another_start() {
     let mut bench = Bench::new(&[("busy.ts", "for (;;);"), ("good.ts", ACTION)]);
     bench.limit = Duration::from_secs(8);
     let found = bench.collect(&["busy.ts", "good.ts"]).await;
-    assert!(failure(&found[0]).starts_with("timed out after 8s waiting for the schema (set by DENOBRIDGE_DESCRIBE_"));
+    assert!(
+        failure(&found[0])
+            .starts_with("timed out after 8s waiting for the schema (timeout set by DENOBRIDGE_DESCRIBE_")
+    );
     assert_eq!(described(&found[1]).kind, Kind::Action);
     assert_eq!(bench.starts().len(), 2);
 }

@@ -81,7 +81,7 @@ async fn what_does_not_fit_is_refused_by_name() {
       - `props.maxSize` must be an integer, not a string.
       - `state.made` must be a boolean, not a string.
 
-    hint: apply the generic resource with props that match the schema, then move it
+    hint: change `props` to match the target schema, apply, then retry the move
     ");
 }
 

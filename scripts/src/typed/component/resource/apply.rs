@@ -154,7 +154,7 @@ impl TypedResource {
         let detail = format!(
             "Script {} returned a different `{path}` from \"{method}\" than the plan showed. The new value is stored, but \
              dependent resources were planned with the old one.\n\nhint: use `x-stable` and `plannedState` only for values \
-             that are certain",
+             that cannot change during apply",
             self.component.script.file
         );
         Diagnostic::error("The result differs from the plan", detail)

@@ -45,7 +45,7 @@ pub(super) fn take_over(resource: &TypedResource, request: Move<'_>) -> Result<O
 fn refusal(resource: &TypedResource, reason: &str) -> Diagnostic {
     let detail = format!(
         "Cannot move a {} to the resource type defined by {}. {reason}\n\n\
-         hint: apply the generic resource with props that match the schema, then move it",
+         hint: change `props` to match the target schema, apply, then retry the move",
         scripted::RESOURCE,
         resource.component.script.file
     );

@@ -100,11 +100,12 @@ pub(crate) fn taken_apart(components: &[(Arc<str>, Registration)]) -> (Vec<(Arc<
 
 fn parts(composite: &dyn Composite, name: &str) -> Result<Vec<(Arc<str>, Component)>, String> {
     let parts = catch_unwind(AssertUnwindSafe(|| composite.parts(name)))
-        .map_err(|panic| format!("the component panicked while declaring its parts: {}", message_of(&*panic)))?;
+        .map_err(|panic| format!("the component panicked in `Composite::parts`: {}", message_of(&*panic)))?;
     match parts.iter().find(|(_, part)| matches!(part, Component::Composite(_))) {
-        Some((part, inner)) => {
-            Err(format!("part {part} is a composite ({}); composites cannot be nested", inner.kind().name()))
-        }
+        Some((part, inner)) => Err(format!(
+            "composite components cannot be nested, but `Composite::parts` returned the composite {} {part:?}",
+            inner.kind().name()
+        )),
         None => Ok(parts),
     }
 }

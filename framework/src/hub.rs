@@ -251,7 +251,7 @@ impl Hub {
             state.warnings.push(Diagnostic::warning(
                 "Duplicate component registration",
                 format!(
-                    "The provider registered two {}s as {name}. The last registration takes precedence.",
+                    "The provider registered two {}s named {name}. The last registration takes precedence.",
                     kind.name()
                 ),
             ));

@@ -116,7 +116,7 @@ fn read_only(path: &Path) -> Diagnostic {
 }
 
 fn wrong_count(summary: &str, nested: &NestedBlock, bound: &str, limit: u64, count: u64) -> Diagnostic {
-    Diagnostic::error(summary, format!("There must be {bound} {limit} \"{}\" blocks, not {count}.", nested.name))
+    Diagnostic::error(summary, format!("Expected {bound} {limit} \"{}\" blocks, but found {count}.", nested.name))
 }
 
 #[cfg(test)]

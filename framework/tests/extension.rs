@@ -156,8 +156,11 @@ async fn f5_what_cannot_be_taken_apart_is_told_and_the_others_are_served() {
     let panics: Parts = |_| panic!("a piece is missing");
     let nests: Parts = |name| vec![(name.into(), wired(Lamp::default()).into())];
     for (parts, reason) in [
-        (panics, "the component panicked while declaring its parts: a piece is missing"),
-        (nests, "part demo_puzzle is a composite (switch); composites cannot be nested"),
+        (panics, "the component panicked in `Composite::parts`: a piece is missing"),
+        (
+            nests,
+            "composite components cannot be nested, but `Composite::parts` returned the composite switch \"demo_puzzle\"",
+        ),
     ] {
         let puzzle = || -> Box<dyn Composite> { Box::new(Broken(parts)) };
         let refused = ProviderBuilder::new("demo").component("demo_puzzle", puzzle()).build().err().unwrap();

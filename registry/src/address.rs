@@ -92,7 +92,7 @@ fn normal_type(given: &str) -> Result<String, String> {
     let name = normal_part(given, "type")?;
     for prefix in REPOSITORY_PREFIXES {
         if let Some(rest) = name.strip_prefix(prefix).filter(|rest| !rest.is_empty()) {
-            return Err(format!("{given:?} is a repository name\nhint: use the type {rest:?}"));
+            return Err(format!("{given:?} is a repository name, not a provider type\nhint: use the type {rest:?}"));
         }
     }
     match RESERVED_PREFIXES.iter().find(|prefix| name.starts_with(**prefix)) {
@@ -203,7 +203,10 @@ mod tests {
                 "the type \"-b\" must contain only letters, digits and dashes, and must not start or end with a dash",
             ),
             ("a/b c", "the type \"b c\" must contain only letters, digits and dashes"),
-            ("a/terraform-provider-b", "\"terraform-provider-b\" is a repository name\nhint: use the type \"b\""),
+            (
+                "a/terraform-provider-b",
+                "\"terraform-provider-b\" is a repository name, not a provider type\nhint: use the type \"b\"",
+            ),
             ("a/terraform-b", "the type must not start with \"terraform-\""),
             ("example.com:x/a/b", "the hostname \"example.com:x\" has an invalid port"),
             ("example..com/a/b", "the hostname \"example..com\" is not a valid DNS name"),

@@ -272,7 +272,7 @@ impl InstallError {
             Self::NoVersion { .. } => "select another version, or omit the version to use the latest".into(),
             Self::NoPackage { available, .. } if available.is_empty() => "select another version".into(),
             Self::NoPackage { available, .. } => {
-                format!("select another version; this one supports {}", available.join(", "))
+                format!("select another version; this version is only available for {}", available.join(", "))
             }
             Self::Protocol { closest: Some(version), .. } => format!("use version {version}"),
             Self::Protocol { closest: None, .. } => "no published version of this provider is compatible".into(),

@@ -77,7 +77,7 @@ fn promises(field: &Field<'_>) -> TokenStream {
         let null = optional.then(|| {
             promise(
                 quote!(<#ty as ModelValue>::HOLDS_NULL),
-                format!("`{name}` may be absent: its type must be Option<_> or Tf<_>"),
+                format!("`{name}` is an optional block, so its type must be Option<_> or Tf<_>"),
             )
         });
         return quote!(#models #null);

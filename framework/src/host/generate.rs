@@ -16,7 +16,7 @@ impl ResourceHost<'_> {
         let mut report = Report::default();
         let host = self.component.host;
         if !host.server.generate_resource_config {
-            let detail = format!("The provider of {} does not support GenerateResourceConfig.", self.subject());
+            let detail = format!("The provider for {} does not support GenerateResourceConfig.", self.subject());
             report.diagnostics.push(Diagnostic::error("Configuration generation not supported", detail));
             return Step { value: None, report };
         }

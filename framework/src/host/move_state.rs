@@ -37,7 +37,7 @@ impl ResourceHost<'_> {
         let host = self.component.host;
         if !host.server.move_resource_state {
             let detail =
-                format!("The provider of {} does not support moving state between resource types.", self.subject());
+                format!("The provider for {} does not support moving state between resource types.", self.subject());
             report.diagnostics.push(Diagnostic::error("Move not supported", detail));
             return Step { value: None, report };
         }

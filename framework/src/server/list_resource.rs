@@ -28,7 +28,10 @@ pub(super) async fn validate(
         decode(&request.include_resource_object, &Type::Bool, "include_resource", type_name)?;
         let limit = decode(&request.limit, &Type::Number, "limit", type_name)?;
         if limit.as_number().is_some_and(|limit| limit.to_string().starts_with('-')) {
-            return Err(Diagnostic::error("Invalid limit", format!("The limit of {type_name} must not be negative.")));
+            return Err(Diagnostic::error(
+                "Invalid limit",
+                format!("The \"limit\" argument for list resource {type_name} must not be negative."),
+            ));
         }
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };

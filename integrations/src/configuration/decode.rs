@@ -112,7 +112,7 @@ fn decode_integration(
             }
         }
     }
-    let called = name.map_or_else(|| "this integration".to_owned(), |name| format!("{name:?}"));
+    let called = name.map_or_else(|| "this integration".to_owned(), |name| format!("integration {name:?}"));
     let mut decoder = Decoder { called, faults };
     let mut integration = Integration::new(name.unwrap_or_default(), Program::Command(Vec::new()), directory);
     for member in &table.members {
@@ -156,7 +156,7 @@ impl Faults {
 
 impl Decoder<'_> {
     fn decode_member(&mut self, member: &Member, integration: &mut Integration) {
-        let what = format!("`{}` of {}", member.key, self.called);
+        let what = format!("`{}` for {}", member.key, self.called);
         match member.key.as_str() {
             // Decoded separately.
             "name" | "command" | "script" | "permissions" => {}
@@ -201,12 +201,12 @@ impl Decoder<'_> {
                 if let Some(permissions) = permissions {
                     self.faults.add(permissions.line, Fault::PermissionsOfCommand(self.called.clone()));
                 }
-                let words = texts(command, &format!("`command` of {}", self.called), self.faults)?;
+                let words = texts(command, &format!("`command` for {}", self.called), self.faults)?;
                 let is_empty = words.first().is_none_or(String::is_empty);
                 self.unless_empty(command, "command", is_empty).then_some(Program::Command(words))
             }
             (None, Some(member)) => {
-                let script = text(member, &format!("`script` of {}", self.called), self.faults)?;
+                let script = text(member, &format!("`script` for {}", self.called), self.faults)?;
                 let permissions = self.decode_permissions(permissions);
                 let is_script = self.unless_empty(member, "script", script.is_empty());
                 is_script.then_some(Program::Script { script, permissions })
@@ -251,7 +251,7 @@ impl Decoder<'_> {
         }
         if values.is_empty() && matches!(member.value.kind, Kind::List(_)) {
             let text = format!(
-                "`hooks` of {} is empty, so the integration would never run\nhint: remove `hooks` to allow all hooks",
+                "`hooks` for {} is empty, so the integration would never run\nhint: remove `hooks` to allow all hooks",
                 self.called
             );
             self.faults.add(member.line, Fault::EmptyList(text));
@@ -290,7 +290,7 @@ impl Decoder<'_> {
                 continue;
             }
             for provider in
-                texts(inner, &format!("`scope.providers` of {}", self.called), self.faults).unwrap_or_default()
+                texts(inner, &format!("`scope.providers` for {}", self.called), self.faults).unwrap_or_default()
             {
                 if scope::is_provider(&provider) {
                     providers.push(provider);

@@ -117,7 +117,7 @@ pub enum Fault {
     #[error("{0} cannot set both `command` and `script`")]
     TwoPrograms(String),
     /// An empty `command` or `script`.
-    #[error("`{what}` of {integration} must not be empty")]
+    #[error("`{what}` for {integration} must not be empty")]
     EmptyProgram {
         /// The integration.
         integration: String,
@@ -180,7 +180,7 @@ pub enum Fault {
     EmptyList(String),
     /// An invalid provider name or source address.
     #[error(
-        "invalid provider {provider:?} in `scope.providers` of {integration}: expected a name (\"random\") or a \
+        "invalid provider {provider:?} in `scope.providers` for {integration}: expected a name (\"random\") or a \
          source address (\"hashicorp/random\")"
     )]
     BadProvider {

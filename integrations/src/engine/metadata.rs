@@ -44,12 +44,12 @@ impl Metadata {
         }
         let size = serde_json::to_string(metadata).map_or(usize::MAX, |text| text.len());
         if size > LARGEST {
-            return Err(format!("the size ({size} bytes) exceeds the limit of {LARGEST} bytes per result"));
+            return Err(format!("the metadata size ({size} bytes) exceeds the limit of {LARGEST} bytes per result"));
         }
         let mut sums = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let sum = sums.entry(Arc::clone(integration)).or_default();
         if *sum + size > LARGEST_SUM {
-            return Err(format!("the total size would exceed the limit of {LARGEST_SUM} bytes per run"));
+            return Err(format!("the total metadata size would exceed the limit of {LARGEST_SUM} bytes per run"));
         }
         *sum += size;
         Ok(())

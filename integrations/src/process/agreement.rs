@@ -102,7 +102,7 @@ impl Agreement {
             (format!("it subscribes to unknown hooks (`{}`)", self.unknown.join("`, `")), subscribe)
         } else if !self.excluded.is_empty() {
             let names: Vec<&str> = self.excluded.iter().map(|hook| hook.configured()).collect();
-            let cause = format!("`hooks` excludes all of its subscriptions (`{}`)", names.join("`, `"));
+            let cause = format!("the `hooks` setting excludes every hook it subscribes to (`{}`)", names.join("`, `"));
             (cause, "add one of them to `hooks` in the configuration, or remove `hooks`")
         } else {
             ("it subscribes to no hooks".to_owned(), subscribe)

@@ -324,7 +324,7 @@ async fn read(connection: Arc<Connection>, mut reader: Reader, mut framing: Fram
                 missed += 1;
                 if missed > patience.as_secs().max(1) {
                     let seconds = patience.as_secs();
-                    return connection.end(&format!("no heartbeat for {seconds}s\nhint: set {PATIENCE} to a larger number of seconds"));
+                    return connection.end(&format!("no heartbeat received for {seconds}s\nhint: set {PATIENCE} to a larger number of seconds"));
                 }
                 continue;
             }

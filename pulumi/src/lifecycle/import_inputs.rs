@@ -165,7 +165,7 @@ impl EngineRequest {
         };
         let errors: String = trial.errors.iter().map(|error| format!("\n- {}", error.reason)).collect();
         self.warn_once(&format!(
-            "the provider of {:?} {problem}{errors}\n\
+            "the provider for resource {:?} {problem}{errors}\n\
              hint: to manage the resource, set the affected inputs in the program or list them in `ignoreChanges`",
             self.subject.name
         ));

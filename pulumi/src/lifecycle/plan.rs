@@ -64,7 +64,8 @@ impl EngineRequest {
         let is_premature = |error| unknowns::blames_unknown_blocks(block, &config, error);
         if self.is_preview() && answer.diagnostics.has_errors() && answer.diagnostics.errors().all(is_premature) {
             self.warn_once(
-                "the provider cannot plan a block that is still unknown, so the preview may omit a replacement",
+                "the provider cannot plan this resource while a nested block is unknown, so the preview may not \
+                 show that the resource will be replaced",
             );
             return self.plan_unasked(prior, config);
         }

@@ -43,7 +43,9 @@ impl EngineRequest {
                 if self.verb() == "read" {
                     return Err(self.stopped("stopped waiting for the read to finish"));
                 }
-                self.warn_once(&format!("{limit}; waiting for the provider's response so that it can be recorded"));
+                self.warn_once(&format!(
+                    "{limit}; still waiting for the provider so that the result can be saved to state"
+                ));
             }
             return response.await;
         }

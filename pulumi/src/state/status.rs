@@ -37,7 +37,7 @@ impl Status {
         meta.remove(UNCONFIRMED).map_or(Ok(Self::Ready), |attempted| {
             serde_json::from_value(attempted)
                 .map(Self::Unconfirmed)
-                .map_err(|_| StateError::Meta("`unconfirmed` is not a map of strings"))
+                .map_err(|_| StateError::Meta("the `unconfirmed` field must be a map of strings"))
         })
     }
 

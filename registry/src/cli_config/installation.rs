@@ -77,7 +77,7 @@ impl Pattern {
         if is_narrowed_left_to_right {
             Ok(pattern)
         } else {
-            Err(fault("every part after a `*` must also be `*`".to_owned()))
+            Err(fault("if the hostname or namespace is `*`, all later segments must also be `*`".to_owned()))
         }
     }
 
@@ -240,11 +240,11 @@ mod tests {
             ("direct { include = \"a/*\" }", "\"include\" must be a list of strings"),
             (
                 "direct { include = [\"*/b\"] }",
-                "invalid provider pattern \"*/b\": every part after a `*` must also be `*`",
+                "invalid provider pattern \"*/b\": if the hostname or namespace is `*`, all later segments must also be `*`",
             ),
             (
                 "direct { include = [\"*/a/b\"] }",
-                "invalid provider pattern \"*/a/b\": every part after a `*` must also be `*`",
+                "invalid provider pattern \"*/a/b\": if the hostname or namespace is `*`, all later segments must also be `*`",
             ),
             ("direct { include = [\"a\"] }", "invalid provider pattern \"a\": expected [HOSTNAME/]NAMESPACE/TYPE"),
             ("directly {}", "unknown installation method \"directly\""),

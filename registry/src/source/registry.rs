@@ -206,7 +206,12 @@ impl Registry {
         for (name, package) in metadata.packages.iter().flatten() {
             let announced = known(package.hashes.iter().flatten());
             if *name == platform.to_string() && !announced.is_empty() && !announced.contains(&required[0]) {
-                return Err(answer(asked, format!("the hashes for {platform} do not include the `shasum` {checksum}")));
+                return Err(answer(
+                    asked,
+                    format!(
+                        "the package checksum {checksum} (`shasum`) is missing from the hashes listed for {platform}"
+                    ),
+                ));
             }
             hashes.extend(announced);
         }

@@ -44,8 +44,8 @@ struct Narrowing {
 impl Narrowing {
     fn misfit(&mut self, what: &str, name: &str, place: &str) {
         let detail = format!(
-            "{what} {name:?} in the {place} is not supported by protocol 5, the latest version that both the host \
-             and the provider support. Use Terraform 1.0 or later, or OpenTofu, for protocol 6."
+            "{what} {name:?} in the {place} is not supported by protocol 5, which the client negotiated. \
+             Use Terraform 1.0 or later, or OpenTofu, which support protocol 6."
         );
         self.misfits.push(Diagnostic::error("Provider requires protocol 6", detail));
     }

@@ -112,7 +112,7 @@ impl Reviews {
             return Ok(());
         }
         Err(Diagnostic::error(
-            "A hard integration refused the saved plan",
+            "The saved plan was rejected by an integration with fail_mode \"hard\"",
             "See the errors from `denobridge run` above.",
         ))
     }

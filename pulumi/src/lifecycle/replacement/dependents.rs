@@ -31,8 +31,9 @@ impl EngineRequest {
         let progress = self.progress();
         if progress.has_changes.is_none() && !progress.auto_named {
             self.warn_once(
-                "Pulumi replaces this resource without consulting its provider, and by default creates the new object \
-                 first.\nhint: set `deleteBeforeReplace: true` if the old and new objects cannot coexist",
+                "Pulumi is replacing this resource without a provider diff, so by default it creates the new object \
+                 before deleting the old one.\n\
+                 hint: set `deleteBeforeReplace: true` if the old and new objects cannot coexist",
             );
         }
         self.publish_forecast(old_outputs, inputs).await
@@ -118,8 +119,9 @@ impl EngineRequest {
         if !uncertain.is_empty() && self.would_replace(edit.outputs, inputs, edit.ignored).await.unwrap_or(true) {
             self.warn_once(&format!(
                 "{:?} will not be deleted before its dependency is replaced, because denobridge cannot \
-                 determine whether `{}` changes.\nhint: if it must be deleted first, add that resource to its \
-                 `replaceWith` option and deploy the option before the replacement",
+                 determine whether its input `{}` will change.\nhint: to delete this resource first, add the \
+                 dependency to this resource's `replaceWith` option, and run `pulumi up` once before you replace the \
+                 dependency",
                 self.subject.name,
                 uncertain.join("` or `")
             ));

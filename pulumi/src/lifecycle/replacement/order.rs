@@ -31,9 +31,10 @@ impl EngineRequest {
 
     /// Warns, once per provider, about dependents that denobridge can neither see nor protect.
     pub(in crate::lifecycle) fn warn_of_other_plugins(&self) {
-        let warning = "by default, a replacement deletes the old object first, as in Terraform. Pulumi may then also replace dependents \
-            that denobridge does not manage.\nhint: to keep such a dependent, set `deleteBeforeReplace: false` on its \
-            dependency, but only if the old and new objects can coexist";
+        let warning = "by default, a replacement deletes the old object first, as in Terraform. Pulumi may then also \
+            replace dependent resources that denobridge does not manage.\nhint: to avoid this, set \
+            `deleteBeforeReplace: false` on the resource being replaced, but only if its old and new objects can \
+            coexist";
         self.engine_log().warn_once("", format!("provider {}: {warning}", self.package.served.name));
     }
 }

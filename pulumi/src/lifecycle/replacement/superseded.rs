@@ -21,12 +21,14 @@ impl EngineRequest {
         };
         // An earlier attempt to delete the old object may have done the damage.
         if !live.applied && self.repair_plan(&stored, &before, live).await?.is_some() {
-            return Err(self.undone("the new object differs from its state, so the old one was not deleted"));
+            return Err(self.undone("the new object has drifted from its stored state, so the old one was not deleted"));
         }
         match self.look(&old).await {
             Ok(None) => return Ok(()),
             Ok(Some(found)) if is_same_object(&found, &before) => {
-                self.warn_once("the old and new objects are the same object, so nothing was deleted");
+                self.warn_once(
+                    "skipped deleting the old resource because its replacement refers to the same remote object",
+                );
                 return Ok(());
             }
             // An object that cannot be read can often still be deleted.
@@ -38,13 +40,15 @@ impl EngineRequest {
         let Some(plan) = self.repair_plan(&before, &after, live).await? else { return Ok(()) };
         // Delete returns no state, so it may restore the stored state but must not create anything.
         if plan.action != Action::Update {
-            return Err(self.undone("deleting the old object changed the new one"));
+            return Err(self.undone("deleting the old object also modified the new one"));
         }
         self.apply(plan, &live.inputs).await.map_err(|error| {
-            self.undone(&format!("deleting the old object changed the new one, which could not be restored: {error}"))
+            self.undone(&format!(
+                "deleting the old object also modified the new one, which could not be restored: {error}"
+            ))
         })?;
         self.warn_once(
-            "deleting the old object changed the new one, which was restored by an update.\n\
+            "deleting the old object also modified the new one, so denobridge updated the new object to restore it.\n\
              hint: set `deleteBeforeReplace: true` on this resource",
         );
         Ok(())

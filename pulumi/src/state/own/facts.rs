@@ -128,7 +128,7 @@ fn members<'r>(record: &'r Map<String, Json>, name: &str) -> Result<Vec<(&'r Str
     match record.get(name) {
         None => Ok(Vec::new()),
         Some(Json::Object(members)) => Ok(members.iter().collect()),
-        Some(_) => Err(StateError::Meta("`types` or `numbers` is not an object")),
+        Some(_) => Err(StateError::Meta("the `types` and `numbers` fields must be objects")),
     }
 }
 

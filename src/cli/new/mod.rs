@@ -49,7 +49,7 @@ enum Kind {
     Action(Script),
     /// Create a provider function script and its test.
     Function(Script),
-    /// Write or update denobridge-sdk/, the script library and config type for editors and `deno test`.
+    /// Create or update the copy of the script library in denobridge-sdk/, which editors and `deno test` use.
     Sdk,
 }
 

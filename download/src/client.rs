@@ -50,6 +50,13 @@ pub struct Document<Body = Vec<u8>> {
     pub body: Body,
 }
 
+/// Returns a builder for an HTTP client that uses denobridge's TLS algorithms.
+pub fn client_builder() -> ClientBuilder {
+    // This fails only if the process already has a default.
+    let _ = rustls::crypto::CryptoProvider::clone(&denobridge_tls::provider()).install_default();
+    Client::builder()
+}
+
 /// An HTTP client for downloads. Clones share connections.
 #[derive(Clone, Debug)]
 pub struct Downloader(Client);
@@ -60,7 +67,7 @@ impl Downloader {
     /// # Errors
     /// Returns the cause if TLS cannot be initialized.
     pub fn system() -> Result<Self, String> {
-        Self::new(Client::builder().user_agent(USER_AGENT).connect_timeout(CONNECT_TIMEOUT))
+        Self::new(client_builder().user_agent(USER_AGENT).connect_timeout(CONNECT_TIMEOUT))
     }
 
     /// Creates a downloader with the builder's headers, proxies and certificate authorities.

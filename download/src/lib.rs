@@ -8,5 +8,5 @@ mod client;
 mod error;
 
 pub use access::{Access, Credentials, Token};
-pub use client::{Document, Downloader, Limits, USER_AGENT};
+pub use client::{Document, Downloader, Limits, USER_AGENT, client_builder};
 pub use error::{Failure, FetchError, causes};

@@ -1,13 +1,13 @@
 //! AutoMTLS code shared by both sides: generates a temporary certificate and pins the peer's.
 //!
-//! Standard verifiers reject go-plugin's certificates, which are both leaf and CA. They use ECDSA P-521, which requires
-//! the aws-lc-rs backend: Go sends no certificate if the peer does not offer that scheme.
+//! Standard verifiers reject go-plugin's certificates, which are both leaf and CA. They use ECDSA P-521,
+//! and Go sends no certificate if the peer does not offer that scheme.
 
 use std::sync::Arc;
 
 use rcgen::{CertificateParams, DistinguishedName, DnType, KeyPair, PKCS_ECDSA_P256_SHA256};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, aws_lc_rs, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName as RustlsName, SignatureScheme};
@@ -26,11 +26,6 @@ pub(crate) fn throw_away_certificate(
     params.distinguished_name = name;
     uses(&mut params);
     Ok((params.self_signed(&key)?, key))
-}
-
-/// The algorithms that both sides use.
-pub(crate) fn crypto() -> Arc<CryptoProvider> {
-    Arc::new(aws_lc_rs::default_provider())
 }
 
 /// Accepts one pinned certificate from a peer that holds its key.
@@ -111,15 +106,4 @@ impl ServerCertVerifier for Exactly {
     }
 
     signatures!();
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn offers_the_scheme_of_go_plugins_certificates() {
-        let schemes = crypto().signature_verification_algorithms.supported_schemes();
-        assert!(schemes.contains(&SignatureScheme::ECDSA_NISTP521_SHA512));
-    }
 }

@@ -5,7 +5,7 @@ use crate::error::ScriptErrorKind;
 use crate::frames;
 use crate::message::RpcError;
 use crate::process::CallOptions;
-use denobridge_download::causes;
+use denobridge_download::{causes, client_builder};
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use reqwest::{Client, Response, StatusCode, Url};
 use serde_json::Value;
@@ -53,14 +53,14 @@ pub(crate) enum Health {
 impl Endpoint {
     /// A script on another machine.
     pub(super) fn remote(address: Url, token: Option<String>) -> Result<Self, ScriptErrorKind> {
-        Ok(Self { client: client(&REMOTE, Client::builder())?, address, token, is_remote: true })
+        Ok(Self { client: client(&REMOTE, client_builder())?, address, token, is_remote: true })
     }
 
     /// A local script on a loopback port. Proxies are bypassed.
     pub(crate) fn local(port: u16) -> Result<Self, ScriptErrorKind> {
         let address = Url::parse(&format!("http://127.0.0.1:{port}/"));
         let address = address.map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
-        Ok(Self { client: client(&LOCAL, Client::builder().no_proxy())?, address, token: None, is_remote: false })
+        Ok(Self { client: client(&LOCAL, client_builder().no_proxy())?, address, token: None, is_remote: false })
     }
 
     pub(crate) fn address(&self) -> &str {

@@ -25,7 +25,7 @@ pub(crate) struct Http {
 impl Http {
     /// A client with the proxies and certificate authorities of the environment.
     pub(crate) fn new(environment: &Environment, limits: Limits) -> Result<Self, InstallError> {
-        let mut builder = reqwest::Client::builder()
+        let mut builder = download::client_builder()
             .default_headers(headers(environment))
             .connect_timeout(limits.request_timeout)
             .no_proxy()

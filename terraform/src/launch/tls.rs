@@ -6,7 +6,7 @@ use rcgen::{BasicConstraints, ExtendedKeyUsagePurpose, IsCa};
 use rustls::ClientConfig;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
-use crate::tls::{Exactly, crypto, throw_away_certificate};
+use crate::tls::{Exactly, throw_away_certificate};
 
 /// The certificate presented to a plugin.
 pub(super) struct ClientCertificate {
@@ -28,7 +28,7 @@ impl ClientCertificate {
 
     /// A client configuration that presents this certificate and only trusts `server`.
     pub(super) fn trusting(&self, server: CertificateDer<'static>) -> Result<Arc<ClientConfig>, String> {
-        let crypto = crypto();
+        let crypto = denobridge_tls::provider();
         let verifier = Exactly::new(server, Arc::clone(&crypto));
         let key = PrivatePkcs8KeyDer::from(self.key.clone());
         let mut config = ClientConfig::builder_with_provider(crypto)

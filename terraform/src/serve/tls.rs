@@ -9,7 +9,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
 use super::ServeError;
-use crate::tls::{Exactly, crypto, throw_away_certificate};
+use crate::tls::{Exactly, throw_away_certificate};
 
 /// The server's AutoMTLS configuration.
 pub(super) struct ServerTls {
@@ -29,7 +29,7 @@ pub(super) fn automatic(client_pem: &str) -> Result<ServerTls, ServeError> {
     })?;
     let (certificate, key) = server_certificate().map_err(|error| ServeError::Tls { message: error.to_string() })?;
 
-    let crypto = crypto();
+    let crypto = denobridge_tls::provider();
     let verifier = Exactly::new(expected, Arc::clone(&crypto));
     let mut config = ServerConfig::builder_with_provider(crypto)
         .with_safe_default_protocol_versions()

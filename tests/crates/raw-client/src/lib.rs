@@ -6,6 +6,7 @@
 #![cfg(unix)]
 
 mod calls;
+mod certificate;
 pub mod go_host;
 mod schema;
 
@@ -23,9 +24,7 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::{DynamicValue, limits};
 use denobridge_terraform::proto::tfplugin6 as pb;
 use hyper_util::rt::TokioIo;
-use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair, PKCS_ECDSA_P521_SHA512};
-use rustls::crypto::aws_lc_rs;
-use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, ServerName};
+use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::UnixStream;
@@ -35,6 +34,7 @@ use tonic::codegen::{Service, http};
 use tonic::transport::{Channel, Endpoint};
 
 pub use calls::{Answer, Answers, Script, every_procedure};
+pub use certificate::ClientCertificate;
 
 /// The magic cookie that Terraform sets.
 pub const COOKIE: (&str, &str) =
@@ -48,42 +48,10 @@ pub async fn soon<T>(what: &str, work: impl Future<Output = T>) -> T {
     tokio::time::timeout(LIMIT, work).await.unwrap_or_else(|_| panic!("{what}: not within {LIMIT:?}"))
 }
 
-impl Default for ClientCertificate {
-    fn default() -> Self {
-        Self::new()
-    }
-}
-
-/// A certificate of the kind that go-plugin hosts make: P-521, self-signed, a certificate authority and a leaf at once.
-pub struct ClientCertificate {
-    /// The certificate as passed to the plugin.
-    pub pem: String,
-    certificate: CertificateDer<'static>,
-    key: Vec<u8>,
-}
-
-impl ClientCertificate {
-    /// Generates a new certificate.
-    pub fn new() -> Self {
-        let key = KeyPair::generate_for(&PKCS_ECDSA_P521_SHA512).unwrap();
-        let mut params = CertificateParams::new(["localhost".to_owned()]).unwrap();
-        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        let certificate = params.self_signed(&key).unwrap();
-        Self { pem: certificate.pem(), certificate: certificate.der().clone(), key: key.serialize_der() }
-    }
-
-    /// A client that trusts `server` and presents this certificate.
-    fn config(&self, server: CertificateDer<'static>) -> ClientConfig {
-        let key = PrivatePkcs8KeyDer::from(self.key.clone()).into();
-        trusting(server).with_client_auth_cert(vec![self.certificate.clone()], key).unwrap()
-    }
-}
-
 fn trusting(server: CertificateDer<'static>) -> rustls::ConfigBuilder<ClientConfig, rustls::client::WantsClientCert> {
     let mut roots = RootCertStore::empty();
     roots.add(server).unwrap();
-    let provider = Arc::new(aws_lc_rs::default_provider());
-    ClientConfig::builder_with_provider(provider)
+    ClientConfig::builder_with_provider(denobridge_tls::provider())
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_root_certificates(roots)
@@ -109,9 +77,9 @@ impl Plugin {
 
     /// Starts a plugin with additional environment variables.
     pub async fn start_with(program: &str, variables: &[(&str, &str)]) -> Self {
-        let certificate = ClientCertificate::new();
+        let certificate = ClientCertificate::HOST;
         let mut variables = variables.to_vec();
-        variables.push(("PLUGIN_CLIENT_CERT", &certificate.pem));
+        variables.push(("PLUGIN_CLIENT_CERT", certificate.pem));
         let mut plugin = Self::launch(program, &variables).await;
         plugin.certificate = Some(certificate);
         plugin

@@ -41,7 +41,8 @@ async fn the_hosts_p_521_certificate_is_accepted() {
 #[tokio::test]
 async fn f60_another_certificate_of_the_same_kind_is_refused() {
     let plugin = Plugin::start(PROGRAM).await;
-    assert!(!answers(&plugin, Some(&ClientCertificate::new())).await);
+    assert!(!answers(&plugin, Some(&ClientCertificate::STRANGER)).await);
+    assert!(!answers(&plugin, Some(&ClientCertificate::IMPOSTOR)).await);
     // The refusal is about that client alone.
     plugin.provider().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
 }

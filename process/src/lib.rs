@@ -3,9 +3,11 @@
 //! - [`children`] starts child processes that cannot outlive denobridge.
 //! - [`rpc`] runs a JSON-RPC session over a child's standard streams, for both scripts and integrations.
 //! - [`files`] writes files atomically.
+//! - [`user_file`] reads the files that users write.
 //!
 //! Only the items that `denobridge` and `denobridge-integrations` re-export are a stable API.
 
 pub mod children;
 pub mod files;
 pub mod rpc;
+pub mod user_file;

@@ -1,0 +1,125 @@
+//! Reads the text files that users write, in the encodings that editors and shells save them in.
+//!
+//! Windows PowerShell writes UTF-16 with `>`, and UTF-8 with a byte order mark with `-Encoding utf8`.
+
+use std::io;
+use std::ops::Range;
+use std::path::Path;
+
+use jsonc_parser::tokens::Token;
+use jsonc_parser::{Scanner, ScannerOptions};
+
+/// Reads a text file. See [`decode`] for the encodings.
+pub fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
+    decode(std::fs::read(path)?)
+}
+
+/// Reads a JSON configuration file and returns its [`standard_json`] text.
+pub fn read_json(path: impl AsRef<Path>) -> io::Result<String> {
+    read_text(path).map(|text| standard_json(&text))
+}
+
+/// Decodes UTF-8 or UTF-16 and removes the byte order mark. Other encodings are an [`io::ErrorKind::InvalidData`] error.
+pub fn decode(bytes: Vec<u8>) -> io::Result<String> {
+    let text = match bytes.as_slice() {
+        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => return Err(invalid("the file is encoded as UTF-32")),
+        // Without a byte order mark, the zero byte of the first ASCII character identifies UTF-16.
+        [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => utf16(&bytes, u16::from_le_bytes)?,
+        [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => utf16(&bytes, u16::from_be_bytes)?,
+        _ => String::from_utf8(bytes).map_err(|error| {
+            let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
+            invalid(&format!("line {} is not valid UTF-8", valid.split(|byte| *byte == b'\n').count()))
+        })?,
+    };
+    Ok(if text.starts_with('\u{feff}') { text.trim_start_matches('\u{feff}').to_owned() } else { text })
+}
+
+fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<String> {
+    let (pairs, rest) = bytes.as_chunks();
+    let text = char::decode_utf16(pairs.iter().copied().map(unit)).collect::<Result<String, _>>();
+    text.ok().filter(|_| rest.is_empty()).ok_or_else(|| invalid("the file is not valid UTF-16"))
+}
+
+fn invalid(problem: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("{problem}; save the file as UTF-8"))
+}
+
+/// Replaces comments and trailing commas with spaces, so that a strict parser accepts the text and reports errors at their
+/// original lines and columns. Other syntax errors are left for that parser to report.
+pub fn standard_json(text: &str) -> String {
+    let mut scanner = Scanner::new(text, &ScannerOptions::default());
+    let mut blanks: Vec<Range<usize>> = Vec::new();
+    let mut follows_value = false;
+    let mut comma = None;
+    while let Ok(Some(token)) = scanner.scan() {
+        let range = scanner.token_start()..scanner.token_end();
+        match token {
+            Token::CommentLine(_) | Token::CommentBlock(_) => {
+                blanks.push(range);
+                continue;
+            }
+            Token::CloseBrace | Token::CloseBracket => blanks.extend(comma.take()),
+            Token::Comma if follows_value => comma = Some(range),
+            _ => comma = None,
+        }
+        follows_value = !matches!(token, Token::OpenBrace | Token::OpenBracket | Token::Comma | Token::Colon);
+    }
+    blanks.sort_by_key(|range| range.start);
+    let mut json = String::with_capacity(text.len());
+    for range in blanks {
+        json.push_str(&text[json.len()..range.start]);
+        json.extend(text[range].bytes().map(|byte| if byte == b'\n' { '\n' } else { ' ' }));
+    }
+    json.push_str(&text[json.len()..]);
+    json
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_supported_encoding_gives_the_same_text() {
+        let text = "{\"name\": \"Zoë 🦕\"}\r\n";
+        for source in [text.to_owned(), format!("\u{feff}{text}")] {
+            let little = source.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let big = source.encode_utf16().flat_map(u16::to_be_bytes).collect();
+            for bytes in [source.into_bytes(), little, big] {
+                assert_eq!(decode(bytes).unwrap(), text);
+            }
+        }
+        assert_eq!(decode(Vec::new()).unwrap(), "");
+    }
+
+    #[test]
+    fn other_encodings_are_rejected_with_the_reason() {
+        for (bytes, reason) in [
+            (&b"a\nZo\xeb"[..], "line 2 is not valid UTF-8"),
+            (b"\xff\xfea\0b", "not valid UTF-16"),
+            (b"\xff\xfe\x00\xd8a\0", "not valid UTF-16"),
+            (b"\xff\xfe\0\0a\0\0\0", "UTF-32"),
+        ] {
+            let error = decode(bytes.to_vec()).unwrap_err().to_string();
+            assert!(error.contains(reason) && error.ends_with("save the file as UTF-8"), "{error}");
+        }
+    }
+
+    #[test]
+    fn comments_and_trailing_commas_become_spaces() {
+        for (text, expected) in [
+            ("// é\n{\"a\": [1,], /* b\nc */}", "     \n{\"a\": [1 ]      \n    }"),
+            ("[[1,],]", "[[1 ] ]"),
+            ("[1] // end", "[1]       "),
+        ] {
+            assert_eq!(standard_json(text), expected);
+        }
+    }
+
+    #[test]
+    fn strings_and_syntax_errors_are_unchanged() {
+        for text in [r#"{"url": "https://a/*b*/", "c": ",]"}"#, "[,]", "[1,,]", "{\"a\":,}", "[1] /* open", "{'a': 1}"]
+        {
+            assert_eq!(standard_json(text), text);
+        }
+    }
+}

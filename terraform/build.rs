@@ -8,7 +8,7 @@ use prost::Message as _;
 mod shared;
 
 fn main() -> Result<(), Box<dyn Error>> {
-    println!("cargo:rerun-if-changed=../proto");
+    println!("cargo:rerun-if-changed={}", denobridge_proto::DIRECTORY);
     println!("cargo:rerun-if-changed=src/proto/shared.rs");
     let files = [
         "tfplugin5/tfplugin5.proto",
@@ -16,7 +16,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         "plugin/plugin.proto",
         "grpc/health/v1/health.proto",
     ];
-    let descriptors = protox::compile(files, ["../proto"])?;
+    let descriptors = protox::compile(files, [denobridge_proto::DIRECTORY])?;
     let mut config = tonic_prost_build::configure()
         // Ordered maps make the encoding of a message deterministic; `Bytes` share the receive buffer instead of copying.
         .btree_map(".")

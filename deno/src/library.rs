@@ -4,7 +4,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use include_dir::{Dir, DirEntry, include_dir};
+use denobridge_script_sdk::SOURCES;
+pub use denobridge_script_sdk::{EXPORTS, Export};
+use include_dir::DirEntry;
 use sha2::{Digest as _, Sha256};
 
 use super::install::cache_folder;
@@ -16,30 +18,6 @@ pub const NAME: &str = "@denobridge/script-sdk";
 pub const FOLDER: &str = "denobridge-sdk";
 /// The module that declares the type of the provider's configuration.
 pub const CONFIG_MODULE: &str = "src/config.ts";
-
-/// An entry point of the library.
-pub struct Export {
-    /// The part of an import specifier after the name.
-    pub subpath: &'static str,
-    /// The module, relative to the library's folder.
-    pub file: &'static str,
-    source: &'static [u8],
-}
-
-/// The `exports` of `script-sdk/deno.json`.
-pub static EXPORTS: [Export; 5] = [
-    Export { subpath: "", file: "mod.ts", source: include_bytes!("../../script-sdk/mod.ts") },
-    Export { subpath: "/compat", file: "compat.ts", source: include_bytes!("../../script-sdk/compat.ts") },
-    Export {
-        subpath: "/integration",
-        file: "integration.ts",
-        source: include_bytes!("../../script-sdk/integration.ts"),
-    },
-    Export { subpath: "/jsocket", file: "jsocket.ts", source: include_bytes!("../../script-sdk/jsocket.ts") },
-    Export { subpath: "/testing", file: "testing.ts", source: include_bytes!("../../script-sdk/testing.ts") },
-];
-
-static SOURCES: Dir<'static> = include_dir!("$CARGO_MANIFEST_DIR/../script-sdk/src");
 
 /// A digest of the library's source code.
 pub static DIGEST: LazyLock<String> = LazyLock::new(|| {

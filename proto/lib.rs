@@ -1,0 +1,4 @@
+//! Locates the `.proto` files for build scripts. A packaged crate cannot read files outside its own directory.
+
+/// The include directory of the `.proto` files. It exists only on the machine that runs the build.
+pub const DIRECTORY: &str = env!("CARGO_MANIFEST_DIR");

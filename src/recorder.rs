@@ -92,7 +92,8 @@ pub fn recorder(
 /// Opens the file with owner-only permissions. Secrets are redacted, but other values may be private too.
 fn open(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
-    options.create(true).append(true);
+    // Windows cannot lock a file that is open only for appending.
+    options.create(true).read(true).append(true);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     options.open(path)

@@ -2,6 +2,7 @@
 //!
 //! - [`children`] starts child processes that cannot outlive denobridge.
 //! - [`rpc`] runs a JSON-RPC session over a child's standard streams, for both scripts and integrations.
+//! - [`signals`] receives interrupts, and [`inspect`] looks up other processes.
 //! - [`files`] writes files atomically.
 //! - [`user_file`] reads the files that users write.
 //!
@@ -9,5 +10,7 @@
 
 pub mod children;
 pub mod files;
+pub mod inspect;
 pub mod rpc;
+pub mod signals;
 pub mod user_file;

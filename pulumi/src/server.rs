@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_core::recording::Recorder;
+use denobridge_process::signals::Signals;
 use futures::TryStreamExt as _;
 use thiserror::Error;
 use tokio::sync::Notify;
@@ -183,7 +184,7 @@ pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) ->
             "{name}: listening. Run `PULUMI_DEBUG_PROVIDERS={name}:{port} pulumi up` to attach. Press Ctrl-C to stop."
         );
     }
-    let interrupted = interruption().map_err(ServeError::Signals)?;
+    let mut signals = Signals::interrupts_and_termination().map_err(ServeError::Signals)?;
     let engine_died = Arc::new(Notify::new());
     if !attached {
         watch_standard_input(Arc::clone(&engine_died));
@@ -191,7 +192,7 @@ pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) ->
     server
         .run(async {
             tokio::select! {
-                () = interrupted => Ending::Asked,
+                () = signals.next() => Ending::Asked,
                 () = engine_died.notified() => Ending::EngineDied,
             }
         })
@@ -209,28 +210,4 @@ fn watch_standard_input(ended: Arc<Notify>) {
     };
     // If spawning fails, the plugin works but cannot detect a killed engine.
     let _ = std::thread::Builder::new().name("engine-watch".to_owned()).spawn(watch);
-}
-
-/// Waits for a shutdown signal. Handlers are installed immediately, so an early signal cannot kill the process.
-#[cfg(unix)]
-fn interruption() -> std::io::Result<impl Future<Output = ()>> {
-    use tokio::signal::unix::{SignalKind, signal};
-    let mut interrupt = signal(SignalKind::interrupt())?;
-    let mut terminate = signal(SignalKind::terminate())?;
-    Ok(async move {
-        tokio::select! {
-            _ = interrupt.recv() => {}
-            _ = terminate.recv() => {}
-        }
-    })
-}
-
-#[cfg(not(unix))]
-fn interruption() -> std::io::Result<impl Future<Output = ()>> {
-    Ok(async {
-        // Without a handler, the plugin still exits when stdin closes or the engine kills it.
-        if tokio::signal::ctrl_c().await.is_err() {
-            std::future::pending::<()>().await;
-        }
-    })
 }

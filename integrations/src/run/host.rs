@@ -2,11 +2,13 @@
 
 use std::path::Path;
 
+use denobridge_process::inspect::{arguments, parent_id, start_time};
+
 /// The process that started this one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostProcess {
     id: u32,
-    /// The start time in clock ticks since boot, or 0 if unavailable.
+    /// The start time in the platform's unit, or 0 if unavailable.
     started: u64,
     /// The command line, if available.
     arguments: Vec<String>,
@@ -16,22 +18,23 @@ impl HostProcess {
     /// The parent of this process.
     #[must_use]
     pub fn of_process() -> Self {
-        let id = parent();
-        Self { id, started: started(id).unwrap_or(0), arguments: arguments(id) }
+        // Without a known parent, each process is its own run.
+        let id = parent_id().unwrap_or_else(std::process::id);
+        Self { id, started: start_time(id).unwrap_or(0), arguments: arguments(id) }
     }
 
     /// The current process, for when it starts the host itself.
     #[must_use]
     pub fn this_process() -> Self {
         let id = std::process::id();
-        Self { id, started: started(id).unwrap_or(0), arguments: arguments(id) }
+        Self { id, started: start_time(id).unwrap_or(0), arguments: arguments(id) }
     }
 
     /// The running process with this [`name`](Self::name).
     #[cfg(target_os = "linux")]
     pub(crate) fn named(name: &str) -> Option<Self> {
         let id = name.split_once('-')?.0.parse().ok()?;
-        Some(Self { id, started: started(id)?, arguments: arguments(id) }).filter(|process| process.run_id() == name)
+        Some(Self { id, started: start_time(id)?, arguments: arguments(id) }).filter(|process| process.run_id() == name)
     }
 
     #[cfg(target_os = "linux")]
@@ -42,7 +45,7 @@ impl HostProcess {
     /// A unique name for the process, on platforms that expose parent processes.
     #[must_use]
     pub fn name(&self) -> Option<String> {
-        cfg!(unix).then(|| self.run_id())
+        (cfg!(unix) || self.started > 0).then(|| self.run_id())
     }
 
     /// The run ID: the host's process ID and start time.
@@ -67,54 +70,14 @@ impl HostProcess {
     /// Whether the run's host has exited. Returns `false` for an unrecognized ID.
     pub(super) fn is_over(run_id: &str) -> bool {
         let parts = run_id.split_once('-').and_then(|(id, time)| Some((id.parse().ok()?, time.parse::<u64>().ok()?)));
-        parts.is_some_and(|(id, time)| time > 0 && started(id) != Some(time))
+        parts.is_some_and(|(id, time)| time > 0 && start_time(id) != Some(time))
     }
-}
-
-#[cfg(unix)]
-fn parent() -> u32 {
-    std::os::unix::process::parent_id()
-}
-
-/// Without a parent process ID, each process is its own run.
-#[cfg(not(unix))]
-fn parent() -> u32 {
-    std::process::id()
-}
-
-#[cfg(target_os = "linux")]
-fn started(id: u32) -> Option<u64> {
-    let stat = std::fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
-    // The second field is a name in parentheses that may hold anything; the start is the twentieth after it (proc(5)).
-    let (_, after) = stat.rsplit_once(") ")?;
-    after.split(' ').nth(19)?.parse().ok()
-}
-
-#[cfg(not(target_os = "linux"))]
-fn started(_: u32) -> Option<u64> {
-    None
-}
-
-#[cfg(target_os = "linux")]
-fn arguments(id: u32) -> Vec<String> {
-    let line = std::fs::read(format!("/proc/{id}/cmdline")).unwrap_or_default();
-    let arguments = line.split(|byte| *byte == 0).map(|argument| String::from_utf8_lossy(argument).into_owned());
-    let mut arguments: Vec<String> = arguments.collect();
-    // Each argument is NUL-terminated.
-    arguments.pop();
-    arguments
-}
-
-#[cfg(not(target_os = "linux"))]
-fn arguments(_: u32) -> Vec<String> {
-    Vec::new()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[cfg(target_os = "linux")]
     #[test]
     fn the_parent_is_known_and_not_over() {
         let host = HostProcess::of_process();

@@ -109,8 +109,15 @@ fn prepare(command: &mut Command, isolation: Isolation) {
     }
 }
 
-#[cfg(not(unix))]
-fn prepare(_: &mut Command, _: Isolation) {}
+/// Separates the child from the user's console. Ctrl-C and Ctrl-Break would otherwise end it in the middle of a change.
+#[cfg(windows)]
+fn prepare(command: &mut Command, _: Isolation) {
+    use std::os::windows::process::CommandExt as _;
+    const CREATE_NEW_PROCESS_GROUP: u32 = 0x0000_0200;
+    // A new group ignores Ctrl-C, but the keyboard sends Ctrl-Break to every process on the same console.
+    const CREATE_NO_WINDOW: u32 = 0x0800_0000;
+    command.creation_flags(CREATE_NEW_PROCESS_GROUP | CREATE_NO_WINDOW);
+}
 
 /// A process group. Dropping it kills all members.
 #[cfg(unix)]

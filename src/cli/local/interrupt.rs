@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use denobridge_process::signals::Signals;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -25,27 +26,15 @@ impl Interrupts {
     pub fn listen(&self, printer: &Arc<Printer>) -> AbortOnDropHandle<std::io::Result<()>> {
         let (Self { stop, abort }, printer) = (self.clone(), Arc::clone(printer));
         AbortOnDropHandle::new(tokio::spawn(async move {
-            signal().await?;
+            Signals::interrupts_and_termination()?.next().await;
             printer.note("interrupted: waiting for the current call to finish");
             stop.cancel();
             tokio::time::sleep(DEBOUNCE).await;
-            signal().await?;
+            // A new listener does not receive the signals that arrived in the meantime.
+            Signals::interrupts_and_termination()?.next().await;
             printer.note("interrupted again: cancelling the cleanup");
             abort.cancel();
             Ok(())
         }))
     }
-}
-
-async fn signal() -> std::io::Result<()> {
-    #[cfg(unix)]
-    {
-        let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
-        tokio::select! {
-            interrupted = tokio::signal::ctrl_c() => interrupted,
-            _ = terminate.recv() => Ok(()),
-        }
-    }
-    #[cfg(not(unix))]
-    tokio::signal::ctrl_c().await
 }

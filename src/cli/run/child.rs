@@ -203,19 +203,16 @@ impl Signals {
 }
 
 #[cfg(not(unix))]
-pub(super) struct Signals;
+pub(super) struct Signals(denobridge_process::signals::Signals);
 
 #[cfg(not(unix))]
 impl Signals {
-    #[allow(clippy::unnecessary_wraps)]
     pub(super) fn new() -> io::Result<Self> {
-        Ok(Self)
+        denobridge_process::signals::Signals::interrupts().map(Self)
     }
 
     async fn next(&mut self) -> Signal {
-        if tokio::signal::ctrl_c().await.is_err() {
-            std::future::pending::<()>().await;
-        }
+        self.0.next().await;
         Signal { number: 0, is_of_a_key: true }
     }
 }

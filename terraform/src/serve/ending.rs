@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use denobridge_process::signals::Signals;
 use tokio_util::sync::CancellationToken;
 
 use super::connection::OpenConnections;
@@ -12,23 +13,20 @@ const HOST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Ignores interrupts. A terminal sends Ctrl-C to both processes, and the host decides how to stop running calls.
 pub(super) fn ignore_interrupts() {
-    #[cfg(unix)]
-    {
-        use tokio::signal::unix::{SignalKind, signal};
-        // Register before spawning, so that the handler takes effect immediately.
-        let Ok(mut interrupts) = signal(SignalKind::interrupt()) else { return };
-        tokio::spawn(async move { while interrupts.recv().await.is_some() {} });
-    }
-    #[cfg(not(unix))]
-    tokio::spawn(async { while tokio::signal::ctrl_c().await.is_ok() {} });
+    let Ok(mut interrupts) = Signals::interrupts() else { return };
+    tokio::spawn(async move {
+        loop {
+            interrupts.next().await;
+        }
+    });
 }
 
 /// Cancels `ending` on an interrupt.
 pub(super) fn end_on_interrupt(ending: CancellationToken) {
+    let Ok(mut interrupts) = Signals::interrupts() else { return };
     tokio::spawn(async move {
-        if tokio::signal::ctrl_c().await.is_ok() {
-            ending.cancel();
-        }
+        interrupts.next().await;
+        ending.cancel();
     });
 }
 

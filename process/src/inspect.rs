@@ -1,0 +1,90 @@
+//! Looks up other processes. Linux reads `/proc` directly, which is faster. Other platforms use the `sysinfo` crate.
+
+#[cfg(target_os = "linux")]
+pub use linux::{arguments, start_time};
+#[cfg(not(target_os = "linux"))]
+pub use portable::{arguments, start_time};
+
+/// The ID of this process's parent.
+pub fn parent_id() -> Option<u32> {
+    #[cfg(unix)]
+    return Some(std::os::unix::process::parent_id());
+    #[cfg(not(unix))]
+    return portable::parent_id();
+}
+
+#[cfg(target_os = "linux")]
+mod linux {
+    /// A number that distinguishes a running process from earlier ones with the same ID.
+    pub fn start_time(id: u32) -> Option<u64> {
+        let stat = std::fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
+        // The second field is a name in parentheses that may contain anything. The start time is the twentieth after it.
+        let (_, after) = stat.rsplit_once(") ")?;
+        after.split(' ').nth(19)?.parse().ok()
+    }
+
+    /// The command line of a running process, including the program. Empty if it is unavailable.
+    pub fn arguments(id: u32) -> Vec<String> {
+        let line = std::fs::read(format!("/proc/{id}/cmdline")).unwrap_or_default();
+        String::from_utf8_lossy(&line).split_terminator('\0').map(str::to_owned).collect()
+    }
+}
+
+#[cfg(any(test, not(target_os = "linux")))]
+mod portable {
+    use sysinfo::{Pid, Process, ProcessRefreshKind, ProcessesToUpdate, System, UpdateKind};
+
+    /// A number that distinguishes a running process from earlier ones with the same ID.
+    pub fn start_time(id: u32) -> Option<u64> {
+        read(id, ProcessRefreshKind::nothing(), Process::start_time)
+    }
+
+    /// The command line of a running process, including the program. Empty if it is unavailable.
+    pub fn arguments(id: u32) -> Vec<String> {
+        let words = |process: &Process| process.cmd().iter().map(|word| word.to_string_lossy().into_owned()).collect();
+        read(id, ProcessRefreshKind::nothing().with_cmd(UpdateKind::Always), words).unwrap_or_default()
+    }
+
+    #[cfg(any(test, not(unix)))]
+    pub(super) fn parent_id() -> Option<u32> {
+        read(std::process::id(), ProcessRefreshKind::nothing(), Process::parent)?.map(Pid::as_u32)
+    }
+
+    fn read<T>(id: u32, details: ProcessRefreshKind, select: impl FnOnce(&Process) -> T) -> Option<T> {
+        let (mut system, id) = (System::new(), Pid::from_u32(id));
+        system.refresh_processes_specifics(ProcessesToUpdate::Some(&[id]), true, details.without_tasks());
+        system.process(id).map(select)
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::io::Read as _;
+    use std::process::{Command, Stdio};
+
+    use super::*;
+
+    #[test]
+    fn both_implementations_describe_a_process_until_it_exits() {
+        let line = ["sh", "-c", "echo; read line", "two words"];
+        let mut child =
+            Command::new(line[0]).args(&line[1..]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        child.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
+        let id = child.id();
+        assert_eq!(arguments(id), line);
+        assert_eq!(portable::arguments(id), line);
+        for start_time in [start_time, portable::start_time] {
+            assert!(start_time(id).is_some_and(|time| time > 0));
+            assert_eq!(start_time(id), start_time(id));
+        }
+        drop(child.stdin.take());
+        child.wait().unwrap();
+        assert_eq!((start_time(id), portable::start_time(id)), (None, None));
+        assert!(arguments(id).is_empty() && portable::arguments(id).is_empty());
+    }
+
+    #[test]
+    fn both_implementations_find_the_same_parent() {
+        assert_eq!(portable::parent_id(), parent_id());
+    }
+}

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
+use denobridge_process::user_file;
 
 use crate::recording::{self, CallOutcome, Contents, Outcome};
 
@@ -29,8 +30,8 @@ pub async fn run(arguments: &Arguments) -> ExitCode {
 
 /// Returns whether every call matches the recording.
 async fn replay(arguments: &Arguments) -> Result<bool, String> {
-    let text = std::fs::read_to_string(&arguments.file).map_err(|error| match error.kind() {
-        ErrorKind::InvalidData => "invalid recording: the file is not UTF-8 text".to_owned(),
+    let text = user_file::read_text(&arguments.file).map_err(|error| match error.kind() {
+        ErrorKind::InvalidData => format!("invalid recording: {error}"),
         _ => error.to_string(),
     })?;
     let mut counts = Counts::default();

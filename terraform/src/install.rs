@@ -136,7 +136,7 @@ pub fn configuration_file() -> Result<PathBuf, InstallError> {
 /// error includes the block to add.
 pub fn write(provider: &DevOverride, path: &Path) -> Result<Installed, InstallError> {
     let failed = |source| InstallError::File { path: path.to_owned(), source };
-    let existing = match std::fs::read_to_string(path) {
+    let existing = match denobridge_process::user_file::read_text(path) {
         Ok(text) => text,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             let text = provider.configuration()?;

@@ -7,11 +7,11 @@ use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 use super::document::{Depth, Kind, Lines, Member, Table, Value};
 use super::error::{Fault, Faults};
 
-/// Standard JSON only, so that other tools can read the file too.
-const STRICT: ParseOptions = ParseOptions {
-    allow_comments: false,
+/// Standard JSON with comments and trailing commas.
+const SYNTAX: ParseOptions = ParseOptions {
+    allow_comments: true,
     allow_loose_object_property_names: false,
-    allow_trailing_commas: false,
+    allow_trailing_commas: true,
     allow_missing_commas: false,
     allow_single_quoted_strings: false,
     allow_hexadecimal_numbers: false,
@@ -24,7 +24,7 @@ const STRICT: ParseOptions = ParseOptions {
 /// Parses a JSON document.
 pub(super) fn read(text: &str, faults: &mut Faults) -> Option<Table> {
     let lines = Lines::of(text);
-    let parsed = match parse_to_ast(text, &CollectOptions::default(), &STRICT) {
+    let parsed = match parse_to_ast(text, &CollectOptions::default(), &SYNTAX) {
         Ok(parsed) => parsed,
         Err(error) => {
             faults.add(error.line_display(), Fault::Syntax(error.kind().to_string()));

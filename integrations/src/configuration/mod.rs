@@ -90,7 +90,7 @@ impl ConfigurationFile {
     /// # Errors
     /// The file is unreadable or invalid. The error lists every problem.
     pub fn read(path: &Path) -> Result<Self, ConfigurationErrors> {
-        match std::fs::read_to_string(path) {
+        match denobridge_process::user_file::read_text(path) {
             Ok(text) => Self::parse(path, &text),
             Err(error) => {
                 let mut faults = Faults::default();

@@ -282,7 +282,6 @@ fn m02_a_text_that_does_not_follow_its_syntax_is_told() {
         ("a.json", "{\n  \"integration\": [,]\n}"),
         ("a.json", "[]"),
         ("a.json", ""),
-        ("a.json", "// said\n{}"),
         ("a.hcl", "integration \"a\" {\n  command = [\n"),
         ("a.yaml", "integration: []"),
     ];
@@ -323,7 +322,13 @@ fn m04_integrations_come_in_the_order_of_the_file() {
 
 #[test]
 fn a_file_without_integrations_is_one() {
-    for (name, text) in [("i.toml", ""), ("i.json", "{}"), ("i.hcl", ""), ("i.json", "\u{feff}{}")] {
+    for (name, text) in [
+        ("i.toml", ""),
+        ("i.json", "{}"),
+        ("i.hcl", ""),
+        ("i.json", "\u{feff}{}"),
+        ("i.json", "// A comment.\n{\"integration\": [],}"),
+    ] {
         assert_eq!(read(name, text), Ok(Configuration::default()), "{name}");
     }
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use denobridge_integrations::Hook;
 use denobridge_integrations::configuration::Integration;
 use denobridge_integrations::protocol::{self, Action, Run, samples};
+use denobridge_process::user_file;
 use serde::Deserialize;
 use serde_json::Value as Json;
 use thiserror::Error;
@@ -54,9 +55,10 @@ pub(super) enum EventsError {
 impl Events {
     /// The events of a report, in its order.
     pub(super) fn read(path: &Path) -> Result<Self, EventsError> {
-        let bytes = std::fs::read(path).map_err(|reason| EventsError::Unreadable { path: path.to_owned(), reason })?;
+        let text =
+            user_file::read_text(path).map_err(|reason| EventsError::Unreadable { path: path.to_owned(), reason })?;
         let mut all = Vec::new();
-        for (line, text) in (1..).zip(bytes.split(|byte| *byte == b'\n')) {
+        for (line, text) in (1..).zip(text.as_bytes().split(|byte| *byte == b'\n')) {
             if text.trim_ascii().is_empty() {
                 continue;
             }

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use denobridge_core::cty::{self, Value};
+use denobridge_process::user_file;
 use serde_json::Value as Json;
 
 /// Parses JSON. `origin` names the flag or file in errors.
@@ -21,9 +22,9 @@ pub fn object(origin: &str, text: &str) -> Result<Json, String> {
 /// Reads `--props` or `--props-file`.
 pub fn props(text: Option<&str>, file: Option<&Path>) -> Result<Option<Json>, String> {
     let Some(path) = file else { return text.map(|text| object("--props", text)).transpose() };
-    let text = std::fs::read_to_string(path)
+    let text = user_file::read_json(path)
         .map_err(|error| format!("failed to read --props-file {}: {error}", path.display()))?;
-    object(&path.display().to_string(), text.trim_start_matches('\u{feff}')).map(Some)
+    object(&path.display().to_string(), &text).map(Some)
 }
 
 /// Converts JSON to a value of its implied type. The host converts that to the schema's type.

@@ -7,6 +7,7 @@ use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::{Imports, relative_url};
 use denobridge_deno::library::{self, CONFIG_MODULE, EXPORTS, FOLDER, NAME};
 use denobridge_process::files::{without_dots, write_if_changed};
+use denobridge_process::user_file;
 use denobridge_scripts::typed::config_type;
 use jsonc_parser::ParseOptions;
 use jsonc_parser::cst::{CstInputValue, CstRootNode};
@@ -67,7 +68,7 @@ pub(super) fn map_name(folder: &Path) -> Result<String, NewError> {
     let imports = Imports::new(&ConfigurationFile::Discovered, Some(&folder), &modules(&folder));
     let path = map_file(&imports, &folder)?;
     let invalid = |reason: String| NewError::ImportMap { path: path.clone(), reason };
-    let before = match fs::read_to_string(&path) {
+    let before = match user_file::read_text(&path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => "{}\n".to_owned(),
         read => read.map_err(|error| invalid(error.to_string()))?,
     };
@@ -119,8 +120,7 @@ fn relative_path(from: &Path, to: &Path) -> Option<String> {
 
 /// Adds entries to `imports`, keeping comments and layout. Replaces only entries that point to a registry's library.
 fn with_imports(text: &str, entries: impl Iterator<Item = (String, String)>) -> Result<String, String> {
-    let root = CstRootNode::parse(text.trim_start_matches('\u{feff}'), &ParseOptions::default())
-        .map_err(|error| error.to_string())?;
+    let root = CstRootNode::parse(text, &ParseOptions::default()).map_err(|error| error.to_string())?;
     let document = root.object_value_or_create().ok_or("expected a JSON object")?;
     let imports = document.object_value_or_create("imports").ok_or("`imports` must be an object")?;
     for (specifier, target) in entries {

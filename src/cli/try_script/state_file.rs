@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use denobridge_framework::host::StoredState;
+use denobridge_process::user_file;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
@@ -55,12 +56,12 @@ impl StateFile {
     }
 
     pub(super) fn read_with_launch(&self) -> Result<Option<(StoredState, Option<Launch>)>, String> {
-        let text = match fs::read(&self.path) {
+        let text = match user_file::read_text(&self.path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(format!("failed to read the state file {}: {error}", self.shown())),
         };
-        let stored = parse(&text)
+        let stored = parse(text.as_bytes())
             .map_err(|error| format!("{} is not a valid `denobridge try` state file: {error}", self.shown()))?;
         Ok(Some(stored))
     }

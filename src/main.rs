@@ -1,5 +1,8 @@
 //! The entry point, which dispatches on the process's role.
 
+#[cfg(all(target_os = "linux", target_env = "gnu", target_feature = "crt-static"))]
+mod name_service;
+
 use std::future::Future;
 use std::process::ExitCode;
 
@@ -9,6 +12,8 @@ use denobridge::{children, cli, plugins};
 fn main() -> ExitCode {
     // The watcher process is this same executable, and must not start anything else.
     children::run_if_asked();
+    #[cfg(all(target_os = "linux", target_env = "gnu", target_feature = "crt-static"))]
+    name_service::use_built_in_sources();
 
     let program = std::env::args_os().next();
     match Role::of(program.as_deref(), denobridge_terraform::started_by_host()) {

@@ -23,6 +23,9 @@ pub struct Options {
     /// Measure this denobridge executable instead of building one.
     #[arg(long, value_name = "PATH")]
     binary: Option<PathBuf>,
+    /// Another denobridge executable, for the `baseline` workload.
+    #[arg(long, value_name = "PATH")]
+    pub baseline: Option<PathBuf>,
     /// Multiply the numbers of resources and calls by this factor. The targets assume the default.
     #[arg(long, value_name = "FACTOR", default_value_t = 1.0)]
     scale: f64,
@@ -40,8 +43,8 @@ pub struct Bench {
 
 impl Bench {
     pub fn new(mut options: Options) -> Result<Self> {
-        if let Some(path) = &mut options.binary {
-            *path = path.canonicalize().with_context(|| format!("failed to find --binary {}", path.display()))?;
+        for path in [&mut options.binary, &mut options.baseline].into_iter().flatten() {
+            *path = path.canonicalize().with_context(|| format!("failed to find {}", path.display()))?;
         }
         let scratch = tempfile::tempdir().context("failed to create a temporary directory")?;
         Ok(Self { project: Project::locate(), options, scratch })
@@ -78,6 +81,11 @@ impl Bench {
     /// Builds a program whose own speed affects the results.
     pub fn build(&self, package: &str, program: &str) -> Result<PathBuf> {
         self.project.build(package, program, if self.options.unoptimized { Profile::Dev } else { Profile::Release })
+    }
+
+    /// The denobridge executable to compare with.
+    pub fn baseline(&self) -> Result<&Path> {
+        self.options.baseline.as_deref().context("this workload requires --baseline")
     }
 
     /// The denobridge executable to measure.

@@ -30,9 +30,12 @@ struct Arguments {
 }
 
 fn main() -> Result<()> {
-    let Arguments { workloads, options, check } = Arguments::parse();
+    let Arguments { mut workloads, options, check } = Arguments::parse();
     ensure!(cfg!(target_os = "linux"), "the benchmarks require Linux");
-    let workloads = if workloads.is_empty() { Workload::value_variants() } else { &workloads };
+    if workloads.is_empty() {
+        workloads = Workload::value_variants().to_vec();
+        workloads.retain(|workload| options.baseline.is_some() || !matches!(workload, Workload::Baseline));
+    }
     let bench = Bench::new(options)?;
     let (mut tables, mut failed) = (Vec::new(), Vec::new());
     for workload in workloads {

@@ -1,5 +1,6 @@
 //! The workloads. Each one verifies the results of the work that it measures.
 
+mod baseline;
 mod crud;
 mod framework;
 mod integrations;
@@ -29,6 +30,8 @@ pub enum Workload {
     Google,
     /// The lifecycle of a bridged resource, compared with the Go bridge.
     Crud,
+    /// Startup and the lifecycle of a bridged resource, compared with the executable from --baseline.
+    Baseline,
     /// The diff of a set with 2,000 changed objects, compared with 200.
     Sets,
     /// Creating 400 resources that each have a secret, compared with 100.
@@ -56,6 +59,7 @@ impl Workload {
             Self::Aws => schema::aws(bench),
             Self::Google => schema::google(bench),
             Self::Crud => crud::run(bench),
+            Self::Baseline => baseline::run(bench),
             Self::Sets => scaling::sets(bench),
             Self::Secrets => scaling::secrets(bench),
             Self::Pool => pool::run(bench),

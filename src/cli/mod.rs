@@ -3,6 +3,7 @@
 mod build;
 mod cache;
 mod check;
+mod completions;
 mod contract;
 mod doctor;
 mod install;
@@ -21,7 +22,7 @@ mod wrap;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory as _, Parser, Subcommand};
 
 /// Write infrastructure providers in TypeScript and use them from Terraform and Pulumi.
 #[derive(Debug, Parser)]
@@ -64,6 +65,8 @@ enum Command {
     Run(run::Arguments),
     /// Wrap a third-party Terraform provider so that integrations apply to its resources.
     Wrap(wrap::Arguments),
+    /// Print a shell completion script.
+    Completions(completions::Arguments),
 }
 
 /// Runs a command. The first argument is the program name.
@@ -98,6 +101,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Integrations(arguments) => block_on(integrations::run(arguments)),
         Command::Replay(arguments) => block_on(replay::run(&arguments)),
         Command::Run(arguments) => block_on(run::run(arguments)),
+        Command::Completions(arguments) => completions::run(&arguments, CommandLine::command()),
         Command::Wrap(arguments) => block_on(wrap::run(&arguments)),
     }
 }
@@ -129,8 +133,6 @@ fn block_on(command: impl Future<Output = ExitCode>) -> ExitCode {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
 
     #[test]

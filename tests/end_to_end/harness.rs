@@ -396,7 +396,9 @@ fn reports_integrations(work: &Path) -> bool {
 fn stripped_binary(folder: &Path) -> Result<PathBuf> {
     fs::create_dir(folder)?;
     let binary = folder.join("denobridge");
-    let status = Command::new("strip").arg("-o").arg(&binary).arg(env!("CARGO_BIN_EXE_denobridge")).status();
+    // `cargo xtask installation` tests executables that were built elsewhere.
+    let built = env::var_os("DENOBRIDGE_TEST_EXECUTABLE").unwrap_or_else(|| env!("CARGO_BIN_EXE_denobridge").into());
+    let status = Command::new("strip").arg("-o").arg(&binary).arg(built).status();
     ensure!(status.context("failed to run strip")?.success(), "failed to strip the denobridge binary");
     Ok(binary)
 }

@@ -4,15 +4,18 @@
 //! |---|---|---|
 //! | `terraform` | the Terraform and OpenTofu registries | a zip for each platform, the manifest, `SHA256SUMS` and its signature |
 //! | `pulumi` | Pulumi's plugin downloads | a tar.gz for each platform, and checksums |
-//! | `cli` | direct downloads | the same, with the executable named `denobridge` |
+//! | `cli` | direct downloads | the same, with the executable named `denobridge`, and shell completions |
 //!
 //! Only the host platform is built; pass executables for other platforms with `--binary`. The output is reproducible.
 
+mod notices;
+
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use anyhow::Result;
 use clap::Args;
-use denobridge_release::{Packager, Target, UNSIGNED_NOTICE, require_empty};
+use denobridge_release::{Content, Entry, Packager, Target, UNSIGNED_NOTICE, require_empty};
 
 use crate::process;
 use crate::project::{Profile, Project};
@@ -22,6 +25,14 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The build-time variable that sets the plugin download URL in the Pulumi schema.
 const DOWNLOAD_URL: &str = "DENOBRIDGE_PLUGIN_DOWNLOAD_URL";
+
+/// Each shell and the file name under which it looks for the completion script.
+const COMPLETIONS: [(&str, &str); 4] = [
+    ("bash", "denobridge.bash"),
+    ("fish", "denobridge.fish"),
+    ("powershell", "denobridge.ps1"),
+    ("zsh", "_denobridge"),
+];
 
 /// Arguments of `cargo xtask dist`.
 #[derive(Args)]
@@ -41,6 +52,22 @@ pub struct Options {
     download_url: Option<String>,
 }
 
+impl Options {
+    /// Builds for this platform, without a signature.
+    pub fn unsigned(out: &Path) -> Self {
+        Self { out: out.to_owned(), binary: Vec::new(), sign: None, download_url: None }
+    }
+}
+
+/// The files that accompany the executable.
+#[derive(Default)]
+struct Extras {
+    /// For every archive.
+    licences: Vec<Entry>,
+    /// For the archives that people unpack themselves.
+    manual: Vec<Entry>,
+}
+
 /// Builds and packages the release.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
     require_empty(&options.out)?;
@@ -48,7 +75,7 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     if binaries.is_empty() {
         binaries.push(build(project, options.download_url.as_deref())?);
     }
-    for file in pack(&options.out, &binaries, options.sign.as_deref())? {
+    for file in pack(&options.out, &binaries, &extras(project, &binaries)?, options.sign.as_deref())? {
         println!("{}", file.display());
     }
     if options.sign.is_none() {
@@ -58,29 +85,49 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
 }
 
 fn build(project: &Project, download_url: Option<&str>) -> Result<Target> {
-    if let Some(url) = download_url {
-        // Cargo passes its environment to the compiler, where `option_env!` reads the variable.
-        process::run(project.cargo().env(DOWNLOAD_URL, url).args(["build", "--release", "--package", "denobridge"]))?;
-    }
-    let path = match download_url {
-        Some(_) => project.path("target/release").join(format!("denobridge{}", std::env::consts::EXE_SUFFIX)),
-        None => project.build_binary(Profile::Release)?,
-    };
+    let mut cargo = project.cargo();
+    // Cargo passes its environment to the compiler, where `option_env!` reads the variable.
+    cargo.envs(download_url.map(|url| (DOWNLOAD_URL, url)));
+    let program = project.build_with(cargo, "denobridge", "denobridge", Profile::Release)?;
+    let (system, architecture) = this_platform();
+    Ok(Target { system: system.to_owned(), architecture: architecture.to_owned(), program })
+}
+
+/// Go's names for this operating system and architecture.
+fn this_platform() -> (&'static str, &'static str) {
     let system = if std::env::consts::OS == "macos" { "darwin" } else { std::env::consts::OS };
     let architecture = match std::env::consts::ARCH {
         "x86_64" => "amd64",
         "aarch64" => "arm64",
         other => other,
     };
-    Ok(Target { system: system.to_owned(), architecture: architecture.to_owned(), program: path })
+    (system, architecture)
+}
+
+fn extras(project: &Project, binaries: &[Target]) -> Result<Extras> {
+    let entry = |name: &str, content| Entry { name: name.to_owned(), content, is_program: false };
+    let copied = |name: &str| entry(name, Content::File(project.path(name)));
+    let third_party = entry("THIRD-PARTY-LICENSES", Content::Bytes(notices::third_party_licences(project)?.into()));
+    let runnable = binaries.iter().find(|target| (&*target.system, &*target.architecture) == this_platform());
+    let program = match runnable {
+        Some(target) => std::path::absolute(&target.program)?,
+        None => project.build_binary(Profile::Dev)?,
+    };
+    let mut manual = vec![copied("README.md"), copied("CHANGELOG.md")];
+    for (shell, file) in COMPLETIONS {
+        let script = process::capture(Command::new(&program).args(["completions", shell]))?.success()?;
+        manual.push(entry(&format!("completions/{file}"), Content::Bytes(script.into())));
+    }
+    Ok(Extras { licences: vec![copied("LICENSE-APACHE"), copied("LICENSE-MIT"), third_party], manual })
 }
 
 /// Writes all files and returns them in order.
-fn pack(out: &Path, binaries: &[Target], sign: Option<&str>) -> Result<Vec<PathBuf>> {
-    let packager = Packager { name: "denobridge", version: VERSION, targets: binaries, files: &[] };
-    let mut files = packager.terraform(&out.join("terraform"), sign)?;
-    files.extend(packager.pulumi(&out.join("pulumi"), None)?);
-    files.extend(packager.cli(&out.join("cli"))?);
+fn pack(out: &Path, binaries: &[Target], extras: &Extras, sign: Option<&str>) -> Result<Vec<PathBuf>> {
+    let plugins = Packager { name: "denobridge", version: VERSION, targets: binaries, files: &extras.licences };
+    let mut files = plugins.terraform(&out.join("terraform"), sign)?;
+    files.extend(plugins.pulumi(&out.join("pulumi"), None)?);
+    let all = [extras.licences.as_slice(), &extras.manual].concat();
+    files.extend(Packager { files: &all, ..plugins }.cli(&out.join("cli"))?);
     Ok(files)
 }
 
@@ -102,7 +149,7 @@ mod tests {
     fn files_are_named_as_the_registries_want_them() {
         let folder = tempfile::tempdir().unwrap();
         let out = folder.path().join("dist");
-        let files = pack(&out, &binaries(folder.path()), None).unwrap();
+        let files = pack(&out, &binaries(folder.path()), &Extras::default(), None).unwrap();
         let names: Vec<String> =
             files.iter().map(|file| file.strip_prefix(&out).unwrap().to_string_lossy().replace(VERSION, "V")).collect();
         assert_eq!(
@@ -120,7 +167,7 @@ mod tests {
                 "cli/SHA256SUMS",
             ]
         );
-        let again = pack(&folder.path().join("again"), &binaries(folder.path()), None).unwrap();
+        let again = pack(&folder.path().join("again"), &binaries(folder.path()), &Extras::default(), None).unwrap();
         for (one, other) in files.iter().zip(&again) {
             assert_eq!(fs::read(one).unwrap(), fs::read(other).unwrap(), "{}", one.display());
         }
@@ -133,7 +180,8 @@ mod tests {
         let signer = folder.path().join("sign.sh");
         fs::write(&signer, "cp \"$1\" \"$1.sig\"\n").unwrap();
         let out = folder.path().join("dist");
-        let files = pack(&out, &binaries(folder.path()), Some(&format!("sh {}", signer.display()))).unwrap();
+        let files = pack(&out, &binaries(folder.path()), &Extras::default(), Some(&format!("sh {}", signer.display())))
+            .unwrap();
         assert!(files.iter().any(|file| file.to_string_lossy().ends_with("SHA256SUMS.sig")));
         let checked = std::process::Command::new("sha256sum")
             .args(["--check", "--strict"])
@@ -142,7 +190,8 @@ mod tests {
             .output()
             .unwrap();
         assert!(checked.status.success(), "{checked:?}");
-        let error = pack(&folder.path().join("more"), &binaries(folder.path()), Some("true")).unwrap_err();
+        let error =
+            pack(&folder.path().join("more"), &binaries(folder.path()), &Extras::default(), Some("true")).unwrap_err();
         assert!(error.to_string().contains("did not create"), "{error}");
     }
 }

@@ -3,11 +3,15 @@
 mod browser;
 mod checklist;
 mod compat;
+mod cross;
 mod demo;
+mod dependencies;
 mod differential;
 mod dist;
+mod installation;
 mod languages;
 mod opentofu;
+mod package;
 mod peers;
 mod released;
 mod suite;
@@ -61,6 +65,12 @@ enum Task {
     Languages(languages::Options),
     /// Build the release archives, checksums and signature for each registry.
     Dist(dist::Options),
+    /// Package the public crates, and build each one from its package.
+    Package(package::Options),
+    /// Run the README's example with the executables from `cargo install` and `dist`. This needs two release builds.
+    Installation,
+    /// Type-check the code for Windows and macOS. The first run installs a Rust toolchain.
+    Cross,
     /// Run benchmarks against the Go implementations.
     #[command(disable_help_flag = true)]
     Bench {
@@ -85,8 +95,11 @@ fn perform(arguments: Arguments) -> Result<()> {
     let project = Project::locate();
     match arguments.task {
         Task::Tools { peers } => {
-            let wanted: Vec<Tool> =
-                Tool::real_infrastructure().chain(Tool::for_tests()).chain(peers.then_some(Tool::GoBridge)).collect();
+            let wanted: Vec<Tool> = Tool::real_infrastructure()
+                .chain([Tool::Actionlint])
+                .chain(Tool::for_tests())
+                .chain(peers.then_some(Tool::GoBridge))
+                .collect();
             tools::install(&project, &wanted).map(drop)
         }
         Task::Demo(options) => demo::run(&project, &options),
@@ -100,6 +113,9 @@ fn perform(arguments: Arguments) -> Result<()> {
         Task::Browser => browser::run(&project),
         Task::Languages(options) => languages::run(&project, &options),
         Task::Dist(options) => dist::run(&project, &options),
+        Task::Package(options) => package::run(&project, &options),
+        Task::Installation => installation::run(&project),
+        Task::Cross => cross::run(&project),
         Task::Bench { arguments } => process::run(
             project.cargo().args(["run", "--quiet", "--package", "denobridge-bench", "--"]).args(arguments),
         ),

@@ -17,7 +17,7 @@ pub struct Project {
 pub enum Profile {
     /// Quick to build: demo and tests.
     Dev,
-    /// Optimized: benchmarks.
+    /// Optimized, and statically linked on Linux: releases and benchmarks.
     Release,
 }
 
@@ -50,17 +50,23 @@ impl Project {
 
     /// Builds one program of a package and returns the executable that Cargo reports, wherever its target folder is.
     pub fn build(&self, package: &str, program: &str, profile: Profile) -> Result<PathBuf> {
+        self.build_with(self.cargo(), package, program, profile)
+    }
+
+    /// Like [`build`](Self::build), with a Cargo command that may set environment variables.
+    pub fn build_with(&self, mut build: Command, package: &str, program: &str, profile: Profile) -> Result<PathBuf> {
         println!("building {program} …");
-        let mut build = self.cargo();
-        build.arg("build");
         match profile {
             // Use only this package's features, as a release does.
-            Profile::Release => build.args(["--release", "--package", package]),
+            Profile::Release => build.args(["rustc", "--release", "--locked", "--package", package]),
             // Including a workspace test selects the same dependency features as `cargo test`, which avoids a rebuild.
-            Profile::Dev => build.args(["--workspace", "--test", "bounded"]),
+            Profile::Dev => build.args(["build", "--workspace", "--test", "bounded"]),
         };
         build.args(["--bin", program]);
         build.arg("--message-format=json-render-diagnostics").stderr(std::process::Stdio::inherit());
+        if matches!(profile, Profile::Release) && cfg!(target_os = "linux") {
+            build.args(["--", "-C", "target-feature=+crt-static"]);
+        }
         let messages = process::capture(&mut build)?.success()?;
         for line in messages.lines() {
             let Ok(message) = serde_json::from_str::<serde_json::Value>(line) else { continue };

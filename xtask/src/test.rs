@@ -70,6 +70,7 @@ impl Options {
         } else if self.runs_linters() {
             wanted.extend([Tool::Python, Tool::CondaEnvironment]);
         }
+        wanted.extend(self.runs_linters().then_some(Tool::Actionlint));
         wanted.extend(Tool::for_tests());
         wanted.extend(self.all.then_some(Tool::GoBridge));
         wanted
@@ -89,7 +90,7 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     let tools = parts.run("tools", || tools::install(project, &options.tools()))?;
     if options.runs_linters() {
         parts.run("TypeScript", || scripts::check(project, tools.get(Tool::Deno)?))?;
-        parts.run("Python, shell and Go", || lint::check(project, &tools))?;
+        parts.run("Python, shell, Go and workflows", || lint::check(project, &tools))?;
         parts.run("clippy", || {
             let clippy = ["clippy", "--workspace", "--all-targets", "--", "--deny", "warnings"];
             process::run(project.cargo().args(clippy))

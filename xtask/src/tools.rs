@@ -133,7 +133,7 @@ fn recipe(project: &Project, store: &Store, tool: Tool) -> Result<Recipe> {
         Source::OldestDeno => Ok(deno::oldest_recipe()),
         Source::Go => go::recipe(project, tool),
         Source::CondaProgram(program) => Ok(program.recipe(tool)),
-        Source::CondaEnvironment => Ok(conda::environment_recipe(store)),
+        Source::CondaEnvironment(environment) => Ok(environment.recipe(store)),
         Source::Python(environment) => environment.recipe(project, store),
     }
 }
@@ -146,8 +146,8 @@ fn make(project: &Project, store: &Store, tool: Tool) -> Result<Found> {
         Source::OldestDeno => ("downloaded from npm", deno::download_oldest(store, &recipe)?),
         Source::Go => ("built", go::build(project, store, tool, &recipe)?),
         Source::CondaProgram(program) => ("installed from conda-forge", program.install(project, store, &recipe)?),
-        Source::CondaEnvironment => {
-            ("installed from conda-forge", conda::install_environment(project, store, &recipe)?)
+        Source::CondaEnvironment(environment) => {
+            ("installed from conda-forge", environment.install(project, store, &recipe)?)
         }
         Source::Python(environment) => ("installed from PyPI", environment.install(project, store)?),
     };

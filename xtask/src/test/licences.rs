@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
 use serde_json::Value;
 use spdx::{Expression, ParseMode};
 
-use crate::process;
+use crate::dependencies;
 use crate::project::Project;
 
 /// The supported subset of `deny.toml`.
@@ -24,16 +24,7 @@ pub fn check(project: &Project) -> Result<()> {
     let path = project.path("deny.toml");
     let text = std::fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))?;
     let policy = Policy::parse(&text).with_context(|| path.display().to_string())?;
-    let metadata =
-        process::capture(project.cargo().args(["metadata", "--format-version", "1", "--locked"]))?.success()?;
-    let metadata: Value = serde_json::from_str(&metadata).context("cargo metadata printed invalid JSON")?;
-    let packages = metadata["packages"].as_array().context("cargo metadata lists no packages")?;
-    let built = built_packages(project)?;
-    let name_and_version =
-        |package: &Value| Some(format!("{} v{}", package["name"].as_str()?, package["version"].as_str()?));
-    let is_built = |package: &&Value| name_and_version(package).is_some_and(|package| built.contains(&package));
-    let packages: Vec<&Value> = packages.iter().filter(is_built).collect();
-    ensure!(packages.len() == built.len(), "cargo tree and cargo metadata list different packages");
+    let packages = dependencies::packages(project, &["--workspace", "--edges", "normal,build,dev"])?;
     let offences: BTreeSet<String> = packages.iter().flat_map(|package| offences(&policy, package)).collect();
     if !offences.is_empty() {
         let list: Vec<String> = offences.into_iter().collect();
@@ -41,15 +32,6 @@ pub fn check(project: &Project) -> Result<()> {
     }
     println!("the licences and sources of {} packages comply with deny.toml", packages.len());
     Ok(())
-}
-
-/// The packages that are built for any platform. `cargo metadata` also lists those of disabled features.
-fn built_packages(project: &Project) -> Result<BTreeSet<String>> {
-    let mut tree = project.cargo();
-    tree.args(["tree", "--workspace", "--locked", "--target", "all", "--edges", "normal,build,dev"]);
-    let tree = process::capture(tree.args(["--prefix", "none", "--format", "{p}"]))?.success()?;
-    let first_words = |line: &str| line.split(' ').take(2).collect::<Vec<_>>().join(" ");
-    Ok(tree.lines().filter(|line| !line.is_empty()).map(first_words).collect())
 }
 
 impl Policy {

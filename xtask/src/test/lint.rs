@@ -1,4 +1,5 @@
-//! Runs Ruff, mypy, ShellCheck and `go vet` on every Python, shell and Go file that is not listed in `.lintignore`.
+//! Runs Ruff, mypy, ShellCheck and `go vet` on every Python, shell and Go file that is not listed in `.lintignore`, and
+//! actionlint on the workflows.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -28,7 +29,10 @@ pub fn check(project: &Project, tools: &Paths) -> Result<()> {
     for sources in sources_by_directory(&python).values() {
         run(interpreter, &["-m", "mypy"], sources)?;
     }
-    run(&tools.get(Tool::CondaEnvironment)?.join("shellcheck"), &[], &shell)?;
+    let shellcheck = tools.get(Tool::CondaEnvironment)?.join("shellcheck");
+    run(&shellcheck, &[], &shell)?;
+    let workflows = files::find(&project.path(".github/workflows"), &|name| name.ends_with(".yml"))?;
+    run(tools.get(Tool::Actionlint)?, &["-shellcheck", &shellcheck.to_string_lossy()], &workflows)?;
     go_vet(&go)?;
     println!("{} Python, {} shell and {} Go files pass the linters", python.len(), shell.len(), go.len());
     Ok(())

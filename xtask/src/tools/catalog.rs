@@ -18,15 +18,24 @@ const PROVIDERS: [(&str, &str); 10] = [
     ("vault", "5.9.0"),
 ];
 
-/// The packages in `.tools/conda`. The solver chooses the versions of their shared libraries.
-pub const CONDA_ENVIRONMENT: [&str; 6] = [
-    "etcd==3.4.16",
-    "kubernetes-server==1.34.3",
-    "openssl==3.6.5",
-    "postgresql==18.6",
-    "shellcheck==0.11.0",
-    "vault==2.0.1",
-];
+/// The servers and ShellCheck.
+const SERVERS: CondaEnvironment = CondaEnvironment {
+    folder: "conda",
+    packages: &[
+        "etcd==3.4.16",
+        "kubernetes-server==1.34.3",
+        "openssl==3.6.5",
+        "postgresql==18.6",
+        "shellcheck==0.11.0",
+        "vault==2.0.1",
+    ],
+};
+
+/// Rust with the standard libraries of other platforms.
+const CROSS_TOOLCHAIN: CondaEnvironment = CondaEnvironment {
+    folder: "cross",
+    packages: &["rust==1.96.0", "rust-std-aarch64-apple-darwin==1.96.0", "rust-std-x86_64-pc-windows-msvc==1.96.0"],
+};
 
 /// A program that the tests, the demo or the benchmarks need.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -69,8 +78,12 @@ pub enum Tool {
     AwsProviderV3,
     /// An AWS provider version built with terraform-plugin-sdk v1.
     AwsProviderV2,
-    /// The `bin` directory of `CONDA_ENVIRONMENT`: servers and ShellCheck.
+    /// The `bin` directory of the servers and ShellCheck.
     CondaEnvironment,
+    /// The `bin` directory of a Rust toolchain that can check code for Windows and macOS.
+    CrossToolchain,
+    /// Checks GitHub Actions workflows.
+    Actionlint,
     /// The interpreter of a virtual environment with moto, pytest, Ruff and mypy.
     Python,
     /// The interpreter of a virtual environment with Pulumi's Python SDK, for the benchmarks.
@@ -83,8 +96,15 @@ pub enum Source {
     OldestDeno,
     Go,
     CondaProgram(CondaProgram),
-    CondaEnvironment,
+    CondaEnvironment(CondaEnvironment),
     Python(python::Environment),
+}
+
+/// conda-forge packages that are installed together. The solver chooses the versions of their shared libraries.
+pub struct CondaEnvironment {
+    /// The directory below `.tools/`.
+    pub folder: &'static str,
+    pub packages: &'static [&'static str],
 }
 
 /// A self-contained executable in a conda-forge package.
@@ -133,6 +153,8 @@ impl Tool {
             Self::AwsProviderV3 => "terraform-provider-aws-3",
             Self::AwsProviderV2 => "terraform-provider-aws-2",
             Self::CondaEnvironment => "conda-environment",
+            Self::CrossToolchain => "cross-environment",
+            Self::Actionlint => "actionlint",
             Self::Python => "python-environment",
             Self::PulumiSdk => "pulumi-sdk-environment",
         };
@@ -161,7 +183,9 @@ impl Tool {
             }
             Self::Deno => Source::Deno,
             Self::OldestDeno => Source::OldestDeno,
-            Self::CondaEnvironment => Source::CondaEnvironment,
+            Self::CondaEnvironment => Source::CondaEnvironment(SERVERS),
+            Self::CrossToolchain => Source::CondaEnvironment(CROSS_TOOLCHAIN),
+            Self::Actionlint => conda("actionlint", "1.7.12", "actionlint", "bin"),
             Self::Python => Source::Python(python::TESTS),
             Self::PulumiSdk => Source::Python(python::PULUMI_SDK),
             Self::Pulumi

@@ -5,13 +5,11 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
-use super::catalog::{CONDA_ENVIRONMENT, CondaProgram};
+use super::catalog::{CondaEnvironment, CondaProgram};
 use super::store::{self, Recipe, Store};
 use super::{Tool, python};
 use crate::project::Project;
 use crate::{files, process};
-
-const ENVIRONMENT_FOLDER: &str = "conda";
 
 impl CondaProgram {
     pub fn recipe(&self, tool: Tool) -> Recipe {
@@ -39,15 +37,15 @@ impl CondaProgram {
     }
 }
 
-pub fn environment_recipe(store: &Store) -> Recipe {
-    let bin = Path::new(ENVIRONMENT_FOLDER).join("bin");
-    store.environment_recipe(ENVIRONMENT_FOLDER, bin, &CONDA_ENVIRONMENT.join("\n"))
-}
+impl CondaEnvironment {
+    pub fn recipe(&self, store: &Store) -> Recipe {
+        store.environment_recipe(self.folder, Path::new(self.folder).join("bin"), &self.packages.join("\n"))
+    }
 
-/// Creates the environment and returns its `bin` directory.
-pub fn install_environment(project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
-    let install = |prefix: &Path| install_packages(project, store, prefix, &CONDA_ENVIRONMENT);
-    store.create_environment(recipe, ENVIRONMENT_FOLDER, install)
+    /// Creates the environment and returns its `bin` directory.
+    pub fn install(&self, project: &Project, store: &Store, recipe: &Recipe) -> Result<PathBuf> {
+        store.create_environment(recipe, self.folder, |prefix| install_packages(project, store, prefix, self.packages))
+    }
 }
 
 fn install_packages(project: &Project, store: &Store, prefix: &Path, specs: &[&str]) -> Result<()> {

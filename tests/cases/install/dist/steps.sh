@@ -39,3 +39,6 @@ run pu_up
 step "people"
 tar -xzf "$SANDBOX"/dist/cli/denobridge-*.tar.gz -C "$SANDBOX/bin"
 run denobridge --version | same_everywhere
+tar -tzf "$SANDBOX"/dist/cli/denobridge-*.tar.gz
+bash -c '. "$1"; COMP_WORDS=(denobridge doc) COMP_CWORD=1; _denobridge denobridge doc denobridge; echo "${COMPREPLY[@]}"' \
+  - "$SANDBOX/bin/completions/denobridge.bash"

@@ -1,0 +1,91 @@
+# Builds a draft release from a version tag. See docs/contributing/releasing.md.
+name: Release
+
+on:
+  push:
+    tags: ["v[0-9]+.[0-9]+.[0-9]+*"]
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Check that the tag matches the version
+        run: test "v$(cargo pkgid --package denobridge | sed 's/.*[#@]//')" = "$GITHUB_REF_NAME"
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
+      - name: Allow the user namespaces that some tests create
+        run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
+      - run: cargo xtask test
+
+  build:
+    strategy:
+      matrix:
+        include:
+          - { platform: linux_amd64, runner: ubuntu-24.04 }
+          - { platform: linux_arm64, runner: ubuntu-24.04-arm }
+          - { platform: darwin_amd64, runner: macos-15-intel }
+          - { platform: darwin_arm64, runner: macos-15 }
+          - { platform: windows_amd64, runner: windows-2025 }
+    runs-on: ${{ matrix.runner }}
+    steps:
+      - name: Keep the line endings of embedded files
+        run: git config --global core.autocrlf false
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Build and run the executable
+        run: |
+          cargo xtask dist --download-url "github://api.github.com/$GITHUB_REPOSITORY"
+          mkdir unpacked
+          tar -xzf dist/cli/*.tar.gz -C unpacked
+          unpacked/denobridge --version
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.platform }}
+          path: unpacked/denobridge*
+          if-no-files-found: error
+
+  publish:
+    needs: [test, build]
+    runs-on: ubuntu-24.04
+    environment: release
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          path: binaries
+      - name: Import the signing key
+        env:
+          GPG_PRIVATE_KEY: ${{ secrets.GPG_PRIVATE_KEY }}
+        run: gpg --batch --import <<< "$GPG_PRIVATE_KEY"
+      - name: Package and sign
+        run: |
+          chmod +x binaries/*/denobridge*
+          arguments=()
+          for folder in binaries/*; do
+            arguments+=(--binary "${folder#binaries/}=$(echo "$folder"/denobridge*)")
+          done
+          cargo xtask dist "${arguments[@]}" --sign 'gpg --batch --detach-sign'
+          cat dist/cli/SHA256SUMS dist/pulumi/SHA256SUMS > dist/SHA256SUMS
+      - name: Create a draft release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file CHANGELOG.md \
+            dist/terraform/* dist/pulumi/*.tar.gz dist/cli/*.tar.gz dist/SHA256SUMS

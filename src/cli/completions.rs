@@ -1,0 +1,20 @@
+//! `denobridge completions`: prints a shell completion script.
+
+use std::process::ExitCode;
+
+use clap::{Args, Command};
+use clap_complete::Shell;
+
+/// Arguments of `denobridge completions`.
+#[derive(Debug, Args)]
+pub struct Arguments {
+    /// The shell to complete commands in.
+    shell: Shell,
+}
+
+/// Prints the script that completes `command`.
+pub fn run(arguments: &Arguments, mut command: Command) -> ExitCode {
+    let mut script = Vec::new();
+    clap_complete::generate(arguments.shell, &mut command, "denobridge", &mut script);
+    super::tell(String::from_utf8(script))
+}

@@ -1,0 +1,54 @@
+//! `cargo xtask installation`: installs denobridge in each documented way and runs the README's example with the result.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+
+use crate::project::Project;
+use crate::tools::{self, Tool};
+use crate::{dist, files, process, test};
+
+/// The end-to-end cases that run with each installed executable. They include a download of Deno.
+const CASES: [&str; 2] = ["install/readme", "install/cold_start"];
+
+/// Builds two optimized executables and tests them. `cargo install` uses the last commit, not the working tree.
+pub fn run(project: &Project) -> Result<()> {
+    let tools = tools::install(project, &Tool::for_tests().collect::<Vec<_>>())?;
+    let outside = tempfile::tempdir().context("failed to create a temporary folder")?;
+    let archived = from_archive(project, &outside.path().join("archive"))?;
+    require_no_libraries(&archived)?;
+    for binary in [archived, from_git(project, outside.path())?] {
+        for case in CASES {
+            test::end_to_end(project, &tools, case, ("DENOBRIDGE_TEST_EXECUTABLE", &binary))?;
+        }
+    }
+    Ok(())
+}
+
+fn from_archive(project: &Project, folder: &Path) -> Result<PathBuf> {
+    dist::run(project, &dist::Options::unsigned(folder))?;
+    let archives = files::find(&folder.join("cli"), &|name| name.ends_with(".tar.gz"))?;
+    let archive = archives.first().context("the release has no archive")?;
+    process::run(Command::new("tar").arg("-xzf").arg(archive).current_dir(folder))?;
+    Ok(folder.join("denobridge"))
+}
+
+/// Runs the executable with its own directory as the root, where there is no loader or C library.
+fn require_no_libraries(binary: &Path) -> Result<()> {
+    let mut isolated = Command::new("unshare");
+    isolated.args(["--map-root-user", "--root"]).arg(binary.with_file_name("")).args(["/denobridge", "--version"]);
+    let version = process::capture(&mut isolated)?.success().context("the release is not statically linked")?;
+    ensure!(version.starts_with("denobridge "), "unexpected version {version:?}");
+    Ok(())
+}
+
+/// Runs outside the checkout, so that Cargo does not read `.cargo/config.toml`.
+fn from_git(project: &Project, folder: &Path) -> Result<PathBuf> {
+    let mut install = project.cargo();
+    install.current_dir(folder).args(["install", "--locked", "--git"]);
+    install.arg(format!("file://{}", project.root().display())).args(["denobridge", "--root"]).arg(folder);
+    // Sharing the build directory avoids compiling the third-party dependencies again.
+    process::run(install.arg("--target-dir").arg(project.path("target")))?;
+    Ok(folder.join("bin/denobridge"))
+}

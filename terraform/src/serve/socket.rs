@@ -17,6 +17,7 @@ const MAX_SOCKET_PATH_BYTES: usize = 100;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Address {
     /// A Unix socket.
+    #[cfg_attr(not(any(unix, test)), expect(dead_code, reason = "the server uses TCP on Windows"))]
     Unix(PathBuf),
     /// A TCP port.
     Tcp(SocketAddr),

@@ -1,9 +1,11 @@
-//! The TLS algorithms that plugin connections and downloads use.
+//! The TLS algorithms that plugin connections and downloads use, and the verification of server certificates.
 //!
 //! The backend is ring, with one addition: go-plugin's certificates use ECDSA P-521, which ring cannot verify.
 //!
 //! rustls's default backend, aws-lc-rs, supports P-521 but spends 100 ms of CPU in each process collecting entropy. Only an
 //! environment variable at build time disables that, and a library cannot set it for the programs that depend on it.
+
+mod roots;
 
 use std::sync::{Arc, LazyLock};
 
@@ -13,6 +15,8 @@ use rustls::SignatureScheme;
 use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, ring};
 use rustls::pki_types::{AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm, alg_id};
 use sha2::{Digest as _, Sha256, Sha384, Sha512};
+
+pub use roots::Roots;
 
 /// The size of a P-521 field element in bytes.
 const FIELD_BYTES: usize = 66;

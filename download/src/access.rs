@@ -1,21 +1,40 @@
-//! Bearer tokens and the origins that may receive them.
+//! Tokens and the origins that may receive them.
 
 use std::fmt;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use reqwest::Url;
+use reqwest::header::HeaderValue;
 
-/// A bearer token. `Debug` does not print the secret.
+use crate::Failure;
+
+/// A bearer token or a login. `Debug` does not print the secret.
 #[derive(Clone)]
 pub struct Token {
+    scheme: &'static str,
     secret: String,
     /// Where the token is configured, for messages.
     pub found_in: String,
 }
 
 impl Token {
-    /// Creates a token.
+    /// Creates a bearer token.
     pub fn new(secret: impl Into<String>, found_in: impl Into<String>) -> Self {
-        Self { secret: secret.into(), found_in: found_in.into() }
+        Self { scheme: "Bearer", secret: secret.into(), found_in: found_in.into() }
+    }
+
+    /// Creates a token for HTTP basic authentication.
+    pub fn basic(login: &str, password: &str, found_in: impl Into<String>) -> Self {
+        let secret = BASE64_STANDARD.encode(format!("{login}:{password}"));
+        Self { scheme: "Basic", secret, found_in: found_in.into() }
+    }
+
+    /// The value of the `Authorization` header.
+    pub(crate) fn header(&self) -> Result<HeaderValue, Failure> {
+        let mut value = HeaderValue::from_str(&format!("{} {}", self.scheme, self.secret))
+            .map_err(|_| Failure::InvalidToken(self.found_in.clone()))?;
+        value.set_sensitive(true);
+        Ok(value)
     }
 
     /// The token in plaintext.
@@ -51,6 +70,7 @@ pub enum Credentials {
 #[derive(Clone, Default)]
 pub struct Access {
     grants: Vec<(Url, Token)>,
+    pub(crate) accept: Option<&'static str>,
 }
 
 /// Omits the URLs, which may contain passwords.
@@ -64,7 +84,13 @@ impl Access {
     /// Grants a token to the origin of a trusted URL, with or without TLS.
     #[must_use]
     pub fn trusting(url: &Url, token: Token) -> Self {
-        Self { grants: vec![(url.clone(), token)] }
+        Self { grants: vec![(url.clone(), token)], accept: None }
+    }
+
+    /// Overrides the `Accept` header.
+    #[must_use]
+    pub fn accepting(self, accept: Option<&'static str>) -> Self {
+        Self { accept, ..self }
     }
 
     /// Grants a token to the origin of `url`, if it uses TLS.
@@ -74,7 +100,9 @@ impl Access {
         }
     }
 
-    pub(crate) fn token(&self, url: &Url) -> Option<&Token> {
+    /// The token that a request for `url` carries.
+    #[must_use]
+    pub fn token(&self, url: &Url) -> Option<&Token> {
         self.grants.iter().find(|(granted, _)| granted.origin() == url.origin()).map(|(_, token)| token)
     }
 

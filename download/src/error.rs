@@ -17,6 +17,8 @@ pub struct FetchError {
     pub host: String,
     /// The credentials that the last request carried.
     pub credentials: Box<Credentials>,
+    /// The `WWW-Authenticate` headers of the last response.
+    pub challenges: Box<[String]>,
     /// The cause.
     pub failure: Failure,
 }
@@ -32,6 +34,12 @@ pub enum Failure {
     Certificate(String),
     #[error("timed out after {limit:?}{}", limit_source(*setting))]
     TimedOut { limit: Duration, setting: Option<&'static str> },
+    #[error("the download stalled for {limit:?} after {received} bytes{}", limit_source(*setting))]
+    Stalled { received: u64, limit: Duration, setting: Option<&'static str> },
+    #[error("failed to use {variable}: {reason}")]
+    Proxy { variable: String, reason: String },
+    #[error("invalid gzip response: {0}")]
+    Gzip(String),
     #[error("the server returned {status}{}", message.as_ref().map(|text| format!(": {text}")).unwrap_or_default())]
     Status { status: StatusCode, message: Option<String>, retry_after: Option<Duration>, rate_limited: bool },
     #[error("the connection closed after {received}{} bytes: {reason}", expected.map(|size| format!(" of {size}")).unwrap_or_default())]
@@ -57,9 +65,10 @@ fn limit_source(setting: Option<&str>) -> String {
 }
 
 impl Failure {
-    pub(crate) fn connection(error: reqwest::Error) -> Self {
-        let reason = causes(&error.without_url());
-        if reason.contains("invalid peer certificate") { Self::Certificate(reason) } else { Self::Connection(reason) }
+    /// Whether the server sent nothing for too long.
+    #[must_use]
+    pub fn is_timeout(&self) -> bool {
+        matches!(self, Self::TimedOut { .. } | Self::Stalled { .. })
     }
 }
 
@@ -69,7 +78,13 @@ impl FetchError {
     pub fn new(url: &Url, access: &Access, failure: Failure) -> Self {
         let host = url.host_str().unwrap_or_default();
         let host = url.port().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"));
-        Self { url: redact_url(url.as_str()), host, credentials: Box::new(access.credentials(url)), failure }
+        Self {
+            url: redact_url(url.as_str()),
+            host,
+            credentials: Box::new(access.credentials(url)),
+            challenges: Box::default(),
+            failure,
+        }
     }
 
     /// The HTTP status code, if the server returned an error status.
@@ -84,8 +99,9 @@ impl FetchError {
     /// Whether the same request might succeed later.
     #[must_use]
     pub fn is_transient(&self) -> bool {
-        matches!(self.failure, Failure::Connection(_) | Failure::Interrupted { .. } | Failure::TimedOut { .. })
-            || matches!(self.status(), Some(429 | 500 | 502..=504))
+        matches!(self.failure, Failure::Connection(_) | Failure::Interrupted { .. })
+            || self.failure.is_timeout()
+            || matches!(self.status(), Some(429 | 500..=599))
     }
 }
 

@@ -1,12 +1,21 @@
-//! The HTTP client that downloads providers, Deno releases and package manifests.
+//! The HTTP client for providers, Deno releases, package manifests and remote scripts.
+//!
+//! Every [`Client`] reads the proxy and certificate variables as Go programs such as Terraform do.
 //!
 //! A [`Downloader`] follows redirects itself, so that a token reaches only the origins in its [`Access`] and TLS is
 //! never dropped. Each request has [`Limits`]. A [`FetchError`] never contains credentials or query strings.
 
 mod access;
+mod body;
 mod client;
+mod downloader;
 mod error;
+pub mod heartbeat;
+pub mod progress;
+mod proxy;
+mod trust;
 
 pub use access::{Access, Credentials, Token};
-pub use client::{Document, Downloader, Limits, USER_AGENT, client_builder};
+pub use client::{Client, USER_AGENT};
+pub use downloader::{Document, Downloader, Limits};
 pub use error::{Failure, FetchError, causes};

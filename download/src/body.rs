@@ -1,0 +1,151 @@
+//! Reads a response body within its limits, and decompresses gzip.
+
+use std::io::{self, Write};
+use std::time::Duration;
+
+use flate2::write::MultiGzDecoder;
+use reqwest::Response;
+use reqwest::header::CONTENT_ENCODING;
+
+use crate::{Failure, Limits, causes};
+
+/// The first byte of gzip data. Neither a zip archive nor text starts with it.
+const GZIP_MAGIC: u8 = 0x1f;
+
+/// Copies the body to `body`. `observe` receives the number of bytes transferred so far, and the total if it is known.
+pub(crate) async fn copy<Body: Write>(
+    mut response: Response,
+    body: Body,
+    limits: Limits,
+    observe: impl Fn(u64, Option<u64>),
+) -> Result<Body, Failure> {
+    let encoding = response.headers().get(CONTENT_ENCODING).map(|value| value.as_bytes().to_ascii_lowercase());
+    let claims_gzip = matches!(encoding.as_deref(), Some(b"gzip" | b"x-gzip"));
+    let (expected, timeout) = (response.content_length(), limits.timeout.unwrap_or(Duration::MAX));
+    let mut output = Output { body, written: 0, limits, decoder: None };
+    let mut received = 0;
+    loop {
+        check_size(expected.unwrap_or(0).max(received), limits)?;
+        observe(received, expected);
+        let chunk = tokio::time::timeout(timeout, response.chunk())
+            .await
+            .map_err(|_| Failure::Stalled { received, limit: timeout, setting: limits.timeout_setting })?
+            .map_err(|error| Failure::Interrupted { received, expected, reason: causes(&error.without_url()) })?;
+        let Some(chunk) = chunk else { return output.finish() };
+        // Object stores return the header that the uploader set, even if the file is not compressed.
+        if received == 0 && claims_gzip && chunk.first() == Some(&GZIP_MAGIC) {
+            output.decoder = Some(MultiGzDecoder::new(Vec::new()));
+        }
+        received += chunk.len() as u64;
+        output.write(&chunk)?;
+    }
+}
+
+fn check_size(size: u64, limits: Limits) -> Result<(), Failure> {
+    match limits.max_bytes {
+        Some(limit) if size > limit => Err(Failure::TooLarge { limit, setting: limits.size_setting }),
+        _ => Ok(()),
+    }
+}
+
+/// The destination of a body.
+struct Output<Body> {
+    body: Body,
+    written: u64,
+    limits: Limits,
+    decoder: Option<MultiGzDecoder<Vec<u8>>>,
+}
+
+impl<Body: Write> Output<Body> {
+    fn write(&mut self, mut input: &[u8]) -> Result<(), Failure> {
+        while !input.is_empty() {
+            let Some(decoder) = &mut self.decoder else { return self.store(input) };
+            // Each call decodes at most one small buffer, so the size limit applies before memory grows.
+            let consumed = decoder.write(input).map_err(invalid_gzip)?;
+            if consumed == 0 {
+                return Err(invalid_gzip(io::ErrorKind::InvalidData.into()));
+            }
+            input = &input[consumed..];
+            let decoded = std::mem::take(decoder.get_mut());
+            self.store(&decoded)?;
+        }
+        Ok(())
+    }
+
+    fn store(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+        self.written += bytes.len() as u64;
+        check_size(self.written, self.limits)?;
+        Ok(self.body.write_all(bytes)?)
+    }
+
+    fn finish(mut self) -> Result<Body, Failure> {
+        if let Some(decoder) = self.decoder.take() {
+            self.store(&decoder.finish().map_err(invalid_gzip)?)?;
+        }
+        Ok(self.body)
+    }
+}
+
+fn invalid_gzip(error: io::Error) -> Failure {
+    Failure::Gzip(error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use flate2::Compression;
+    use flate2::write::GzEncoder;
+
+    use super::*;
+
+    fn gzip(bytes: &[u8]) -> Vec<u8> {
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+        encoder.write_all(bytes).unwrap();
+        encoder.finish().unwrap()
+    }
+
+    async fn read(encoding: &str, body: Vec<u8>, max_bytes: u64) -> Result<Vec<u8>, Failure> {
+        let response = http::Response::builder().header(CONTENT_ENCODING, encoding).body(body).unwrap();
+        copy(response.into(), Vec::new(), Limits { max_bytes: Some(max_bytes), ..Limits::default() }, |_, _| {}).await
+    }
+
+    #[tokio::test]
+    async fn decodes_only_bodies_that_are_labelled_and_compressed() {
+        for (encoding, body, expected) in [
+            ("gzip", gzip(b"text"), b"text".to_vec()),
+            ("GZIP", [gzip(b"two "), gzip(b"members")].concat(), b"two members".to_vec()),
+            ("gzip", b"PK, not compressed".to_vec(), b"PK, not compressed".to_vec()),
+            ("gzip", Vec::new(), Vec::new()),
+            ("identity", gzip(b"a .gz file"), gzip(b"a .gz file")),
+        ] {
+            assert_eq!(read(encoding, body, 100).await.unwrap(), expected);
+        }
+    }
+
+    #[tokio::test]
+    async fn the_size_limit_applies_to_decoded_bytes() {
+        let body = gzip(&vec![0; 1 << 20]);
+        assert_eq!(read("gzip", body.clone(), 1 << 20).await.unwrap().len(), 1 << 20);
+        for limit in [1 << 16, (1 << 20) - 1] {
+            assert!(matches!(read("gzip", body.clone(), limit).await, Err(Failure::TooLarge { .. })));
+        }
+    }
+
+    #[tokio::test]
+    async fn rejects_truncated_and_corrupt_gzip() {
+        let body = gzip(b"some text");
+        let mut corrupt = body.clone();
+        corrupt[body.len() - 5] ^= 1;
+        let truncated = (1..body.len()).map(|length| body[..length].to_vec());
+        for damaged in truncated.chain([corrupt, [&body[..], b"trailing garbage"].concat()]) {
+            assert!(matches!(read("gzip", damaged.clone(), 100).await, Err(Failure::Gzip(_))), "{damaged:?}");
+        }
+    }
+
+    #[test]
+    fn decodes_a_body_that_arrives_byte_by_byte() {
+        let decoder = Some(MultiGzDecoder::new(Vec::new()));
+        let mut output = Output { body: Vec::new(), written: 0, limits: Limits::default(), decoder };
+        [gzip(b"two "), gzip(b"members")].concat().iter().for_each(|byte| output.write(&[*byte]).unwrap());
+        assert_eq!(output.finish().unwrap(), b"two members");
+    }
+}

@@ -1,0 +1,267 @@
+//! Sends GET requests, follows redirects and retries transient failures.
+
+use std::fs::File;
+use std::io::{self, Write};
+use std::path::Path;
+use std::time::Duration;
+
+use backon::{ExponentialBuilder, Retryable as _};
+use denobridge_core::url::{redact_url, redact_urls};
+use reqwest::header::{ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, HeaderMap, WWW_AUTHENTICATE};
+use reqwest::{Method, Response, StatusCode, Url};
+
+use crate::progress::Transfer;
+use crate::{Access, Client, Failure, FetchError, body};
+
+const MAX_REDIRECTS: usize = 10;
+const MAX_ERROR_BYTES: u64 = 8 << 10;
+/// A request fails instead of waiting longer than this for a retry.
+const MAX_DELAY: Duration = Duration::from_secs(30);
+
+/// The limits of one request. The default has no size limit, timeout or retries.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Limits {
+    /// The largest response body, before and after decompression.
+    pub max_bytes: Option<u64>,
+    /// The setting that controls `max_bytes`, for messages.
+    pub size_setting: Option<&'static str>,
+    /// How long to wait for the response, and then for each part of its body. The total time is unlimited.
+    pub timeout: Option<Duration>,
+    /// The setting that controls `timeout`, for messages.
+    pub timeout_setting: Option<&'static str>,
+    /// The number of retries after a transient failure.
+    pub retries: u32,
+    /// Whether an attempt that timed out is retried.
+    pub retry_timeouts: bool,
+    /// The delay before the first retry. It doubles each time, with jitter.
+    pub first_delay: Duration,
+}
+
+/// A successful response.
+pub struct Document<Body = Vec<u8>> {
+    /// The URL after redirects.
+    pub url: Url,
+    /// The `Content-Type` header, or an empty string.
+    pub content_type: String,
+    /// The response headers.
+    pub headers: HeaderMap,
+    /// The response body.
+    pub body: Body,
+}
+
+/// An HTTP client for downloads. Clones share connections.
+#[derive(Clone, Debug)]
+pub struct Downloader {
+    client: Client,
+    retry_unreachable: bool,
+}
+
+/// One attempt at a request, including its redirects.
+struct Attempt {
+    /// The URL of the latest request.
+    url: Url,
+    /// Whether no connection to that URL could be established.
+    is_unreachable: bool,
+    /// The `WWW-Authenticate` headers of the latest response.
+    challenges: Box<[String]>,
+}
+
+impl Downloader {
+    /// Creates a downloader for the environment of this process. It does not retry a host that it cannot connect to, so
+    /// an offline machine fails without delay.
+    ///
+    /// # Errors
+    /// Returns the cause if TLS cannot be initialized.
+    pub fn system() -> Result<Self, String> {
+        Ok(Self { client: Client::system()?, retry_unreachable: false })
+    }
+
+    /// Creates a downloader that retries every transient failure.
+    #[must_use]
+    pub fn new(client: Client) -> Self {
+        Self { client, retry_unreachable: true }
+    }
+
+    /// Reads a response into memory.
+    ///
+    /// # Errors
+    /// Returns the error of the last attempt.
+    pub async fn read(&self, url: &Url, access: &Access, limits: Limits) -> Result<Document, FetchError> {
+        Box::pin(self.fetch(url, access, limits, None, || Ok(Vec::new()))).await
+    }
+
+    /// Writes a response to a file and reports its [progress](crate::progress). After an error, the file may be
+    /// incomplete.
+    ///
+    /// # Errors
+    /// Returns the error of the last attempt. [`Failure::Write`] refers to `path`.
+    pub async fn save(&self, url: &Url, access: &Access, limits: Limits, path: &Path) -> Result<(), FetchError> {
+        let transfer = Transfer::of(url);
+        let download = Box::pin(self.fetch(url, access, limits, Some(&transfer), || File::create(path)));
+        transfer.report(download).await.map(drop)
+    }
+
+    /// Reads an archive if there is a `transfer`, and a document otherwise.
+    async fn fetch<Body: Write>(
+        &self,
+        url: &Url,
+        access: &Access,
+        limits: Limits,
+        transfer: Option<&Transfer>,
+        open: impl Fn() -> io::Result<Body>,
+    ) -> Result<Document<Body>, FetchError> {
+        // Compressing an archive again saves nothing and hides its size.
+        let encoding = if transfer.is_some() { "identity" } else { "gzip" };
+        let observe = |received, expected| transfer.into_iter().for_each(|it| it.advance(received, expected));
+        let attempt = || async {
+            let mut attempt = Attempt { url: url.clone(), is_unreachable: false, challenges: Box::default() };
+            let result = async {
+                let response = self.send(&mut attempt, access, limits, encoding).await?;
+                let content_type = header(&response, "content-type").unwrap_or_default().to_owned();
+                let headers = response.headers().clone();
+                let body = body::copy(response, open()?, limits, observe).await?;
+                Ok(Document { url: attempt.url.clone(), content_type, headers, body })
+            };
+            let result = result.await;
+            result.map_err(|failure| {
+                let mut error = FetchError::new(&attempt.url, access, failure);
+                error.challenges = attempt.challenges;
+                (error, attempt.is_unreachable)
+            })
+        };
+        let backoff = ExponentialBuilder::new().with_min_delay(limits.first_delay).with_jitter();
+        attempt
+            .retry(backoff.with_max_times(limits.retries as usize))
+            .when(|(error, is_unreachable)| error.is_transient() && (self.retry_unreachable || !is_unreachable))
+            .adjust(|(error, _), delay| retry_delay(&error.failure, delay?, limits))
+            .notify(|_, _| transfer.into_iter().for_each(Transfer::restart))
+            .await
+            .map_err(|(error, _)| error)
+    }
+
+    /// Follows redirects and returns the response with status 200.
+    async fn send(
+        &self,
+        attempt: &mut Attempt,
+        access: &Access,
+        limits: Limits,
+        encoding: &str,
+    ) -> Result<Response, Failure> {
+        let Attempt { url, is_unreachable, challenges } = attempt;
+        let limit = limits.timeout.unwrap_or(Duration::MAX);
+        for _ in 0..=MAX_REDIRECTS {
+            let mut request = self.client.request(Method::GET, url)?.header(ACCEPT_ENCODING, encoding);
+            if let Some(accept) = access.accept {
+                request = request.header(ACCEPT, accept);
+            }
+            if let Some(token) = access.token(url) {
+                request = request.header(AUTHORIZATION, token.header()?);
+            }
+            let response = tokio::time::timeout(limit, request.send())
+                .await
+                .map_err(|_| Failure::TimedOut { limit, setting: limits.timeout_setting })?
+                .inspect_err(|error| *is_unreachable = error.is_connect())
+                .map_err(|error| self.client.explain(error))?;
+            let offered = response.headers().get_all(WWW_AUTHENTICATE).iter();
+            *challenges = offered.filter_map(|value| value.to_str().ok()).map(str::to_owned).collect();
+            match response.status() {
+                StatusCode::OK => return Ok(response),
+                status if status.is_redirection() => *url = redirect_target(url, header(&response, "location"))?,
+                _ => return Err(status_failure(response, url, limits).await),
+            }
+        }
+        Err(Failure::TooManyRedirects)
+    }
+}
+
+/// The delay before the next attempt, or `None` if there is no next attempt.
+fn retry_delay(failure: &Failure, backoff: Duration, limits: Limits) -> Option<Duration> {
+    let delay = match failure {
+        _ if failure.is_timeout() && !limits.retry_timeouts => return None,
+        Failure::Status { retry_after: Some(requested), .. } => backoff.max(*requested),
+        _ => backoff,
+    };
+    (delay <= MAX_DELAY).then_some(delay)
+}
+
+fn header<'r>(response: &'r Response, name: &str) -> Option<&'r str> {
+    response.headers().get(name)?.to_str().ok()
+}
+
+fn redirect_target(url: &Url, location: Option<&str>) -> Result<Url, Failure> {
+    let next = location.and_then(|location| url.join(location).ok());
+    let mut next = next.filter(|next| matches!(next.scheme(), "http" | "https")).ok_or(Failure::InvalidRedirect)?;
+    if url.scheme() == "https" && next.scheme() == "http" {
+        return Err(Failure::InsecureRedirect(redact_url(next.as_str())));
+    }
+    // Basic authentication stays valid within an origin.
+    if next.origin() == url.origin() && next.username().is_empty() {
+        next.set_username(url.username())
+            .and(next.set_password(url.password()))
+            .map_err(|()| Failure::InvalidRedirect)?;
+    }
+    Ok(next)
+}
+
+async fn status_failure(response: Response, url: &Url, limits: Limits) -> Failure {
+    let status = response.status();
+    let retry_after =
+        header(&response, "retry-after").and_then(|wait| wait.trim().parse().ok()).map(Duration::from_secs);
+    let rate_limited = header(&response, "x-ratelimit-remaining") == Some("0");
+    let limits = Limits { max_bytes: Some(MAX_ERROR_BYTES), ..limits };
+    let body = body::copy(response, Vec::new(), limits, |_, _| {}).await;
+    // The response to a signed URL may quote the signature in any format.
+    let message = error_message(&body.unwrap_or_default()).filter(|_| url.query().is_none());
+    Failure::Status { status, message, retry_after, rate_limited }
+}
+
+/// Extracts a readable message from an error response: its JSON `errors` or `message`, or one line of plain text.
+fn error_message(body: &[u8]) -> Option<String> {
+    let text = String::from_utf8_lossy(body);
+    let text = match serde_json::from_str::<serde_json::Value>(&text) {
+        Ok(json) => match (&json["errors"], &json["message"]) {
+            (serde_json::Value::Array(errors), _) => {
+                errors.iter().filter_map(serde_json::Value::as_str).collect::<Vec<_>>().join("; ")
+            }
+            (_, serde_json::Value::String(message)) => message.clone(),
+            _ => return None,
+        },
+        Err(_) if text.contains('<') || text.trim().lines().count() != 1 => return None,
+        Err(_) => text.into_owned(),
+    };
+    let line: String = redact_urls(text.trim()).chars().filter(|letter| !letter.is_control()).take(200).collect();
+    (!line.is_empty()).then_some(line)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn basic_authentication_follows_redirects_only_within_its_origin() {
+        let url = Url::parse("https://user:p%40ss@mirror.example/a").unwrap();
+        for (location, expected) in [
+            ("/b", "https://user:p%40ss@mirror.example/b"),
+            ("https://mirror.example/b", "https://user:p%40ss@mirror.example/b"),
+            ("https://mirror.example:8443/b", "https://mirror.example:8443/b"),
+            ("//other.example/b", "https://other.example/b"),
+        ] {
+            assert_eq!(redirect_target(&url, Some(location)).unwrap().as_str(), expected);
+        }
+    }
+
+    #[test]
+    fn only_readable_error_bodies_are_shown() {
+        for (body, expected) in [
+            (r#"{"errors":["Not Found","Really"]}"#, Some("Not Found; Really")),
+            (r#"{"message":"no \u001b[31mquota"}"#, Some("no [31mquota")),
+            ("rate limited\n", Some("rate limited")),
+            ("<html>oh</html>", None),
+            ("a\nb", None),
+            ("{}", None),
+            ("", None),
+        ] {
+            assert_eq!(error_message(body.as_bytes()).as_deref(), expected, "{body}");
+        }
+    }
+}

@@ -1,0 +1,171 @@
+//! Reports the progress of downloads that take longer than a second.
+//!
+//! Reports go to stderr, unless the task runs inside [`report_to`]. They never go to stdout, which belongs to a plugin's
+//! handshake and to a command's result.
+
+use std::io::{self, IsTerminal as _, Write as _};
+use std::pin::pin;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use denobridge_core::call::ProgressSink;
+use reqwest::Url;
+
+const FIRST_REPORT: Duration = Duration::from_secs(1);
+/// The time between reports that replace each other on a terminal.
+const TERMINAL_INTERVAL: Duration = Duration::from_millis(200);
+/// The time between reports that may each become a line of a log.
+const LOG_INTERVAL: Duration = Duration::from_secs(5);
+/// A longer line may wrap, and could then not be replaced.
+const TERMINAL_WIDTH: usize = 79;
+const MEBIBYTE: f64 = 1024.0 * 1024.0;
+
+tokio::task_local! {
+    static SINK: Arc<dyn ProgressSink>;
+}
+
+static ALWAYS_STDERR: AtomicBool = AtomicBool::new(false);
+
+/// Runs `work`, and sends the progress of its downloads to `sink`. Tasks that `work` spawns are not affected.
+pub async fn report_to<T>(sink: Arc<dyn ProgressSink>, work: impl Future<Output = T>) -> T {
+    SINK.scope(sink, work).await
+}
+
+/// Sends all progress to stderr, even inside [`report_to`]. The command line calls this, because it has no host.
+pub fn always_use_stderr() {
+    ALWAYS_STDERR.store(true, Ordering::Relaxed);
+}
+
+/// Runs `work`, and reports `status` for as long as it takes.
+pub async fn waiting<T>(status: &str, work: impl Future<Output = T>) -> T {
+    Reporter::new().during(|| status.to_owned(), work).await
+}
+
+enum Destination {
+    Sink(Arc<dyn ProgressSink>),
+    Stderr,
+    Terminal,
+}
+
+struct Reporter {
+    destination: Destination,
+    has_reported: bool,
+}
+
+impl Reporter {
+    fn new() -> Self {
+        let destination = match SINK.try_with(Arc::clone) {
+            Ok(sink) if !ALWAYS_STDERR.load(Ordering::Relaxed) => Destination::Sink(sink),
+            _ if io::stderr().is_terminal() => Destination::Terminal,
+            _ => Destination::Stderr,
+        };
+        Self { destination, has_reported: false }
+    }
+
+    async fn during<T>(&mut self, status: impl Fn() -> String, work: impl Future<Output = T>) -> T {
+        let interval = if matches!(self.destination, Destination::Terminal) { TERMINAL_INTERVAL } else { LOG_INTERVAL };
+        let (mut work, mut delay) = (pin!(work), FIRST_REPORT);
+        loop {
+            match tokio::time::timeout(delay, &mut work).await {
+                Ok(output) => return output,
+                Err(_) => self.report(&status()),
+            }
+            delay = interval;
+        }
+    }
+
+    fn report(&mut self, message: &str) {
+        self.has_reported = true;
+        match &self.destination {
+            Destination::Sink(sink) => sink.progress(message),
+            Destination::Stderr => print(&format!("{message}\n")),
+            Destination::Terminal => print(&format!("\r{message:TERMINAL_WIDTH$.TERMINAL_WIDTH$}\r")),
+        }
+    }
+}
+
+/// Erases the terminal's line, also after an error or a cancellation.
+impl Drop for Reporter {
+    fn drop(&mut self) {
+        if self.has_reported && matches!(self.destination, Destination::Terminal) {
+            self.report("");
+        }
+    }
+}
+
+fn print(text: &str) {
+    // A closed stderr must not fail the download.
+    let _ = io::stderr().write_all(text.as_bytes());
+}
+
+/// The progress of one file.
+pub(crate) struct Transfer {
+    name: String,
+    state: Mutex<State>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct State {
+    received: u64,
+    expected: Option<u64>,
+    retries: u32,
+}
+
+impl Transfer {
+    pub(crate) fn of(url: &Url) -> Self {
+        let name = url.path().rsplit('/').find(|name| !name.is_empty()).or(url.host_str());
+        Self { name: name.unwrap_or_default().to_owned(), state: Mutex::default() }
+    }
+
+    pub(crate) fn advance(&self, received: u64, expected: Option<u64>) {
+        let mut state = self.state();
+        *state = State { received, expected, ..*state };
+    }
+
+    pub(crate) fn restart(&self) {
+        let mut state = self.state();
+        *state = State { retries: state.retries + 1, ..State::default() };
+    }
+
+    /// Runs `download`, which updates this transfer, and reports its progress.
+    pub(crate) async fn report<T, E>(&self, download: impl Future<Output = Result<T, E>>) -> Result<T, E> {
+        let mut reporter = Reporter::new();
+        let output = reporter.during(|| self.status(), download).await?;
+        if reporter.has_reported {
+            let size = mebibytes(self.state().received);
+            reporter.report(&format!("Downloaded {size} MiB: {}", self.name));
+        }
+        Ok(output)
+    }
+
+    /// The name comes last, because a terminal may truncate the line.
+    fn status(&self) -> String {
+        let State { received, expected, retries } = *self.state();
+        let total = expected.map(|total| format!(" of {}", mebibytes(total))).unwrap_or_default();
+        let retry = if retries > 0 { format!(" (retry {retries})") } else { String::new() };
+        format!("Downloading {}{total} MiB{retry}: {}", mebibytes(received), self.name)
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn mebibytes(bytes: u64) -> String {
+    format!("{:.1}", bytes as f64 / MEBIBYTE)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_status_has_sizes_and_retries_but_no_credentials() {
+        let transfer = Transfer::of(&Url::parse("https://user:secret@host/files/a.zip?signature=secret").unwrap());
+        transfer.advance(3 << 19, Some(40 << 20));
+        assert_eq!(transfer.status(), "Downloading 1.5 of 40.0 MiB: a.zip");
+        transfer.restart();
+        assert_eq!(transfer.status(), "Downloading 0.0 MiB (retry 1): a.zip");
+    }
+}

@@ -1,0 +1,142 @@
+//! Selects the proxy for a URL from `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`, by the rules of Go's `net/http`.
+//!
+//! Go has no fallback for a scheme without a variable. denobridge then uses `ALL_PROXY`, or the system's proxy on macOS
+//! and Windows.
+
+mod exceptions;
+
+use std::fmt;
+
+use hyper_util::client::proxy::matcher::Matcher;
+use reqwest::Url;
+
+use self::exceptions::Exceptions;
+use crate::Failure;
+use crate::client::Variables;
+
+/// The proxy settings of an environment.
+pub(crate) struct Proxies {
+    https: Option<Setting>,
+    http: Option<Setting>,
+    system: Option<Matcher>,
+    exceptions: Exceptions,
+}
+
+#[derive(Clone)]
+struct Setting {
+    variable: String,
+    /// The proxy, or the reason that the value is unusable.
+    url: Result<Url, String>,
+}
+
+impl Proxies {
+    pub(crate) fn new(variables: Variables<'_>) -> Self {
+        let lookup = |name: &str| {
+            let names = [name.to_owned(), name.to_lowercase()];
+            names.into_iter().find_map(|name| variables(&name).map(|value| (name, value)))
+        };
+        let setting = |name| lookup(name).map(|(variable, value)| Setting { variable, url: parse(&value) });
+        // Terraform never reads this variable, so a value that is meant for other programs must not cause an error.
+        let all = setting("ALL_PROXY").filter(|setting| setting.url.is_ok());
+        Self {
+            https: setting("HTTPS_PROXY").or_else(|| all.clone()),
+            http: setting("HTTP_PROXY").or(all),
+            system: cfg!(any(target_os = "macos", windows)).then(Matcher::from_system),
+            exceptions: Exceptions::parse(&lookup("NO_PROXY").unwrap_or_default().1),
+        }
+    }
+
+    /// Returns the proxy for `url`, or `None` for a direct connection.
+    pub(crate) fn select(&self, url: &Url) -> Result<Option<Url>, Failure> {
+        if self.exceptions.contains(url) {
+            return Ok(None);
+        }
+        match if url.scheme() == "https" { &self.https } else { &self.http } {
+            Some(Setting { variable, url }) => {
+                url.clone().map(Some).map_err(|reason| Failure::Proxy { variable: variable.clone(), reason })
+            }
+            None => Ok(self.system_proxy(url)),
+        }
+    }
+
+    fn system_proxy(&self, url: &Url) -> Option<Url> {
+        let proxy = self.system.as_ref()?.intercept(&url.origin().ascii_serialization().parse().ok()?)?;
+        parse(&proxy.uri().to_string()).ok()
+    }
+}
+
+/// Omits the URLs, which may contain passwords.
+impl fmt::Debug for Proxies {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Proxies").finish_non_exhaustive()
+    }
+}
+
+/// Parses `[SCHEME://][USER:PASSWORD@]HOST[:PORT]`. An error never quotes the credentials.
+fn parse(value: &str) -> Result<Url, String> {
+    let has_scheme = |(scheme, _): &(&str, &str)| scheme.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    let (scheme, rest) = value.trim().split_once("://").filter(has_scheme).unwrap_or(("http", value.trim()));
+    let scheme = scheme.to_ascii_lowercase();
+    let scheme = match scheme.as_str() {
+        // As in Go, the proxy resolves hostnames, because local DNS may be unavailable.
+        "socks5" => "socks5h",
+        "http" | "https" | "socks4" | "socks4a" | "socks5h" => &scheme,
+        _ => return Err(format!("unsupported proxy scheme {scheme:?}: expected http, https, socks5 or socks5h")),
+    };
+    // The URL parser would read the backslash in `DOMAIN\user` as the end of the hostname.
+    let url = Url::parse(&format!("{scheme}://{}", rest.replace('\\', "%5C")));
+    let url = url.map_err(|error| format!("invalid proxy URL: {error}"))?;
+    // reqwest parses the URL again, and would connect directly if that failed.
+    match url.as_str().parse::<http::Uri>() {
+        Ok(_) if url.has_host() => Ok(url),
+        _ => Err("invalid proxy URL: expected HOST:PORT or SCHEME://HOST:PORT".to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn select(variables: &[(&str, &str)], url: &str) -> String {
+        let lookup = |name: &str| variables.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned());
+        match (Proxies { system: None, ..Proxies::new(&lookup) }).select(&Url::parse(url).unwrap()) {
+            Ok(proxy) => proxy.map_or_else(|| "direct".to_owned(), String::from),
+            Err(failure) => failure.to_string(),
+        }
+    }
+
+    #[test]
+    fn accepts_the_usual_formats() {
+        for (value, expected) in [
+            ("proxy:3128", "http://proxy:3128/"),
+            ("proxy", "http://proxy/"),
+            (" HTTP://Proxy:3128/ ", "http://proxy:3128/"),
+            ("[2001:db8::1]:3128", "http://[2001:db8::1]:3128/"),
+            ("user:p@ss@proxy:3128", "http://user:p%40ss@proxy:3128/"),
+            (r"https://CORP\user:p%2Fss@proxy", "https://CORP%5Cuser:p%2Fss@proxy/"),
+            ("socks5://proxy:1080", "socks5h://proxy:1080"),
+        ] {
+            assert_eq!(select(&[("HTTPS_PROXY", value)], "https://host.example"), expected);
+        }
+    }
+
+    #[test]
+    fn the_scheme_selects_the_variable_and_upper_case_wins() {
+        let variables = [("HTTPS_PROXY", "upper"), ("https_proxy", "lower"), ("all_proxy", "all")];
+        assert_eq!(select(&variables, "https://host.example"), "http://upper/");
+        assert_eq!(select(&variables, "http://host.example"), "http://all/");
+        assert_eq!(select(&[("http_proxy", "plain")], "https://host.example"), "direct");
+    }
+
+    #[test]
+    fn an_unusable_variable_fails_only_the_requests_that_need_it() {
+        for value in ["ftp://u:hunter2@proxy", "u:hunter2@:x", "u:hunter2://@proxy", "http://", "socks5://", "a{b}"] {
+            let variables = [("https_proxy", value), ("ALL_PROXY", value), ("no_proxy", "inside.example")];
+            for url in ["http://host.example", "https://inside.example", "https://localhost:8443"] {
+                assert_eq!(select(&variables, url), "direct", "{value} for {url}");
+            }
+            let error = select(&variables, "https://host.example");
+            assert!(error.starts_with("failed to use https_proxy: ") && !error.contains("hunter2"), "{value}: {error}");
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! Loads the trusted certificates when the first TLS connection needs them.
+//!
+//! As in Go, `SSL_CERT_FILE` replaces the system's bundle, `SSL_CERT_DIR` replaces the system's directories, and
+//! unusable files are skipped. On macOS and Windows, the variables add to the operating system's trust store.
+
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+use std::{fmt, fs, io};
+
+use denobridge_process::user_file;
+use denobridge_tls::{Roots, provider};
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
+use rustls_platform_verifier::Verifier;
+
+use crate::client::Variables;
+
+const FILE_VARIABLE: &str = "SSL_CERT_FILE";
+const DIRECTORY_VARIABLE: &str = "SSL_CERT_DIR";
+
+/// Whether the operating system verifies certificates itself, instead of providing them as files.
+const HAS_PLATFORM_VERIFIER: bool = cfg!(any(target_os = "macos", windows));
+
+/// The bundles of the Linux distributions and the BSDs. The first readable one is used.
+const SYSTEM_BUNDLES: [&str; 8] = [
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+    "/etc/pki/tls/cacert.pem",
+    "/etc/ssl/ca-bundle.pem",
+    "/etc/ssl/cert.pem",
+    "/usr/local/etc/ssl/cert.pem",
+    "/opt/etc/ssl/certs/ca-certificates.crt",
+];
+const SYSTEM_DIRECTORIES: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
+
+type Certificates = Vec<CertificateDer<'static>>;
+
+/// Verifies server certificates against the trust store of an environment.
+pub(crate) struct Trust {
+    file: Option<PathBuf>,
+    directories: Option<Vec<PathBuf>>,
+    store: OnceLock<Store>,
+}
+
+struct Store {
+    roots: Roots,
+    platform: Option<Verifier>,
+    problems: Vec<String>,
+}
+
+impl Trust {
+    pub(crate) fn new(variables: Variables<'_>, base: &Path) -> Self {
+        let split = |list: String| {
+            let paths = std::env::split_paths(&list).filter(|path| !path.as_os_str().is_empty());
+            paths.map(|path| base.join(path)).collect()
+        };
+        Self {
+            file: variables(FILE_VARIABLE).map(|path| base.join(path)),
+            directories: variables(DIRECTORY_VARIABLE).map(split),
+            store: OnceLock::new(),
+        }
+    }
+
+    /// Describes the configured paths that were skipped, which may explain a rejected certificate.
+    pub(crate) fn problems(&self) -> &[String] {
+        self.store.get().map_or(&[], |store| &store.problems)
+    }
+
+    fn load(&self) -> Store {
+        let (mut certificates, mut problems) = (Vec::new(), Vec::new());
+        let mut add = |variable, path: &Path, found: io::Result<Certificates>| match found {
+            Ok(found) if found.is_empty() => {
+                problems.push(format!("{variable}: {} contains no PEM certificates", path.display()));
+            }
+            Ok(found) => certificates.extend(found),
+            Err(error) => problems.push(format!("{variable}: failed to read {}: {error}", path.display())),
+        };
+        if let Some(file) = &self.file {
+            add(FILE_VARIABLE, file, read_file(file));
+        }
+        for directory in self.directories.iter().flatten() {
+            add(DIRECTORY_VARIABLE, directory, read_directory(directory));
+        }
+        if !HAS_PLATFORM_VERIFIER && self.file.is_none() {
+            certificates.extend(SYSTEM_BUNDLES.iter().find_map(|path| read_file(path).ok()).unwrap_or_default());
+        }
+        if !HAS_PLATFORM_VERIFIER && self.directories.is_none() {
+            certificates.extend(SYSTEM_DIRECTORIES.iter().flat_map(read_directory).flatten());
+        }
+        let platform = HAS_PLATFORM_VERIFIER.then(|| Verifier::new(provider())).transpose().unwrap_or_else(|error| {
+            problems.push(format!("failed to open the system's trust store: {error}"));
+            None
+        });
+        if certificates.is_empty() && platform.is_none() {
+            problems.push("no trusted certificates are installed".to_owned());
+        }
+        Store { roots: Roots::new(certificates), platform, problems }
+    }
+}
+
+/// Reads the certificates in a PEM file, and skips keys, comments and malformed blocks.
+fn read_file(path: impl AsRef<Path>) -> io::Result<Certificates> {
+    const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
+    let bytes = fs::read(path)?;
+    // Comments may have any encoding.
+    let text = user_file::decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
+    let blocks = text.split(BEGIN).skip(1).map(|block| format!("{BEGIN}{block}"));
+    Ok(blocks.flat_map(|block| CertificateDer::from_pem_slice(block.as_bytes())).collect())
+}
+
+fn read_directory(path: impl AsRef<Path>) -> io::Result<Certificates> {
+    let files = fs::read_dir(path)?.flatten().map(|entry| entry.path()).filter(|path| path.is_file());
+    Ok(files.flat_map(read_file).flatten().collect())
+}
+
+impl fmt::Debug for Trust {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Trust")
+            .field("file", &self.file)
+            .field("directories", &self.directories)
+            .finish_non_exhaustive()
+    }
+}
+
+impl ServerCertVerifier for Trust {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        ocsp_response: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        let store = self.store.get_or_init(|| self.load());
+        match (store.roots.verify(certificate, intermediates, name, now), &store.platform) {
+            (Ok(()), _) => Ok(ServerCertVerified::assertion()),
+            (Err(error), None) => Err(error),
+            (Err(error), Some(platform)) => {
+                let is_unknown = error == CertificateError::UnknownIssuer.into();
+                let verified = platform.verify_server_cert(certificate, intermediates, name, ocsp_response, now);
+                verified.map_err(|platform_error| if is_unknown { platform_error } else { error })
+            }
+        }
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        verify_tls12_signature(message, certificate, signature, &provider().signature_verification_algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        verify_tls13_signature(message, certificate, signature, &provider().signature_verification_algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        provider().signature_verification_algorithms.supported_schemes()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reads_certificates_in_any_encoding_and_skips_malformed_blocks() {
+        let block = |content| format!("-----BEGIN CERTIFICATE-----\r\n{content}\r\n-----END CERTIFICATE-----\r\n");
+        let text = format!("{}{}-----BEGIN CERTIFICATE-----\nAA\n{}", block("AQID"), block("!"), block("BAUG"));
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for bytes in [
+            format!("\u{feff}{text}").into_bytes(),
+            format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect(),
+            [b"# Soci\xe9t\xe9\n", text.as_bytes()].concat(),
+        ] {
+            fs::write(&file, bytes).unwrap();
+            assert_eq!(read_file(&file).unwrap(), [vec![1, 2, 3].into(), CertificateDer::from(vec![4, 5, 6])]);
+        }
+    }
+}

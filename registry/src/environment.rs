@@ -26,10 +26,12 @@ impl Environment {
         Self { variables: variables.into_iter().collect(), working_directory: working_directory.into() }
     }
 
-    /// Returns a variable. As in Terraform, an empty value counts as unset.
+    /// Returns a variable. As in Terraform, an empty value counts as unset, and Windows ignores the name's case.
     #[must_use]
     pub fn variable(&self, name: &str) -> Option<&str> {
-        self.variables.get(name).map(String::as_str).filter(|value| !value.is_empty())
+        let any_case = || self.variables().find(|(other, _)| cfg!(windows) && other.eq_ignore_ascii_case(name));
+        let value = self.variables.get(name).map(String::as_str).or_else(|| Some(any_case()?.1));
+        value.filter(|value| !value.is_empty())
     }
 
     /// All variables in name order, including empty ones.

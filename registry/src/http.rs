@@ -2,7 +2,7 @@
 
 mod client;
 mod hint;
-mod proxy;
+mod netrc;
 
 pub(crate) use client::Http;
 pub use denobridge_download::FetchError;

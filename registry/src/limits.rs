@@ -26,15 +26,15 @@ pub(crate) const PACKAGE_FILES: usize = 10_000;
 /// The limits that a user can set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// The timeout for one metadata request.
+    /// How long a metadata request may receive no data.
     pub request_timeout: Duration,
     /// The number of retries for a metadata request.
     pub request_retries: u32,
-    /// The timeout for one archive download.
+    /// How long an archive download may receive no data.
     pub download_timeout: Duration,
     /// The number of retries for an archive download.
     pub download_retries: u32,
-    /// How long to wait for another process that is installing the same provider.
+    /// How long to wait for a process that holds the provider's lock but shows no activity.
     pub lock_timeout: Duration,
     /// The maximum size of an archive, packed or unpacked.
     pub package_bytes: u64,

@@ -1,12 +1,12 @@
-//! The headers, certificates and limits of registry requests.
+//! The headers, logins and limits of registry requests.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use denobridge_download::{self as download, Access, Document, Downloader, Failure, FetchError, causes};
+use denobridge_download::{self as download, Access, Client, Document, Downloader, Failure, FetchError};
+use reqwest::Url;
 use reqwest::header::{ACCEPT, HeaderMap, HeaderValue, USER_AGENT};
-use reqwest::{Certificate, Url};
 
-use super::proxy;
+use super::netrc;
 use crate::cli_config::ConfigurationError;
 use crate::environment::Environment;
 use crate::error::InstallError;
@@ -20,22 +20,16 @@ const TERRAFORM_VERSION: &str = "1.11.4";
 pub(crate) struct Http {
     downloader: Downloader,
     limits: Limits,
+    netrc: Option<PathBuf>,
 }
 
 impl Http {
     /// A client with the proxies and certificate authorities of the environment.
     pub(crate) fn new(environment: &Environment, limits: Limits) -> Result<Self, InstallError> {
-        let mut builder = download::client_builder()
-            .default_headers(headers(environment))
-            .connect_timeout(limits.request_timeout)
-            .no_proxy()
-            .tls_certs_merge(certificates(environment)?);
-        for proxy in proxy::from(environment)? {
-            builder = builder.proxy(proxy);
-        }
-        let downloader =
-            Downloader::new(builder).map_err(|reason| ConfigurationError::new("the TLS and proxy settings", reason))?;
-        Ok(Self { downloader, limits })
+        let variable = |name: &str| environment.variable(name).map(str::to_owned);
+        let client = Client::new(variable, &environment.resolve(""), headers(environment), limits.request_timeout)
+            .map_err(|reason| ConfigurationError::new("the TLS and proxy settings", reason))?;
+        Ok(Self { downloader: Downloader::new(client), limits, netrc: netrc::path(environment) })
     }
 
     /// Reads a JSON or text document.
@@ -78,10 +72,29 @@ impl Http {
             retry_timeouts: false,
             first_delay: self.limits.first_pause,
         };
-        self.downloader.save(url, access, limits, path).await.map_err(|error| match error.failure {
+        self.save(url, access, limits, path).await.map_err(|error| match error.failure {
             Failure::Write(error) => InstallError::io(path)(error),
             _ => error.into(),
         })
+    }
+
+    /// Authenticates with the registry's token if there is one, or else with a login from `.netrc`.
+    ///
+    /// Terraform sends only the login, and OpenTofu never does. If the server rejects the first choice, the other one is
+    /// tried, so that servers set up for either tool work.
+    async fn save(&self, url: &Url, access: &Access, limits: download::Limits, path: &Path) -> Result<(), FetchError> {
+        let save = |access| self.downloader.save(url, access, limits, path);
+        let Some(login) = self.netrc.as_deref().and_then(|netrc| netrc::access(netrc, url)) else {
+            return save(access).await;
+        };
+        let (first, second) = if access.token(url).is_some() { (access, &login) } else { (&login, access) };
+        let is_rejection = |error: &FetchError| matches!(error.status(), Some(400 | 401 | 403 | 404));
+        match save(first).await {
+            Err(error) if is_rejection(&error) => {
+                save(second).await.map_err(|later| if is_rejection(&later) { error } else { later })
+            }
+            result => result,
+        }
     }
 }
 
@@ -96,28 +109,4 @@ fn headers(environment: &Environment) -> HeaderMap {
     headers.insert(ACCEPT, HeaderValue::from_static("application/json, */*;q=0.5"));
     headers.insert("X-Terraform-Version", HeaderValue::from_static(TERRAFORM_VERSION));
     headers
-}
-
-/// Loads additional certificate authorities from `SSL_CERT_FILE` and `SSL_CERT_DIR`, on every platform.
-fn certificates(environment: &Environment) -> Result<Vec<Certificate>, ConfigurationError> {
-    const FILE: &str = "SSL_CERT_FILE";
-    const FOLDERS: &str = "SSL_CERT_DIR";
-    let mut files: Vec<_> = environment.folder(FILE).map(|file| (FILE, file)).into_iter().collect();
-    for folder in environment.variable(FOLDERS).into_iter().flat_map(std::env::split_paths) {
-        let folder = environment.resolve(folder);
-        let unusable = |cause| ConfigurationError::variable(FOLDERS, format!("{}: {cause}", folder.display()));
-        let entries = std::fs::read_dir(&folder).map_err(unusable)?;
-        let paths = entries.flatten().map(|entry| entry.path()).filter(|path| path.is_file());
-        files.extend(paths.map(|path| (FOLDERS, path)));
-    }
-    let mut certificates = Vec::new();
-    for (variable, file) in files {
-        let unusable = |variable, cause: &dyn std::fmt::Display| {
-            ConfigurationError::variable(variable, format!("{}: {cause}", file.display()))
-        };
-        let pem = std::fs::read(&file).map_err(|cause| unusable(variable, &cause))?;
-        let read = Certificate::from_pem_bundle(&pem);
-        certificates.extend(read.map_err(|cause| unusable(variable, &causes(&cause)))?);
-    }
-    Ok(certificates)
 }

@@ -15,15 +15,23 @@ pub(crate) fn hint(error: &FetchError) -> String {
         | (Failure::TooManyRedirects | Failure::InvalidRedirect | Failure::InsecureRedirect(_), _) => {
             "report the broken link to the registry's operator, or select another version"
         }
+        (Failure::Proxy { .. }, _) => "correct or unset the variable, or add the host to NO_PROXY",
+        (Failure::Certificate(reason), _) if reason.contains("expired") || reason.contains("not valid") => {
+            "check the hostname and this machine's clock, or ask the server's operator to replace the certificate"
+        }
         (Failure::Certificate(_), _) => {
             "to trust a private certificate authority, set SSL_CERT_FILE to its certificate"
         }
-        (Failure::Connection(_) | Failure::TimedOut { .. } | Failure::Interrupted { .. }, _) => {
+        (
+            Failure::Connection(_) | Failure::TimedOut { .. } | Failure::Stalled { .. } | Failure::Interrupted { .. },
+            _,
+        ) => {
             "check your network connection, set HTTPS_PROXY, or configure a `network_mirror` or `filesystem_mirror` in \
              the Terraform CLI configuration (TF_CLI_CONFIG_FILE). A cached provider works offline if you specify its \
              exact version."
         }
         (Failure::InvalidToken(_), _) => "remove line breaks and control characters from the token",
+        (Failure::Gzip(_), _) => "retry later; if the error persists, report it to the server's operator",
         (Failure::NotJson(_), _) => "check the hostname; a proxy or captive portal may have intercepted the request",
         _ => "",
     }

@@ -169,7 +169,7 @@ async fn certificates_of_strangers_are_refused_with_the_way_out() {
 }
 
 #[tokio::test]
-async fn a_proxy_is_asked_for_everything_but_ourselves_and_exceptions() {
+async fn a_proxy_is_used_for_every_host_except_loopback() {
     let (_authority, registry, mut machine, address) = published().await;
     let proxy = Proxy::start(registry.server.port()).await;
     machine.set("https_proxy", &format!("http://{}", proxy.address()));
@@ -177,10 +177,6 @@ async fn a_proxy_is_asked_for_everything_but_ourselves_and_exceptions() {
     assert!(proxy.asked().iter().all(|host| host == "registry.example:443") && !proxy.asked().is_empty());
     let asked = proxy.asked().len();
     machine.install(&address, "").await.unwrap();
-    assert_eq!(proxy.asked().len(), asked);
-    machine.set("NO_PROXY", ".example").set("TF_REGISTRY_CLIENT_TIMEOUT", "1");
-    let told = machine.told("registry.example/acme/random", "9.0.0").await;
-    assert!(told.starts_with("failed to fetch https://registry.example/"), "{told}");
     assert_eq!(proxy.asked().len(), asked);
 }
 
@@ -194,26 +190,24 @@ async fn a_socks_proxy_is_asked_for_names() {
         assert!(proxy.asked().iter().all(|host| host == "registry.example:443") && !proxy.asked().is_empty());
         let asked = proxy.asked().len();
         machine.install(&address, "").await.unwrap();
-        machine.set("NO_PROXY", ".example").set("TF_REGISTRY_CLIENT_TIMEOUT", "1");
-        machine.told("registry.example/acme/random", "9.0.0").await;
         assert_eq!(proxy.asked().len(), asked, "{variable}");
     }
 }
 
 #[tokio::test]
-async fn what_is_no_proxy_is_told_without_its_password() {
-    let (_authority, _registry, mut machine, address) = published().await;
+async fn an_unusable_proxy_is_reported_without_its_password() {
+    let (_authority, _registry, mut machine, _) = published().await;
     let mut told = Vec::new();
     for proxy in ["socks9://user:hunter2@127.0.0.1:1", "http://user:hunter2@:x"] {
-        machine.set("ALL_PROXY", proxy);
-        told.push(machine.told(&address, "").await);
+        machine.set("HTTPS_PROXY", proxy);
+        told.push(machine.told("registry.example/acme/random", "").await);
     }
     assert!(!told.concat().contains("hunter2"), "{told:?}");
     insta::assert_snapshot!(told.join("\n"), @r#"
-    failed to use ALL_PROXY: unsupported proxy scheme "socks9": expected http, https, socks5 or socks5h
-    hint: correct or unset the variable
-    failed to use ALL_PROXY: builder error: empty host
-    hint: correct or unset the variable
+    failed to fetch https://registry.example/.well-known/terraform.json: failed to use HTTPS_PROXY: unsupported proxy scheme "socks9": expected http, https, socks5 or socks5h
+    hint: correct or unset the variable, or add the host to NO_PROXY
+    failed to fetch https://registry.example/.well-known/terraform.json: failed to use HTTPS_PROXY: invalid proxy URL: empty host
+    hint: correct or unset the variable, or add the host to NO_PROXY
     "#);
 }
 

@@ -4,12 +4,14 @@ use std::sync::Arc;
 
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use rustls::ServerConfig;
-use rustls_pki_types::PrivatePkcs8KeyDer;
+use rustls_pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
 /// Signs the certificates of test servers.
 pub struct Authority {
     issuer: Issuer<'static, KeyPair>,
     pem: String,
+    /// Set if servers present the authority's own certificate.
+    own: Option<CertificateDer<'static>>,
 }
 
 /// The server names: the real ones, and one that only a proxy resolves.
@@ -32,7 +34,17 @@ impl Authority {
         params.distinguished_name.push(DnType::CommonName, "denobridge tests");
         let key = KeyPair::generate().unwrap();
         let pem = params.self_signed(&key).unwrap().pem();
-        Self { issuer: Issuer::new(params, key), pem }
+        Self { issuer: Issuer::new(params, key), pem, own: None }
+    }
+
+    /// Generates a self-signed server certificate that is also marked as an authority, as `openssl req -x509` does.
+    #[must_use]
+    pub fn self_signed() -> Self {
+        let mut params = CertificateParams::new(NAMES.map(str::to_owned)).unwrap();
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        let key = KeyPair::generate().unwrap();
+        let certificate = params.self_signed(&key).unwrap();
+        Self { issuer: Issuer::new(params, key), pem: certificate.pem(), own: Some(certificate.into()) }
     }
 
     /// The authority's certificate in PEM form, for `SSL_CERT_FILE`.
@@ -42,13 +54,18 @@ impl Authority {
     }
 
     pub(crate) fn server(&self) -> Arc<ServerConfig> {
-        let key = KeyPair::generate().unwrap();
-        let params = CertificateParams::new(NAMES.map(str::to_owned)).unwrap();
-        let certificate = params.signed_by(&key, &self.issuer).unwrap();
+        let (certificate, key) = match &self.own {
+            Some(certificate) => (certificate.clone(), self.issuer.key().serialize_der()),
+            None => {
+                let key = KeyPair::generate().unwrap();
+                let params = CertificateParams::new(NAMES.map(str::to_owned)).unwrap();
+                (params.signed_by(&key, &self.issuer).unwrap().into(), key.serialize_der())
+            }
+        };
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let config = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions().unwrap();
-        let key = PrivatePkcs8KeyDer::from(key.serialize_der());
-        let config = config.with_no_client_auth().with_single_cert(vec![certificate.der().clone()], key.into());
+        let key = PrivatePkcs8KeyDer::from(key);
+        let config = config.with_no_client_auth().with_single_cert(vec![certificate], key.into());
         Arc::new(config.unwrap())
     }
 }

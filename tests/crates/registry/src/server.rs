@@ -1,5 +1,6 @@
 //! A small HTTPS server that records requests and injects faults.
 
+use std::io::Write as _;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -49,6 +50,15 @@ impl Reply {
         Self { status: 200, headers: Vec::new(), body }
     }
 
+    /// Compresses the body with gzip.
+    #[must_use]
+    #[expect(clippy::unwrap_used, reason = "writing to memory cannot fail")]
+    pub fn gzip(self) -> Self {
+        let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+        encoder.write_all(&self.body).unwrap();
+        Self { body: encoder.finish().unwrap(), ..self }.header("Content-Encoding", "gzip")
+    }
+
     /// Adds a header.
     #[must_use]
     pub fn header(mut self, name: &str, value: &str) -> Self {
@@ -68,6 +78,12 @@ pub enum Fault {
     Slow(Duration),
     /// Returns this response a number of times, then recovers.
     Times(usize, Reply),
+    /// Sends the body in this many parts, and pauses before each.
+    Trickle(usize, Duration),
+    /// Returns 401 unless the request has exactly this `Authorization` header, or none for `None`.
+    Demand(Option<String>),
+    /// Changes the response.
+    Rewrite(fn(Reply) -> Reply),
 }
 
 type Answer = dyn Fn(&Request) -> Reply + Send + Sync;
@@ -163,11 +179,15 @@ async fn serve(stream: impl AsyncRead + AsyncWrite + Unpin, shared: &Shared, ans
     let request = read(&mut stream).await?;
     held(&shared.asked).push(request.clone());
     let (mut reply, mut sent) = (answer(&request), None);
+    let (mut parts, mut pause) = (1, Duration::ZERO);
     match take_fault(shared, &request) {
         Some(Fault::Instead(instead)) | Some(Fault::Times(_, instead)) => reply = instead,
         Some(Fault::Half) => sent = Some(reply.body.len() / 2),
         Some(Fault::Slow(time)) => tokio::time::sleep(time).await,
-        None => {}
+        Some(Fault::Trickle(count, time)) => (parts, pause) = (count, time),
+        Some(Fault::Demand(header)) if header != request.authorization => reply = Reply::status(401),
+        Some(Fault::Rewrite(rewrite)) => reply = rewrite(reply),
+        Some(Fault::Demand(_)) | None => {}
     }
     let mut head =
         format!("HTTP/1.1 {} -\r\nContent-Length: {}\r\nConnection: close\r\n", reply.status, reply.body.len());
@@ -176,7 +196,14 @@ async fn serve(stream: impl AsyncRead + AsyncWrite + Unpin, shared: &Shared, ans
     }
     head.push_str("\r\n");
     stream.write_all(head.as_bytes()).await?;
-    stream.write_all(reply.body.get(..sent.unwrap_or(reply.body.len())).unwrap_or_default()).await?;
+    reply.body.truncate(sent.unwrap_or(usize::MAX));
+    for part in reply.body.chunks(reply.body.len().div_ceil(parts).max(1)) {
+        if !pause.is_zero() {
+            stream.flush().await?;
+            tokio::time::sleep(pause).await;
+        }
+        stream.write_all(part).await?;
+    }
     stream.shutdown().await
 }
 

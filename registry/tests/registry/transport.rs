@@ -1,0 +1,198 @@
+//! Certificates, proxies, logins and compression, compared with Terraform and OpenTofu against the same server.
+
+use std::fs;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use denobridge_core::call::ProgressSink;
+use denobridge_download::progress;
+use denobridge_registry_testing::{Authority, Fault, Package, Proxy, Registry, Reply, SigningKey, tool};
+
+use super::machine::Machine;
+
+/// `ada:p%40:ss` in basic authentication.
+const LOGIN: &str = "Basic YWRhOnAlNDA6c3M=";
+
+/// A registry with one provider, and a machine that trusts the registry's certificate.
+struct Setup {
+    registry: Registry,
+    machine: Machine,
+    address: String,
+}
+
+impl Setup {
+    async fn new(authority: &Authority) -> Self {
+        let registry = Registry::start(authority).await;
+        registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
+        Self { address: format!("{}/acme/random", registry.host()), machine: Machine::new(authority), registry }
+    }
+
+    /// Whether Terraform, OpenTofu and denobridge, in this order, install the provider.
+    async fn accepted(&self) -> [bool; 3] {
+        self.machine.configure(&format!("provider_installation {{\n direct {{ include = [{:?}] }}\n}}", self.address));
+        let terraform = self.init("terraform", "DENOBRIDGE_TEST_TERRAFORM");
+        let (terraform, tofu) = tokio::join!(terraform, self.init("tofu", "DENOBRIDGE_TEST_OPENTOFU"));
+        [terraform, tofu, self.install().await.inspect_err(|error| println!("denobridge: {error}")).is_ok()]
+    }
+
+    async fn init(&self, name: &str, variable: &str) -> bool {
+        let project = tempfile::tempdir().unwrap();
+        let provider = format!("random = {{ source = {:?} }}", self.address);
+        let text = format!("terraform {{\n required_providers {{\n {provider}\n }}\n}}\n");
+        fs::write(project.path().join("main.tf"), text).unwrap();
+        let mut command = tokio::process::Command::new(tool(name, variable).unwrap());
+        command.args(["init", "-no-color"]).current_dir(&project).env_clear().envs(&self.machine.variables);
+        let output = command.env("CHECKPOINT_DISABLE", "1").output().await.unwrap();
+        println!("{name}: {}", String::from_utf8_lossy(&output.stderr));
+        output.status.success()
+    }
+
+    /// Installs into an empty cache.
+    async fn install(&self) -> Result<(), String> {
+        let _ = fs::remove_dir_all(self.machine.path(".pulumi"));
+        let installed = self.machine.install(&self.address, "").await;
+        installed.map(drop).map_err(|error| self.machine.tidy(&error.report()))
+    }
+
+    fn set_path(&mut self, variable: &str, names: &[&str]) {
+        let paths = std::env::join_paths(names.iter().map(|name| self.machine.path(name))).unwrap();
+        self.machine.set(variable, paths.to_str().unwrap());
+    }
+
+    fn write_netrc(&self, name: &str) {
+        let text = format!("machine {}\n  login ada\n  password p%40:ss\n", self.registry.host());
+        fs::write(self.machine.path(name), text).unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_self_signed_certificate_is_accepted_only_if_it_is_trusted() {
+    let setup = Setup::new(&Authority::self_signed()).await;
+    assert_eq!(setup.accepted().await, [true; 3]);
+    fs::write(setup.machine.path("ca.pem"), Authority::self_signed().certificate()).unwrap();
+    assert!(setup.install().await.unwrap_err().contains("invalid peer certificate"));
+}
+
+#[tokio::test]
+async fn unusable_certificate_paths_are_skipped() {
+    let mut setup = Setup::new(&Authority::new()).await;
+    let machine = &setup.machine;
+    fs::create_dir_all(machine.path("certificates/nested")).unwrap();
+    let malformed = "-----BEGIN CERTIFICATE-----\n!\n-----END CERTIFICATE-----\n";
+    let not_x509 = malformed.replace('!', "AQID");
+    let bundle = format!("{malformed}{not_x509}{}", fs::read_to_string(machine.path("ca.pem")).unwrap());
+    fs::write(machine.path("certificates/bundle"), bundle).unwrap();
+    fs::write(machine.path("certificates/binary.der"), [0x30, 0x82, 0xff]).unwrap();
+    setup.set_path("SSL_CERT_FILE", &["missing.pem"]);
+    setup.set_path("SSL_CERT_DIR", &["missing", "certificates"]);
+    assert_eq!(setup.accepted().await, [true; 3]);
+
+    setup.set_path("SSL_CERT_DIR", &["certificates/nested"]);
+    insta::assert_snapshot!(setup.install().await.unwrap_err(), @"
+    failed to fetch https://HOST/.well-known/terraform.json: client error (Connect): invalid peer certificate: UnknownIssuer; SSL_CERT_FILE: failed to read HOME/missing.pem: No such file or directory (os error 2); SSL_CERT_DIR: HOME/certificates/nested contains no PEM certificates; no trusted certificates are installed
+    hint: to trust a private certificate authority, set SSL_CERT_FILE to its certificate
+    ");
+}
+
+#[tokio::test]
+async fn proxy_variables_that_a_request_does_not_need_are_ignored() {
+    let mut setup = Setup::new(&Authority::new()).await;
+    let proxy = Proxy::start(setup.registry.server.port()).await;
+    let unusable = format!("socks://{}", proxy.address());
+    setup.machine.set("HTTPS_PROXY", &unusable).set("http_proxy", "http://:x").set("ALL_PROXY", &unusable);
+    assert_eq!(setup.accepted().await, [true; 3]);
+    assert!(proxy.asked().is_empty());
+
+    setup.machine.set("HTTPS_PROXY", "").set("https_proxy", &format!("ada:secret@{}", proxy.address()));
+    setup.machine.set("NO_PROXY", "registry.example:8443, .registry.example, 10.0.0.0/99");
+    setup.address = "registry.example/acme/random".to_owned();
+    assert_eq!(setup.accepted().await, [true; 3]);
+    assert!(!proxy.asked().is_empty());
+}
+
+#[tokio::test]
+async fn gzip_responses_are_decoded() {
+    let mut setup = Setup::new(&Authority::new()).await;
+    setup.registry.server.fault("/", Fault::Rewrite(Reply::gzip));
+    assert_eq!(setup.accepted().await, [true; 3]);
+
+    setup.registry.server.fault(".zip", Fault::Instead(Reply::bytes(vec![0; 1 << 20]).gzip()));
+    setup.machine.set("DENOBRIDGE_PROVIDER_MAX_BYTES", "100000");
+    assert!(setup.install().await.unwrap_err().contains("the response exceeds 100000 bytes"));
+}
+
+#[tokio::test]
+async fn netrc_applies_only_to_archives() {
+    let setup = Setup::new(&Authority::new()).await;
+    setup.write_netrc(".netrc");
+    setup.registry.server.fault("/", Fault::Demand(None));
+    setup.registry.server.fault(".zip", Fault::Demand(Some(LOGIN.to_owned())));
+    assert_eq!(setup.accepted().await, [true, false, true], "OpenTofu does not read .netrc");
+}
+
+#[tokio::test]
+async fn netrc_does_not_break_a_server_that_expects_a_token_or_no_login() {
+    let mut setup = Setup::new(&Authority::new()).await;
+    setup.write_netrc("logins");
+    setup.set_path("NETRC", &["logins"]);
+    setup.registry.server.fault(".zip", Fault::Demand(None));
+    setup.install().await.unwrap();
+
+    setup.registry.server.fault(".zip", Fault::Demand(Some("another login".to_owned())));
+    let error = setup.install().await.unwrap_err();
+    assert!(error.contains("401 Unauthorized") && error.contains("HOME/logins"), "{error}");
+
+    setup.machine.set(&format!("TF_TOKEN_{}", setup.registry.host()), "token");
+    for header in ["Bearer token", LOGIN] {
+        setup.registry.server.fault(".zip", Fault::Demand(Some(header.to_owned())));
+        setup.install().await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn netrc_logins_do_not_follow_redirects_to_other_hosts() {
+    let authority = Authority::new();
+    let (setup, storage) = (Setup::new(&authority).await, Setup::new(&authority).await.registry.server);
+    setup.write_netrc(".netrc");
+    let archive = Package::new("acme/random", "1.0.0").archive();
+    storage.fault("/", Fault::Instead(Reply::bytes(archive)));
+    setup.registry.server.fault(".zip", Fault::Instead(Reply::status(302).header("Location", &storage.url())));
+    setup.install().await.unwrap();
+    assert_eq!(storage.asked().into_iter().map(|request| request.authorization).collect::<Vec<_>>(), [None]);
+}
+
+#[derive(Default)]
+struct Reports(Mutex<Vec<String>>);
+
+impl ProgressSink for Reports {
+    fn progress(&self, message: &str) {
+        self.0.lock().unwrap().push(message.to_owned());
+    }
+}
+
+#[tokio::test]
+async fn a_slow_download_reports_progress_and_outlasts_the_timeouts() {
+    let mut setup = Setup::new(&Authority::new()).await;
+    setup.machine.set("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "2").set("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "2");
+    setup.registry.server.fault(".zip", Fault::Trickle(30, Duration::from_millis(100)));
+    let reports = Arc::new(Reports::default());
+    let install = || setup.machine.install(&setup.address, "");
+    progress::report_to(reports.clone(), async { tokio::try_join!(install(), install()) }).await.unwrap();
+    assert_eq!(setup.registry.downloads(), 1);
+    let reports = reports.0.lock().unwrap().join("\n");
+    for expected in ["Downloading 0.0 of 0.0 MiB: terraform-provider-random", "Waiting for another", "Downloaded"] {
+        assert!(reports.contains(expected), "{reports}");
+    }
+}
+
+#[tokio::test]
+async fn a_download_that_stalls_times_out() {
+    let mut setup = Setup::new(&Authority::new()).await;
+    setup.machine.set("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
+    setup.registry.server.fault(".zip", Fault::Trickle(1, Duration::from_secs(60)));
+    let error = setup.install().await.unwrap_err();
+    assert!(
+        error.contains("stalled for 1s after 0 bytes (limit set by DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT)"),
+        "{error}"
+    );
+}

@@ -31,7 +31,7 @@ pub struct Search {
     pub download: Option<Source>,
     /// The download cache directory, if there is one.
     pub cache: Option<PathBuf>,
-    /// The installation timeout.
+    /// How long a download may make no progress.
     pub download_limit: Duration,
 }
 

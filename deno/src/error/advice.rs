@@ -12,7 +12,7 @@ impl ScriptError {
             Kind::Deno(error) => Some(error.advice()),
             Kind::Unreachable { is_remote: true, reason, .. } if reason.contains("certificate") => Some(
                 "The server's certificate is not trusted. If you use a private certificate authority, add it to the \
-                 system trust store or, on Linux, set SSL_CERT_FILE."
+                 system trust store or set SSL_CERT_FILE."
                     .to_owned(),
             ),
             Kind::Unreachable { is_remote: true, .. } => Some(

@@ -5,32 +5,21 @@ use crate::error::ScriptErrorKind;
 use crate::frames;
 use crate::message::RpcError;
 use crate::process::CallOptions;
-use denobridge_download::{causes, client_builder};
+use denobridge_download::{Client, causes};
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
-use reqwest::{Client, Response, StatusCode, Url};
+use reqwest::{Method, RequestBuilder, Response, StatusCode, Url};
 use serde_json::Value;
-use std::sync::OnceLock;
-use std::time::Duration;
+use std::sync::LazyLock;
 
-/// The connection timeout. The call timeout covers the rest of the request.
-const CONNECT: Duration = Duration::from_secs(20);
-
-/// The clients of this process, which keep connections open between calls.
-static REMOTE: OnceLock<Client> = OnceLock::new();
-static LOCAL: OnceLock<Client> = OnceLock::new();
-
-fn client(kept: &OnceLock<Client>, builder: reqwest::ClientBuilder) -> Result<Client, ScriptErrorKind> {
-    if let Some(client) = kept.get() {
-        return Ok(client.clone());
-    }
-    // A redirect would repeat a change somewhere else.
-    let client = builder.connect_timeout(CONNECT).redirect(reqwest::redirect::Policy::none()).build();
-    let client = client.map_err(|error| ScriptErrorKind::Unreachable {
+/// Returns the client of this process, which keeps connections open between calls. It follows no redirects, which would
+/// repeat a change somewhere else.
+fn client() -> Result<Client, ScriptErrorKind> {
+    static CLIENT: LazyLock<Result<Client, String>> = LazyLock::new(Client::system);
+    CLIENT.clone().map_err(|reason| ScriptErrorKind::Unreachable {
         address: "the network".to_owned(),
-        reason: causes(&error),
+        reason,
         is_remote: true,
-    })?;
-    Ok(kept.get_or_init(|| client).clone())
+    })
 }
 
 /// The HTTP endpoint of a script.
@@ -53,14 +42,14 @@ pub(crate) enum Health {
 impl Endpoint {
     /// A script on another machine.
     pub(super) fn remote(address: Url, token: Option<String>) -> Result<Self, ScriptErrorKind> {
-        Ok(Self { client: client(&REMOTE, client_builder())?, address, token, is_remote: true })
+        Ok(Self { client: client()?, address, token, is_remote: true })
     }
 
     /// A local script on a loopback port. Proxies are bypassed.
     pub(crate) fn local(port: u16) -> Result<Self, ScriptErrorKind> {
         let address = Url::parse(&format!("http://127.0.0.1:{port}/"));
         let address = address.map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
-        Ok(Self { client: client(&LOCAL, client_builder().no_proxy())?, address, token: None, is_remote: false })
+        Ok(Self { client: client()?, address, token: None, is_remote: false })
     }
 
     pub(crate) fn address(&self) -> &str {
@@ -71,15 +60,15 @@ impl Endpoint {
         self.token.as_deref()
     }
 
-    fn at(&self, path: &str) -> Url {
+    fn request(&self, method: Method, path: &str) -> Result<RequestBuilder, ScriptErrorKind> {
         let mut address = self.address.clone();
         // Preserve the query, which may select the script.
         let base = address.path().trim_end_matches('/').to_owned();
         address.set_path(&format!("{base}/{path}"));
-        address
+        self.client.request(method, &address).map_err(|failure| self.unreachable(failure.to_string()))
     }
 
-    async fn send(&self, mut request: reqwest::RequestBuilder) -> Result<Response, ScriptErrorKind> {
+    async fn send(&self, mut request: RequestBuilder) -> Result<Response, ScriptErrorKind> {
         if let Some(token) = &self.token {
             let value = HeaderValue::from_str(&format!("Bearer {token}")).map(|mut value| {
                 value.set_sensitive(true);
@@ -94,7 +83,7 @@ impl Endpoint {
                 }
             };
         }
-        request.send().await.map_err(|error| self.unreachable(causes(&error)))
+        request.send().await.map_err(|error| self.unreachable(self.client.explain(error).to_string()))
     }
 
     fn unreachable(&self, reason: String) -> ScriptErrorKind {
@@ -103,7 +92,7 @@ impl Endpoint {
 
     /// Runs the health check.
     pub(crate) async fn health(&self, longest: usize) -> Result<Health, ScriptErrorKind> {
-        let response = self.send(self.client.get(self.at("health"))).await?;
+        let response = self.send(self.request(Method::GET, "health")?).await?;
         match response.status() {
             StatusCode::OK | StatusCode::NO_CONTENT => {
                 // The body is optional, so invalid JSON is ignored.
@@ -123,7 +112,7 @@ impl Endpoint {
         longest: usize,
     ) -> Result<Value, ScriptErrorKind> {
         let request = Request::new(method, params, &options.left_out);
-        let post = self.client.post(self.at(&request.path)).header(CONTENT_TYPE, "application/json");
+        let post = self.request(Method::POST, &request.path)?.header(CONTENT_TYPE, "application/json");
         let response = self.send(post.body(request.body.to_string())).await?;
         let status = response.status().as_u16();
         if !response.status().is_success() {

@@ -2,6 +2,7 @@
 
 use super::InstallError;
 use super::platform::executable;
+use denobridge_download::heartbeat::{self, Heartbeat};
 use denobridge_process::files::write_atomically;
 use semver::Version;
 use std::fs::{self, File, OpenOptions, TryLockError};
@@ -31,6 +32,19 @@ pub struct InUse {
     pub version: Version,
     /// Holds the shared lock.
     _lock: Option<Arc<File>>,
+}
+
+/// The result of [`Cache::claim`].
+pub(super) enum Claim {
+    Installed(InUse),
+    /// The caller must install the version while it holds this lock.
+    Missing(InstallLock),
+}
+
+/// The exclusive lock on a version.
+pub(super) struct InstallLock {
+    _heartbeat: Heartbeat,
+    _file: File,
 }
 
 impl Cache {
@@ -76,21 +90,46 @@ impl Cache {
         self.program(version).map(|program| InUse { program, version: version.clone(), _lock: lock.map(Arc::new) })
     }
 
+    fn lock_path(&self, version: &Version) -> PathBuf {
+        self.folder.join(format!("v{version}.lock"))
+    }
+
     fn lock_file(&self, version: &Version) -> Result<File, InstallError> {
-        let path = self.folder.join(format!("v{version}.lock"));
+        let path = self.lock_path(version);
         OpenOptions::new().create(true).truncate(false).write(true).open(&path).map_err(InstallError::io(path))
     }
 
-    /// Waits for the exclusive lock on a version.
-    pub(super) async fn lock(&self, version: &Version) -> Result<File, InstallError> {
-        create_private(&self.folder)?;
-        let lock = self.lock_file(version)?;
-        loop {
-            match lock.try_lock() {
-                Ok(()) => return Ok(lock),
-                Err(TryLockError::WouldBlock) => tokio::time::sleep(POLL_INTERVAL).await,
-                Err(TryLockError::Error(error)) => return Err(InstallError::io(&self.folder)(error)),
+    /// Waits until a version is installed or the caller may install it.
+    ///
+    /// Waiting only for the exclusive lock would deadlock, because the process that installs the version then holds a
+    /// shared lock for as long as it runs.
+    pub(super) async fn claim(&self, version: &Version, limit: Duration) -> Result<Claim, InstallError> {
+        let poll = async {
+            loop {
+                match self.try_claim(version)? {
+                    Some(claim) => return Ok(claim),
+                    None => tokio::time::sleep(POLL_INTERVAL).await,
+                }
             }
+        };
+        heartbeat::wait(&self.lock_path(version), limit, poll).await.unwrap_or(Err(InstallError::TimedOut { limit }))
+    }
+
+    fn try_claim(&self, version: &Version) -> Result<Option<Claim>, InstallError> {
+        if self.program(version).is_some() {
+            return Ok(self.take(version).map(Claim::Installed));
+        }
+        create_private(&self.folder)?;
+        let file = self.lock_file(version)?;
+        match file.try_lock() {
+            // The previous holder has just installed this version.
+            Ok(()) if self.program(version).is_some() => Ok(None),
+            Ok(()) => {
+                let heartbeat = Heartbeat::start(self.lock_path(version));
+                Ok(Some(Claim::Missing(InstallLock { _heartbeat: heartbeat, _file: file })))
+            }
+            Err(TryLockError::WouldBlock) => Ok(None),
+            Err(TryLockError::Error(error)) => Err(InstallError::io(&self.folder)(error)),
         }
     }
 

@@ -1,6 +1,7 @@
 //! Downloads release files and converts failures to [`InstallError`].
 
 use std::path::Path;
+use std::time::Duration;
 
 use denobridge_download::{Access, Downloader, Failure, FetchError, Limits, Token};
 use reqwest::Url;
@@ -9,23 +10,47 @@ use super::InstallError;
 
 /// A page of GitHub releases is a few megabytes.
 const MAX_DOCUMENT_BYTES: u64 = 32 << 20;
+/// An archive is about 50 MB.
+const MAX_ARCHIVE_BYTES: u64 = 1 << 30;
+const RETRIES: u32 = 3;
+const FIRST_RETRY_DELAY: Duration = Duration::from_millis(250);
 
-/// Reads a text document. Only the origin of `address` receives the token.
-pub(super) async fn text(client: &Downloader, address: &str, token: Option<&str>) -> Result<String, InstallError> {
-    let url = parse(address)?;
-    let access =
-        token.map(|token| Access::trusting(&url, Token::new(token.trim(), "GITHUB_TOKEN"))).unwrap_or_default();
-    let limits = Limits { max_bytes: Some(MAX_DOCUMENT_BYTES), ..Limits::default() };
-    let document = client.read(&url, &access, limits).await.map_err(|error| convert(address, &error))?;
-    Ok(String::from_utf8_lossy(&document.body).into_owned())
+/// The HTTP client for one installation.
+#[derive(Clone, Copy)]
+pub(super) struct Client<'a> {
+    pub(super) downloader: &'a Downloader,
+    /// How long a server may send nothing.
+    pub(super) timeout: Duration,
 }
 
-pub(super) async fn save(client: &Downloader, address: &str, path: &Path) -> Result<(), InstallError> {
-    let result = client.save(&parse(address)?, &Access::default(), Limits::default(), path).await;
-    result.map_err(|error| match error.failure {
-        Failure::Write(error) => InstallError::io(path)(error),
-        _ => convert(address, &error),
-    })
+impl Client<'_> {
+    /// Reads a text document. Only the origin of `address` receives the token.
+    pub(super) async fn text(self, address: &str, token: Option<&str>) -> Result<String, InstallError> {
+        let url = parse(address)?;
+        let access =
+            token.map(|token| Access::trusting(&url, Token::new(token.trim(), "GITHUB_TOKEN"))).unwrap_or_default();
+        let document = self.downloader.read(&url, &access, self.limits(MAX_DOCUMENT_BYTES)).await;
+        Ok(String::from_utf8_lossy(&document.map_err(|error| convert(address, &error))?.body).into_owned())
+    }
+
+    pub(super) async fn save(self, address: &str, path: &Path) -> Result<(), InstallError> {
+        let limits = self.limits(MAX_ARCHIVE_BYTES);
+        let result = self.downloader.save(&parse(address)?, &Access::default(), limits, path).await;
+        result.map_err(|error| match error.failure {
+            Failure::Write(error) => InstallError::io(path)(error),
+            _ => convert(address, &error),
+        })
+    }
+
+    fn limits(self, max_bytes: u64) -> Limits {
+        Limits {
+            max_bytes: Some(max_bytes),
+            timeout: Some(self.timeout),
+            retries: RETRIES,
+            first_delay: FIRST_RETRY_DELAY,
+            ..Limits::default()
+        }
+    }
 }
 
 fn parse(address: &str) -> Result<Url, InstallError> {
@@ -40,7 +65,8 @@ fn convert(address: &str, error: &FetchError) -> InstallError {
         Failure::Status { status, rate_limited: limited, .. } => {
             InstallError::Status { address, status: status.as_u16(), limited }
         }
-        Failure::TooLarge { .. } => InstallError::Answer { address, reason },
+        Failure::TimedOut { limit, .. } | Failure::Stalled { limit, .. } => InstallError::TimedOut { limit },
+        Failure::TooLarge { .. } | Failure::Gzip(_) => InstallError::Answer { address, reason },
         _ => InstallError::Unreachable { address, reason },
     }
 }

@@ -1,12 +1,12 @@
 //! Finds, downloads, verifies and atomically installs one release.
 
 use super::super::version::VersionWish;
-use super::cache::{Cache, InUse};
-use super::client::{save, text};
+use super::cache::{Cache, Claim, InUse};
+use super::client::Client;
 use super::platform::{self, executable};
 use super::release::{Checksum, Release, Releases, sum_in};
 use super::{InstallError, Source};
-use denobridge_download::Downloader;
+use denobridge_download::{Downloader, progress};
 use sha2::{Digest, Sha256};
 use std::fs::{self, File};
 use std::io;
@@ -38,31 +38,25 @@ impl Installer {
     /// Returns a matching version, and installs it if needed.
     ///
     /// # Errors
-    /// Fails if the release cannot be found, downloaded, verified or unpacked within `limit`.
+    /// Fails if the release cannot be found, downloaded, verified or unpacked, or if there is no progress for `limit`.
     pub async fn install(&self, wish: &VersionWish, limit: Duration) -> Result<InUse, InstallError> {
-        let install = self.find_and_install(wish);
-        tokio::time::timeout(limit, install).await.unwrap_or(Err(InstallError::TimedOut { limit }))
-    }
-
-    async fn find_and_install(&self, wish: &VersionWish) -> Result<InUse, InstallError> {
         if matches!(wish, VersionWish::Latest)
             && let Some(latest) = self.cache.known_latest()
             && let Some(installed) = self.cache.take(&latest)
         {
             return Ok(installed);
         }
-        let release = Releases { client: &self.client, source: &self.source, target: self.target }.find(wish).await?;
+        let client = Client { downloader: &self.client, timeout: limit };
+        let releases = Releases { client, source: &self.source, target: self.target };
+        let release = progress::waiting("Looking up the Deno release", releases.find(wish)).await?;
         loop {
-            if let Some(installed) = self.cache.take(&release.version) {
-                return Ok(self.remembered(wish, installed));
+            match self.cache.claim(&release.version, limit).await? {
+                Claim::Installed(installed) => return Ok(self.remembered(wish, installed)),
+                Claim::Missing(_lock) => {
+                    self.download(client, &release).await?;
+                    self.cache.tidy(&release.version);
+                }
             }
-            let lock = self.cache.lock(&release.version).await?;
-            // The previous lock holder may have installed this version.
-            if !self.cache.versions().contains(&release.version) {
-                self.download(&release).await?;
-                self.cache.tidy(&release.version);
-            }
-            drop(lock);
         }
     }
 
@@ -73,18 +67,18 @@ impl Installer {
         installed
     }
 
-    async fn download(&self, release: &Release) -> Result<(), InstallError> {
+    async fn download(&self, client: Client<'_>, release: &Release) -> Result<(), InstallError> {
         let expected = match &release.checksum {
             Checksum::Known(sum) => sum.clone(),
             Checksum::File(address) => {
-                let text = text(&self.client, address, None).await?;
+                let text = progress::waiting("Downloading the checksum of Deno", client.text(address, None)).await?;
                 let reason = "expected a SHA-256 checksum".to_owned();
                 sum_in(&text).ok_or_else(|| InstallError::Answer { address: address.clone(), reason })?
             }
         };
         let staging = self.cache.staging()?;
         let archive = staging.path().join("archive.zip");
-        save(&self.client, &release.archive, &archive).await?;
+        client.save(&release.archive, &archive).await?;
         let unpacked = staging.path().join("unpacked");
         let (address, place) = (release.archive.clone(), self.cache.version_folder(&release.version));
         let work = move || {

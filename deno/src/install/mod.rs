@@ -42,17 +42,18 @@ pub enum Source {
     },
 }
 
+/// The mirror to use if none is configured.
+pub const MIRROR_VARIABLE: &str = "DENOBRIDGE_DENO_MIRROR";
+
 const GITHUB: &str = "https://api.github.com";
 
 impl Source {
-    /// Selects the mirror if one is given, otherwise GitHub with `GITHUB_TOKEN`.
+    /// Selects `mirror`, then the mirror in [`MIRROR_VARIABLE`], then GitHub with `GITHUB_TOKEN`.
     pub fn new(mirror: Option<&str>) -> Self {
-        match mirror.filter(|mirror| !mirror.is_empty()) {
-            Some(base) => Self::Mirror { base: base.to_owned() },
-            None => Self::GitHub {
-                api: GITHUB.to_owned(),
-                token: std::env::var("GITHUB_TOKEN").ok().filter(|token| !token.is_empty()),
-            },
+        let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
+        match mirror.filter(|mirror| !mirror.is_empty()).map(str::to_owned).or_else(|| variable(MIRROR_VARIABLE)) {
+            Some(base) => Self::Mirror { base },
+            None => Self::GitHub { api: GITHUB.to_owned(), token: variable("GITHUB_TOKEN") },
         }
     }
 }
@@ -146,8 +147,11 @@ pub enum InstallError {
         /// The operating system's error.
         error: io::Error,
     },
-    /// The installation timed out.
-    #[error("the download timed out after {limit:?} (limit set by `limits.{}`)", super::limits::setting::DOWNLOAD)]
+    /// The download, or the process that performs it, stalled.
+    #[error(
+        "the download timed out after {limit:?} without progress (limit set by `limits.{}`)",
+        super::limits::setting::DOWNLOAD
+    )]
     TimedOut {
         /// [`Limits::download`](super::Limits::download).
         limit: std::time::Duration,
@@ -169,13 +173,18 @@ impl InstallError {
             Self::Io { .. } => {
                 "set DENOBRIDGE_CACHE to a writable directory with about 200 MB free, or install Deno on PATH"
             }
-            Self::TimedOut { .. } => "increase the timeout, or install this version of Deno on PATH",
+            Self::TimedOut { .. } => {
+                "check your network connection, increase the timeout, or install this version of Deno on PATH"
+            }
+            Self::Unreachable { reason, .. } if reason.contains("invalid peer certificate") => {
+                "to trust a private certificate authority, set SSL_CERT_FILE to its certificate, or install Deno on PATH"
+            }
             Self::NoSuchRelease { .. } | Self::NotNewest { .. } => {
                 "set `deno_version` to an exact, published version, or install a matching Deno on PATH"
             }
             _ => {
                 "to work offline, install Deno on PATH or set `deno_binary_path` or DENOBRIDGE_DENO. Behind a \
-                 firewall, set `deno_mirror` or HTTPS_PROXY. Downloaded versions are cached."
+                 firewall, set `deno_mirror`, DENOBRIDGE_DENO_MIRROR or HTTPS_PROXY. Downloaded versions are cached."
             }
         }
     }

@@ -1,9 +1,8 @@
 //! Resolves a version constraint to a release, its URL and its checksum.
 
 use super::super::version::{MINIMUM, VersionWish};
-use super::client::text;
+use super::client::Client;
 use super::{InstallError, Source};
-use denobridge_download::Downloader;
 use semver::Version;
 use serde::Deserialize;
 
@@ -51,7 +50,7 @@ struct Asset {
 
 /// Queries a release source.
 pub(super) struct Releases<'a> {
-    pub(super) client: &'a Downloader,
+    pub(super) client: Client<'a>,
     pub(super) source: &'a Source,
     /// The target in archive names.
     pub(super) target: &'static str,
@@ -121,7 +120,7 @@ impl Releases<'_> {
     /// A mirror has no index, so only its latest release is known.
     async fn newest_mirrored(&self, base: &str, wish: &VersionWish) -> Result<Release, InstallError> {
         let address = format!("{}/release-latest.txt", base.trim_end_matches('/'));
-        let tag = text(self.client, &address, None).await?;
+        let tag = self.client.text(&address, None).await?;
         let newest = version_of_tag(tag.trim()).ok_or_else(|| InstallError::Answer {
             address,
             reason: "expected a release tag such as v2.1.4".to_owned(),
@@ -143,7 +142,7 @@ impl Releases<'_> {
         };
         let separator = if what.starts_with('?') { "" } else { "/" };
         let address = format!("{}/repos/denoland/deno/releases{separator}{what}", api.trim_end_matches('/'));
-        let text = text(self.client, &address, token.as_deref()).await?;
+        let text = self.client.text(&address, token.as_deref()).await?;
         serde_json::from_str(&text).map_err(|error| InstallError::Answer { address, reason: error.to_string() })
     }
 }

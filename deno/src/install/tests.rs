@@ -114,6 +114,58 @@ async fn a_real_deno_is_downloaded_once_by_sixteen_that_start_together() {
     assert_eq!(left.len(), 2, "the version and its lock: {left:?}");
 }
 
+/// A mirror of one release that sends its archive with a pause before each part.
+async fn slow_mirror(folder: &Path, pause: Duration) -> Server {
+    let (path, sum) = archive(folder, &pretender("2.1.4"));
+    Server::start(move |asked| match asked.path.ends_with(".sha256sum") {
+        true => Reply::Text(200, sum.clone()),
+        false => Reply::Slow(path.clone(), pause),
+    })
+    .await
+}
+
+#[tokio::test]
+async fn running_providers_share_a_download_that_outlasts_the_timeout() {
+    let (files, cache) = folders();
+    let server = slow_mirror(files.path(), Duration::from_millis(100)).await;
+    let search = Search { download_limit: Duration::from_secs(2), ..search(&server, cache.path(), "2.1.4") };
+    // Each provider keeps its shared lock until all of them have Deno.
+    let providers = [(); 3].map(|()| Deno::from(search.clone()));
+    futures::future::try_join_all(providers.iter().map(Deno::locate)).await.unwrap();
+    assert_eq!(server.paths().iter().filter(|path| path.ends_with(".zip")).count(), 1);
+}
+
+#[tokio::test]
+async fn a_stalled_download_and_a_stalled_lock_holder_time_out() {
+    let (files, cache) = folders();
+    let server = slow_mirror(files.path(), LIMIT).await;
+    let search = Search { download_limit: Duration::from_millis(300), ..search(&server, cache.path(), "2.1.4") };
+    let times_out = async || {
+        let error = Deno::from(search.clone()).locate().await.unwrap_err().to_string();
+        assert!(error.contains("timed out after 300ms without progress"), "{error}");
+    };
+    times_out().await;
+    let holder = File::open(cache.path().join("deno/v2.1.4.lock")).unwrap();
+    holder.lock().unwrap();
+    times_out().await;
+}
+
+#[tokio::test]
+async fn server_errors_are_retried() {
+    let (files, cache) = folders();
+    let (archive, sum) = archive(files.path(), &pretender("2.1.4"));
+    let statuses = std::sync::Mutex::new([500, 200, 522, 200, 503, 200].into_iter());
+    let server = Server::start(move |asked| match statuses.lock().unwrap().next().unwrap() {
+        200 if asked.path.ends_with(".txt") => Reply::Text(200, "v2.1.4".to_owned()),
+        200 if asked.path.ends_with(".sha256sum") => Reply::Text(200, sum.clone()),
+        200 => Reply::File(archive.clone()),
+        status => Reply::Text(status, String::new()),
+    })
+    .await;
+    Deno::from(search(&server, cache.path(), "")).locate().await.unwrap();
+    assert_eq!(server.paths().len(), 6);
+}
+
 #[tokio::test]
 async fn versions_ranges_and_the_newest() {
     let (files, cache) = folders();
@@ -265,7 +317,7 @@ async fn what_the_user_is_told() {
     Set `deno_version` to an exact, published version, or install a matching Deno on PATH.
 
     Deno could not be downloaded: Deno 2.0.0 or newer is not installed, and the download failed: failed to fetch http://127.0.0.1:1/release-latest.txt: client error (Connect): tcp connect error: Connection refused (os error 111).
-    To work offline, install Deno on PATH or set `deno_binary_path` or DENOBRIDGE_DENO. Behind a firewall, set `deno_mirror` or HTTPS_PROXY. Downloaded versions are cached.
+    To work offline, install Deno on PATH or set `deno_binary_path` or DENOBRIDGE_DENO. Behind a firewall, set `deno_mirror`, DENOBRIDGE_DENO_MIRROR or HTTPS_PROXY. Downloaded versions are cached.
     "#);
 }
 

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -19,6 +20,8 @@ pub(crate) enum Reply {
     File(PathBuf),
     /// A body that is shorter than its Content-Length.
     Cut(Vec<u8>),
+    /// A file that is sent in 30 parts, with this pause before each.
+    Slow(PathBuf, Duration),
 }
 
 type Answer = dyn Fn(&Asked) -> Reply + Send + Sync;
@@ -64,6 +67,7 @@ async fn serve(stream: TcpStream, kept: Arc<Mutex<Vec<Asked>>>, answer: Arc<Answ
     let mut stream = BufReader::new(stream);
     let Some(asked) = read(&mut stream).await else { return };
     kept.lock().unwrap().push(asked.clone());
+    let mut pause = None;
     let (status, body, missing) = match answer(&asked) {
         Reply::Text(status, text) => (status, text.into_bytes(), 0),
         Reply::File(path) => match tokio::fs::read(path).await {
@@ -71,6 +75,10 @@ async fn serve(stream: TcpStream, kept: Arc<Mutex<Vec<Asked>>>, answer: Arc<Answ
             Err(_) => (404, Vec::new(), 0),
         },
         Reply::Cut(bytes) => (200, bytes, 10),
+        Reply::Slow(path, time) => {
+            pause = Some(time);
+            (200, tokio::fs::read(path).await.unwrap(), 0)
+        }
     };
     let length = body.len() + missing;
     let head = match status {
@@ -78,7 +86,12 @@ async fn serve(stream: TcpStream, kept: Arc<Mutex<Vec<Asked>>>, answer: Arc<Answ
         _ => format!("HTTP/1.1 {status} -\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n"),
     };
     let _ = stream.write_all(head.as_bytes()).await;
-    let _ = stream.write_all(&body).await;
+    for part in body.chunks(body.len().div_ceil(30).max(1)) {
+        if let Some(pause) = pause {
+            tokio::time::sleep(pause).await;
+        }
+        let _ = stream.write_all(part).await;
+    }
     let _ = stream.flush().await;
 }
 

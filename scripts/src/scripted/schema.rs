@@ -52,10 +52,7 @@ pub(crate) fn provider() -> Schema {
             "The time in seconds that a script has to exit after `shutdown` before it is killed. Defaults to 5.",
         ),
         number(setting::IDLE, "The time in seconds after which an idle script process is stopped. Defaults to 60."),
-        number(
-            setting::DOWNLOAD,
-            "The timeout in seconds for resolving and downloading a Deno release. Defaults to 300.",
-        ),
+        number(setting::DOWNLOAD, "The time in seconds that a download of Deno may make no progress. Defaults to 300."),
         number(
             setting::MESSAGE_BYTES,
             "The maximum size in bytes of a message from a script. Defaults to 268435456 (256 MiB).",

@@ -27,9 +27,6 @@ pub(crate) struct Settings {
     pub detect_write_only_changes: Detection,
 }
 
-/// The fallback for `deno_mirror`.
-const MIRROR_VARIABLE: &str = "DENOBRIDGE_DENO_MIRROR";
-
 /// The settings that must be known to run a script.
 const ESSENTIAL: [&str; 8] = [
     "deno_binary_path",
@@ -82,13 +79,11 @@ fn read_search(config: &Value, limits: &Limits) -> Result<Search, Diagnostic> {
         Diagnostic::error(error.summary(), format!("{error}.\n\nhint: {}", error.advice()))
             .at(cty::Path::root().attribute("deno_version"))
     })?;
-    let from_environment = std::env::var(MIRROR_VARIABLE).ok();
-    let mirror = text(config, "deno_mirror").or(from_environment.as_deref());
     let allowed = flag(config, "deno_download").unwrap_or(true);
     Ok(Search {
         source: DenoSource::from_environment(text(config, "deno_binary_path")),
         version,
-        download: allowed.then(|| Source::new(mirror)),
+        download: allowed.then(|| Source::new(text(config, "deno_mirror"))),
         download_limit: limits.download,
         ..Search::from_environment()
     })

@@ -10,6 +10,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_core::Call;
@@ -24,8 +25,9 @@ use super::folder::{Assembly, FolderError, MANIFEST, Manifest, Opened, Wishes, i
 use denobridge_deno::Deno;
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::Imports;
-use denobridge_download::{Access, Downloader, Limits};
+use denobridge_download::{Access, Downloader, Limits, progress};
 use denobridge_process::files::write_atomically;
+use denobridge_process::user_file;
 
 /// The checksums that pin a remote package.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,11 +39,16 @@ pub struct Pin {
     pub lock: String,
 }
 
-/// The largest manifest that is read, in bytes.
-const LARGEST_MANIFEST: u64 = 1 << 20;
-
-/// The timeout for downloading a manifest.
-const FETCH_LIMIT: Duration = Duration::from_secs(60);
+/// The limits for downloading a manifest.
+const MANIFEST_LIMITS: Limits = Limits {
+    max_bytes: Some(1 << 20),
+    size_setting: None,
+    timeout: Some(Duration::from_secs(60)),
+    timeout_setting: None,
+    retries: 3,
+    retry_timeouts: false,
+    first_delay: Duration::from_millis(250),
+};
 
 /// Loads remote packages.
 pub struct Remote<'a> {
@@ -88,7 +95,7 @@ impl Remote<'_> {
         let addresses: Vec<String> = named.scripts.iter().map(|(_, address)| address.clone()).collect();
         let lock = match pin {
             Some(pin) => pin.lock.clone(),
-            None => self.lock(url, &addresses).await?,
+            None => progress::report_to(Arc::clone(call.progress_sink()), self.lock(url, &addresses)).await?,
         };
         let config_file = self.configuration(&lock).map_err(|error| elsewhere(url, &error.to_string()))?;
         let mut collected = self
@@ -162,7 +169,9 @@ async fn named(url: &str) -> Result<Named, FolderError> {
         let scripts = vec![(last, url.to_owned())];
         return Ok(Named { manifest: Manifest::default(), digest: None, stem, scripts });
     }
-    let text = fetch(&parsed).await.map_err(|reason| elsewhere(url, &reason))?;
+    let bytes = fetch(&parsed).await.map_err(|reason| elsewhere(url, &reason))?;
+    let digest = Some(digest(&bytes));
+    let text = user_file::decode(bytes).map_err(|error| elsewhere(url, &error.to_string()))?;
     let manifest = Manifest::parse(url, &text)?;
     let mut scripts = Vec::new();
     for name in manifest.scripts.as_deref().unwrap_or_default() {
@@ -183,14 +192,12 @@ async fn named(url: &str) -> Result<Named, FolderError> {
         return Err(FolderError::Manifest { place: url.to_owned(), member: Some("scripts".to_owned()), problem });
     }
     let stem = path.rsplit('/').nth(1).unwrap_or_default().to_owned();
-    Ok(Named { manifest, digest: Some(digest(text.as_bytes())), stem, scripts })
+    Ok(Named { manifest, digest, stem, scripts })
 }
 
-async fn fetch(url: &Url) -> Result<String, String> {
-    let limits = Limits { max_bytes: Some(LARGEST_MANIFEST), timeout: Some(FETCH_LIMIT), ..Limits::default() };
-    let response = Downloader::system()?.read(url, &Access::default(), limits).await;
-    let text = response.map_err(|error| error.failure.to_string())?.body;
-    String::from_utf8(text).map_err(|_| "the manifest is not valid UTF-8".to_owned())
+async fn fetch(url: &Url) -> Result<Vec<u8>, String> {
+    let response = Downloader::system()?.read(url, &Access::default(), MANIFEST_LIMITS).await;
+    response.map(|document| document.body).map_err(|error| error.failure.to_string())
 }
 
 fn elsewhere(url: &str, reason: &str) -> FolderError {

@@ -1,0 +1,5 @@
+import { serve } from "./package/rpc.ts";
+
+await serve({
+  initialize: () => ({ name: "policy", version: "1.0.0", hooks: [] }),
+});

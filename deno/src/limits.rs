@@ -34,7 +34,7 @@ pub struct Limits {
     pub stop: Duration,
     /// The time after which an idle process is stopped. Defaults to 60s.
     pub idle: Duration,
-    /// The timeout for resolving, downloading and unpacking Deno (about 50 MB). Defaults to 5 minutes.
+    /// How long a download of Deno may make no progress. Defaults to 5 minutes.
     pub download: Duration,
     /// The maximum size of a message from a script, in bytes. Defaults to 256 MiB, the limit of Terraform and Pulumi.
     pub message_bytes: usize,

@@ -31,24 +31,15 @@ use helper::Helper;
 pub struct ConfigurationError {
     place: String,
     reason: String,
-    is_variable: bool,
 }
 
 impl ConfigurationError {
     pub(crate) fn new(place: impl Into<String>, reason: impl Into<String>) -> Self {
-        Self { place: place.into(), reason: reason.into(), is_variable: false }
-    }
-
-    /// An error in an environment variable.
-    pub(crate) fn variable(name: &str, reason: impl Into<String>) -> Self {
-        Self { is_variable: true, ..Self::new(name, reason) }
+        Self { place: place.into(), reason: reason.into() }
     }
 
     pub(crate) fn advice(&self) -> &'static str {
-        match self.is_variable {
-            true => "correct or unset the variable",
-            false => "correct the file, or set TF_CLI_CONFIG_FILE to another one",
-        }
+        "correct the file, or set TF_CLI_CONFIG_FILE to another one"
     }
 }
 

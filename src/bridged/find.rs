@@ -124,7 +124,8 @@ async fn installed(
     if purpose == Purpose::Run {
         installer = installer.hash_only_to_verify();
     }
-    let installed = installer.install(&requirement).await?;
+    let install = installer.install(&requirement);
+    let installed = denobridge_download::progress::report_to(call.progress_sink().clone(), install).await?;
     for warning in &installed.warnings {
         call.log(LogLevel::Warn, MODULE, warning);
     }

@@ -87,6 +87,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
             return ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2));
         }
     };
+    denobridge_download::progress::always_use_stderr();
     match command_line.command {
         Command::Try(arguments) => block_on(try_script::run(&arguments)),
         Command::Check(arguments) => block_on(check::run(&arguments)),

@@ -8,6 +8,8 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
+use denobridge_download::heartbeat::{self, Heartbeat};
+
 use crate::error::InstallError;
 
 /// The polling interval for a held lock.
@@ -16,6 +18,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Released on drop or when the process exits.
 #[derive(Debug)]
 pub(crate) struct Lock {
+    _heartbeat: Heartbeat,
     _theirs: File,
     _ours: File,
 }
@@ -23,15 +26,16 @@ pub(crate) struct Lock {
 impl Lock {
     pub(super) async fn acquire(ours: &Path, theirs: &Path, limit: Duration) -> Result<Self, InstallError> {
         let both = async {
-            let ours = wait_for(ours, |file| match file.try_lock() {
+            let file = wait_for(ours, |file| match file.try_lock() {
                 Ok(()) => Ok(true),
                 Err(TryLockError::WouldBlock) => Ok(false),
                 Err(TryLockError::Error(error)) => Err(error),
             });
-            Ok(Self { _ours: ours.await?, _theirs: wait_for(theirs, try_go_lock).await? })
+            let (_ours, _theirs) = (file.await?, wait_for(theirs, try_go_lock).await?);
+            Ok(Self { _heartbeat: Heartbeat::start(ours.to_owned()), _theirs, _ours })
         };
-        let late = |_| Err(InstallError::Locked { path: ours.to_owned(), limit });
-        tokio::time::timeout(limit, both).await.unwrap_or_else(late)
+        let late = || Err(InstallError::Locked { path: ours.to_owned(), limit });
+        heartbeat::wait(ours, limit, both).await.unwrap_or_else(late)
     }
 }
 

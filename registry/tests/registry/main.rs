@@ -12,5 +12,6 @@ mod hashing;
 mod machine;
 mod signatures;
 mod terraform;
+mod transport;
 mod url_credentials;
 mod versions;

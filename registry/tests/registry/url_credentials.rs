@@ -27,7 +27,7 @@ async fn address_and_proxy_errors_omit_credentials() {
     assert!(error.contains("must not contain credentials") && !error.contains("hunter2"), "{error}");
 
     for proxy in [format!("ftp://reader:hunter2@{host}"), format!("http://reader:hunter2@{host}x")] {
-        let error = machine.set("HTTPS_PROXY", &proxy).told(&format!("{host}/acme/none"), "").await;
+        let error = machine.set("HTTPS_PROXY", &proxy).told("registry.example/acme/none", "").await;
         assert!(error.contains("HTTPS_PROXY") && !error.contains("hunter2"), "{proxy}: {error}");
     }
 }

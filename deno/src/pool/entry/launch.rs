@@ -9,12 +9,22 @@ use crate::log::{LogLevel, LogSink};
 use crate::pool::PoolOptions;
 use crate::process::{Activity, Launch, Process};
 use crate::script_log::ScriptLog;
+use denobridge_core::call::ProgressSink;
+use denobridge_download::progress;
 use std::path::PathBuf;
 use std::sync::{Arc, PoisonError};
-use std::time::Duration;
 
-/// Locating Deno is logged if it takes longer than this.
-const DOWNLOAD_NOTICE_DELAY: Duration = Duration::from_secs(1);
+/// Logs the progress of Deno's download for the script that waits for it.
+struct DownloadLog {
+    log: Arc<dyn LogSink>,
+    script: String,
+}
+
+impl ProgressSink for DownloadLog {
+    fn progress(&self, message: &str) {
+        self.log.log(LogLevel::Info, &self.script, message);
+    }
+}
 
 impl Entry {
     /// Starts a process and logs its startup to `starter`.
@@ -86,14 +96,8 @@ impl Entry {
 
     /// The Deno to start, which may have to be downloaded first.
     async fn program(&self, log: &Arc<dyn LogSink>) -> Result<PathBuf, ScriptErrorKind> {
-        let mut located = std::pin::pin!(self.spec.deno.locate());
-        let outcome = tokio::select! {
-            outcome = &mut located => outcome,
-            () = tokio::time::sleep(DOWNLOAD_NOTICE_DELAY) => {
-                log.log(LogLevel::Info, &self.spec.script, "waiting for Deno to download");
-                located.await
-            }
-        };
+        let log = Arc::new(DownloadLog { log: Arc::clone(log), script: self.spec.script.clone() });
+        let outcome = progress::report_to(log, self.spec.deno.locate()).await;
         outcome.map_err(|error| ScriptErrorKind::Deno(Box::new(error)))
     }
 }

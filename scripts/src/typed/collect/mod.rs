@@ -262,7 +262,9 @@ impl Collector {
         {
             return Ok(known);
         }
-        let program = self.options.deno.locate().await.map_err(|error| CollectError::Deno(Box::new(error)))?;
+        let program =
+            denobridge_download::progress::report_to(Arc::clone(call.progress_sink()), self.options.deno.locate());
+        let program = program.await.map_err(|error| CollectError::Deno(Box::new(error)))?;
         let rounds: Vec<_> = rounds.into_iter().flat_map(|round| by_npm_source(round, graph.configuration)).collect();
         let mut outcomes = BTreeMap::new();
         for round in &rounds {

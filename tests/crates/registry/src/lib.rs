@@ -22,7 +22,7 @@ mod registry;
 mod server;
 
 pub use authority::Authority;
-pub use denobridge_test_support::write_executable;
+pub use denobridge_test_support::{tool, write_executable};
 pub use keys::SigningKey;
 pub use package::{Package, platform};
 pub use proxy::Proxy;

@@ -1,4 +1,4 @@
-//! A loopback provider registry and network mirror for tests, with fault injection.
+//! A loopback provider registry, network mirror and OCI mirror for tests, with fault injection.
 //!
 //! ```no_run
 //! # async fn example() {
@@ -16,6 +16,7 @@
 
 mod authority;
 mod keys;
+mod oci;
 mod package;
 mod proxy;
 mod registry;
@@ -24,6 +25,7 @@ mod server;
 pub use authority::Authority;
 pub use denobridge_test_support::{tool, write_executable};
 pub use keys::SigningKey;
+pub use oci::{OciAuth, OciRegistry};
 pub use package::{Package, platform};
 pub use proxy::Proxy;
 pub use registry::Registry;

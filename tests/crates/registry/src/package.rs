@@ -15,6 +15,8 @@ pub struct Package {
     pub(crate) platforms: Vec<String>,
     pub(crate) protocols: Vec<String>,
     files: Vec<(String, Vec<u8>)>,
+    links: Vec<(String, String)>,
+    renamed: Vec<(Vec<u8>, Vec<u8>)>,
 }
 
 /// This platform, as registries name it.
@@ -45,6 +47,8 @@ impl Package {
             platforms: vec![platform()],
             protocols: vec!["5.0".to_owned()],
             files: Vec::new(),
+            links: Vec::new(),
+            renamed: Vec::new(),
         }
         .executable(format!("#!/bin/sh\necho {version}\n").as_bytes())
     }
@@ -71,6 +75,20 @@ impl Package {
     #[must_use]
     pub fn file(mut self, name: &str, content: &[u8]) -> Self {
         self.files.push((name.to_owned(), content.to_vec()));
+        self
+    }
+
+    /// Adds a symbolic link, which precedes all files in the archive.
+    #[must_use]
+    pub fn link(mut self, name: &str, target: &str) -> Self {
+        self.links.push((name.to_owned(), target.to_owned()));
+        self
+    }
+
+    /// Replaces a name in the finished archive with one of the same length, which may be a duplicate or not UTF-8.
+    #[must_use]
+    pub fn renaming(mut self, from: &[u8], to: &[u8]) -> Self {
+        self.renamed.push((from.to_vec(), to.to_vec()));
         self
     }
 
@@ -105,11 +123,20 @@ impl Package {
     #[must_use]
     pub fn archive(&self) -> Vec<u8> {
         let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
+        for (name, target) in &self.links {
+            writer.add_symlink(name, target, SimpleFileOptions::default()).unwrap();
+        }
         for (name, content) in &self.files {
             let mode = if name.starts_with("terraform-provider-") { 0o755 } else { 0o644 };
             writer.start_file(name, SimpleFileOptions::default().unix_permissions(mode)).unwrap();
             writer.write_all(content).unwrap();
         }
-        writer.finish().unwrap().into_inner()
+        let mut archive = writer.finish().unwrap().into_inner();
+        for (from, to) in &self.renamed {
+            while let Some(at) = archive.windows(from.len()).position(|window| window == from) {
+                archive[at..at + from.len()].copy_from_slice(to);
+            }
+        }
+        archive
     }
 }

@@ -31,7 +31,8 @@ pub struct Registry {
 struct Version {
     package: Package,
     keys: Vec<String>,
-    archive_sum: String,
+    /// The checksum of each platform's archive.
+    sums: BTreeMap<String, String>,
 }
 
 impl Registry {
@@ -67,22 +68,35 @@ impl Registry {
 
     /// Publishes a version that is signed with one key but lists others.
     pub fn publish_signed(&self, package: &Package, signer: Option<&SigningKey>, announced: &[&SigningKey]) {
-        let archive = package.archive();
-        let archive_sum = sha256(&archive);
-        let mut list = String::new();
+        self.publish_packages(std::slice::from_ref(package), signer, announced);
+    }
+
+    /// Publishes one version from packages for different platforms.
+    pub fn publish_all(&self, packages: &[Package], key: &SigningKey) {
+        self.publish_packages(packages, Some(key), &[key]);
+    }
+
+    fn publish_packages(&self, packages: &[Package], signer: Option<&SigningKey>, announced: &[&SigningKey]) {
+        let (mut list, mut sums) = (String::new(), BTreeMap::new());
         let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
-        for platform in &package.platforms {
-            let name = package.archive_name(platform);
-            let _ = writeln!(list, "{archive_sum}  {name}");
-            files.insert(name, archive.clone());
+        for package in packages {
+            let archive = package.archive();
+            let sum = sha256(&archive);
+            for platform in &package.platforms {
+                let name = package.archive_name(platform);
+                let _ = writeln!(list, "{sum}  {name}");
+                files.insert(name, archive.clone());
+                sums.insert(platform.clone(), sum.clone());
+            }
         }
+        let Some(package) = packages.first() else { return };
         let name = list_name(package);
         if let Some(signer) = signer {
             files.insert(format!("{name}.sig"), signer.sign(list.as_bytes()));
         }
         files.insert(name, list.into_bytes());
         let keys = announced.iter().map(|key| key.public()).collect();
-        let version = Version { package: package.clone(), keys, archive_sum };
+        let version = Version { package: package.clone(), keys, sums };
         let key = format!("{}/{}/{}", package.namespace, package.provider_type, package.version);
         self.published.lock().unwrap_or_else(PoisonError::into_inner).insert(key, version);
     }
@@ -103,7 +117,7 @@ fn list_name(package: &Package) -> String {
     format!("terraform-provider-{}_{}_SHA256SUMS", package.provider_type, package.version)
 }
 
-fn sha256(bytes: &[u8]) -> String {
+pub(crate) fn sha256(bytes: &[u8]) -> String {
     hex::encode(Sha256::digest(bytes))
 }
 
@@ -141,7 +155,7 @@ fn answer(request: &Request, published: &BTreeMap<String, Version>, files: &BTre
 fn versions(published: &[&Version]) -> Option<Value> {
     let entry = |version: &&Version| {
         let platform = |platform: &String| platform.split_once('_').map(|(os, arch)| json!({ "os": os, "arch": arch }));
-        let platforms: Vec<_> = version.package.platforms.iter().filter_map(platform).collect();
+        let platforms: Vec<_> = version.sums.keys().filter_map(platform).collect();
         json!({ "version": version.package.version, "protocols": version.package.protocols, "platforms": platforms })
     };
     (!published.is_empty()).then(|| json!({ "versions": published.iter().map(entry).collect::<Vec<_>>() }))
@@ -150,9 +164,7 @@ fn versions(published: &[&Version]) -> Option<Value> {
 fn metadata(version: &Version, system: &str, architecture: &str) -> Option<Value> {
     let package = &version.package;
     let platform = format!("{system}_{architecture}");
-    if !package.platforms.contains(&platform) {
-        return None;
-    }
+    let sum = version.sums.get(&platform)?;
     let (archive, list) = (package.archive_name(&platform), list_name(package));
     let keys: Vec<_> = version.keys.iter().map(|key| json!({ "ascii_armor": key })).collect();
     Some(json!({
@@ -161,7 +173,7 @@ fn metadata(version: &Version, system: &str, architecture: &str) -> Option<Value
         "arch": architecture,
         "filename": archive,
         "download_url": format!("/files/{archive}"),
-        "shasum": version.archive_sum,
+        "shasum": sum,
         "shasums_url": format!("/files/{list}"),
         "shasums_signature_url": format!("/files/{list}.sig"),
         "signing_keys": { "gpg_public_keys": keys },
@@ -170,10 +182,10 @@ fn metadata(version: &Version, system: &str, architecture: &str) -> Option<Value
 
 /// Mirror URLs are relative to the document.
 fn archives(version: &Version) -> Value {
-    let archive = |platform: &String| {
+    let archive = |(platform, sum): (&String, &String)| {
         let url = format!("../../../../files/{}", version.package.archive_name(platform));
-        (platform.clone(), json!({ "url": url, "hashes": [format!("zh:{}", version.archive_sum)] }))
+        (platform.clone(), json!({ "url": url, "hashes": [format!("zh:{sum}")] }))
     };
-    let archives: serde_json::Map<_, _> = version.package.platforms.iter().map(archive).collect();
+    let archives: serde_json::Map<_, _> = version.sums.iter().map(archive).collect();
     json!({ "archives": archives })
 }

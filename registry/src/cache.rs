@@ -6,13 +6,15 @@
 //! ROOT/HOST/NAMESPACE/TYPE/VERSION/PLATFORM.denobridge.lock   held during installation
 //! ROOT/HOST/NAMESPACE/TYPE/VERSION/PLATFORM.denobridge.json   the record: a checksum for each file
 //! ROOT/HOST/NAMESPACE/TYPE/VERSION/.PLATFORM-*/               staging folders
-//! ROOT/.checked/                                              checksums of external folders
+//! ROOT/.checked/                                              checksums of external folders, and results of platform checks
 //! ```
 //!
 //! A provider is reinstalled if it differs from its record or has none, as after an interruption or an installation by
-//! the Go bridge. Files are rehashed only when their metadata changes.
+//! the Go bridge. A provider without a record is still used while its sources are unreachable.
+//! Files are rehashed only when their metadata changes.
 
 mod fallback;
+mod file_name;
 mod lock;
 mod record;
 mod unpack;
@@ -27,7 +29,9 @@ use tempfile::TempDir;
 use crate::address::ProviderAddress;
 use crate::environment::Environment;
 use crate::error::InstallError;
-use crate::hashes::PackageHash;
+use crate::executable;
+use crate::hashes::{PackageHash, Sum};
+use crate::installer::Requirement;
 use crate::limits::Limits;
 use crate::platform::Platform;
 use crate::source::provider_folder;
@@ -36,10 +40,12 @@ use fallback::{Fallback, record_name};
 pub(crate) use lock::Lock;
 pub(crate) use record::Record;
 use record::State;
-pub(crate) use unpack::sum_of;
+pub(crate) use unpack::{Unpacker, sum_of};
 
 /// The Go bridge's variable for the cache folder.
 pub const CACHE_VARIABLE: &str = "PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR";
+
+const CHECKED: &str = ".checked";
 
 /// The folder of installed providers.
 #[derive(Clone, Debug)]
@@ -86,16 +92,36 @@ impl Cache {
         Entry { version_folder, platform: self.platform.to_string(), fallback: self.fallback.clone() }
     }
 
-    /// The versions of a provider that denobridge installed.
+    /// The versions of a provider that denobridge or the Go bridge installed.
     pub(crate) fn versions(&self, address: &ProviderAddress) -> Vec<Version> {
         let entries = fs::read_dir(provider_folder(&self.root, address)).into_iter().flatten().flatten();
         let version = |entry: fs::DirEntry| Version::parse(entry.file_name().to_str()?).ok();
-        entries.filter_map(version).filter(|version| self.entry(address, version).record_path().is_file()).collect()
+        let is_installed = |version: &Version| {
+            matches!(executable::find(&self.entry(address, version).folder(), &address.provider_type), Ok(Some(_)))
+        };
+        entries.filter_map(version).filter(is_installed).collect()
+    }
+
+    /// Whether an earlier run established that the recorded hashes belong to another platform.
+    pub(crate) fn is_for_other_platform(&self, requirement: &Requirement) -> bool {
+        self.platform_marker(requirement).is_file()
+    }
+
+    pub(crate) fn mark_for_other_platform(&self, requirement: &Requirement) {
+        // If this fails, the next run repeats the check.
+        let _ =
+            fs::create_dir_all(self.root.join(CHECKED)).and_then(|()| fs::write(self.platform_marker(requirement), ""));
+    }
+
+    fn platform_marker(&self, Requirement { address, constraint, recorded, .. }: &Requirement) -> PathBuf {
+        let hashes: Vec<_> = recorded.iter().map(ToString::to_string).collect();
+        let key = format!("{address} {constraint} {} {}", self.platform, hashes.join(" "));
+        self.root.join(CHECKED).join(format!("{}.other-platform", Sum::of(key.as_bytes())))
     }
 
     /// Hashes an external folder, which may change at any time.
     pub(crate) fn hash_of_foreign(&self, folder: &Path) -> Result<PackageHash, InstallError> {
-        let kept = self.root.join(".checked").join(record_name(folder));
+        let kept = self.root.join(CHECKED).join(record_name(folder));
         let known = Record::read(&kept).unwrap_or_default();
         let (record, is_new) = known.updated(folder, &self.fallback.read(&kept))?;
         if is_new {
@@ -113,6 +139,16 @@ impl Entry {
 
     fn record_path(&self) -> PathBuf {
         self.version_folder.join(format!("{}.denobridge.json", self.platform))
+    }
+
+    /// Whether the provider exists without a record, as the Go bridge leaves it.
+    pub(crate) fn is_unrecorded(&self) -> bool {
+        self.folder().is_dir() && !self.record_path().exists()
+    }
+
+    /// Whether the record has the hashes of all platforms.
+    pub(crate) fn covers_all_platforms(&self) -> bool {
+        Record::read(&self.record_path()).is_some_and(|record| record.covers_all_platforms)
     }
 
     /// Verifies the provider against its record.
@@ -163,12 +199,10 @@ impl Entry {
         &self,
         archive: &mut fs::File,
         staging: &Path,
-        place: &str,
-        limits: &Limits,
-        provider_type: &str,
+        unpacker: &Unpacker<'_>,
     ) -> Result<Record, InstallError> {
-        let files = unpack::unpack(archive, &unpacked(staging), place, limits, provider_type)?;
-        Record::of(files, &unpacked(staging))
+        let folder = unpacked(staging);
+        Record::of(unpacker.read(archive, Some(&folder))?, &folder)
     }
 
     /// Moves the staged files into place. A provider is never visible with another installation's record.

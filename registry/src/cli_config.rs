@@ -8,6 +8,7 @@ mod hcl;
 mod helper;
 mod installation;
 mod locate;
+mod oci;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,9 +16,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use denobridge_process::user_file;
+
 pub(crate) use credentials::{Token, Tokens, token_variable};
 pub(crate) use installation::{DevOverrides, Installation, Method, Place};
 pub(crate) use locate::implied_mirrors;
+pub(crate) use oci::{OciCredentials, OciLogin, Repository};
 
 use crate::address::normal_hostname;
 use crate::environment::Environment;
@@ -56,6 +60,7 @@ pub(crate) struct CliConfiguration {
     tokens: Tokens,
     /// Supplies tokens for hosts without configured credentials.
     helper: Option<Helper>,
+    pub(crate) oci: OciCredentials,
     pub(crate) limits: Limits,
     /// Warnings for the user.
     pub(crate) warnings: Vec<String>,
@@ -92,7 +97,7 @@ impl CliConfiguration {
 
     fn add_file(&mut self, path: &Path, environment: &Environment) -> Result<(), ConfigurationError> {
         let file = path.display().to_string();
-        let text = match fs::read_to_string(path) {
+        let text = match user_file::read_text(path) {
             Ok(text) => text,
             // As in Terraform, a missing file is only a warning.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
@@ -118,6 +123,7 @@ impl CliConfiguration {
             self.plugin_cache = Some(environment.resolve(environment.expand(folder)));
         }
         self.tokens.add_file(body, file)?;
+        self.oci.add_file(body, file);
         self.add_hosts(body)?;
         for block in body.blocks("registry_protocols") {
             self.limits.request_retries = block.number("retry_count")?.unwrap_or(self.limits.request_retries);

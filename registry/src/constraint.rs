@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use semver::{Prerelease, Version};
+use semver::Version;
 use thiserror::Error;
 
 /// A set of versions.
@@ -142,10 +142,11 @@ impl Term {
 
     /// Only the numbers that were written: `~> 1.2` allows more than `~> 1.2.0`.
     fn as_written(&self) -> String {
-        let Version { major, minor, .. } = self.version;
+        let Version { major, minor, pre, .. } = &self.version;
+        let label = if pre.is_empty() { String::new() } else { format!("-{pre}") };
         match self.written {
-            1 => major.to_string(),
-            2 => format!("{major}.{minor}"),
+            1 => format!("{major}{label}"),
+            2 => format!("{major}.{minor}{label}"),
             _ => self.version.to_string(),
         }
     }
@@ -169,18 +170,7 @@ fn parse_version(text: &str) -> Result<(Version, usize), String> {
     if text.starts_with(['v', 'V']) {
         return Err("a \"v\" prefix should not be used when specifying versions".to_owned());
     }
-    let (numbers, rest) = text.split_at(text.find(['-', '+']).unwrap_or(text.len()));
-    let written = numbers.split('.').count();
-    let whole = match written {
-        1 => format!("{numbers}.0.0{rest}"),
-        2 => format!("{numbers}.0{rest}"),
-        _ => text.to_owned(),
-    };
-    let version = Version::parse(&whole).map_err(|error| format!("invalid version {text:?}: {error}"))?;
-    if written < 3 && version.pre != Prerelease::EMPTY {
-        return Err(format!("the pre-release {text:?} must have major, minor and patch numbers"));
-    }
-    Ok((version, written))
+    crate::version::with_precision(text).map_err(|error| format!("invalid version {text:?}: {error}"))
 }
 
 #[cfg(test)]
@@ -254,7 +244,6 @@ mod tests {
             ("1.0,", "expected a version"),
             ("1.x", "invalid version \"1.x\": unexpected character 'x' while parsing minor version number"),
             ("1.2.3.4", "invalid version \"1.2.3.4\": unexpected character '.' after patch version number"),
-            ("1.2-rc1", "the pre-release \"1.2-rc1\" must have major, minor and patch numbers"),
             ("latest", "invalid version \"latest\": unexpected character 'l' while parsing major version number"),
         ] {
             let error = VersionConstraint::parse(text).unwrap_err().to_string();
@@ -264,7 +253,7 @@ mod tests {
 
     #[test]
     fn a_constraint_is_shown_as_it_was_written() {
-        for text in ["~> 1.2, != 1.3.0", "~> 1", "= 2.0.0-rc1", ""] {
+        for text in ["~> 1.2, != 1.3.0", "~> 1", "= 2.0.0-rc1", "= 1.2-rc1", ""] {
             assert_eq!(VersionConstraint::parse(text).unwrap().to_string(), text);
         }
     }

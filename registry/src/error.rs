@@ -70,7 +70,7 @@ pub enum InstallError {
         /// The configuration file.
         file: String,
     },
-    /// The matching installation method is not supported.
+    /// The matching installation method is not supported. denobridge supports all methods that OpenTofu defines.
     #[error("cannot install {address}: the `{kind}` method in {file} is not supported")]
     UnsupportedSource {
         /// The provider.
@@ -281,9 +281,9 @@ impl InstallError {
             }
             Self::Unverified { reason, .. } => reason.advice(),
             Self::NotAsRecorded { .. } => {
-                "the package may have been tampered with. If the change is intentional, run `pulumi package add` \
-                 again to record the new checksums. An unpacked directory matches only checksums recorded on the \
-                 same platform; use the packed archive instead."
+                "the package may have been tampered with. If the change is intentional, or the SDK was generated on a \
+                 platform that this source does not have, run `pulumi package add` again. An unpacked directory cannot \
+                 match a zh: checksum; use the packed archive instead."
                     .into()
             }
             Self::Archive { .. } => "select another version, or report the corrupt package to its author".into(),

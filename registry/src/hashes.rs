@@ -74,8 +74,15 @@ impl PackageHash {
     #[must_use]
     pub fn of_files<'a>(files: impl IntoIterator<Item = (&'a str, Sum)>) -> Self {
         let sorted: BTreeMap<&str, Sum> = files.into_iter().collect();
-        let list: String = sorted.iter().map(|(name, sum)| format!("{sum}  {name}\n")).collect();
-        Self::Files(Sum::of(list.as_bytes()))
+        Self::of_entries(sorted.into_iter().map(|(name, sum)| (name.as_bytes(), sum)))
+    }
+
+    /// Computes the `h1:` hash of names that may repeat and need not be UTF-8.
+    pub(crate) fn of_entries<'a>(entries: impl IntoIterator<Item = (&'a [u8], Sum)>) -> Self {
+        let mut sorted: Vec<_> = entries.into_iter().collect();
+        sorted.sort();
+        let line = |(name, sum): (&[u8], Sum)| [format!("{sum}  ").as_bytes(), name, b"\n"].concat();
+        Self::Files(Sum::of(&sorted.into_iter().flat_map(line).collect::<Vec<_>>()))
     }
 }
 

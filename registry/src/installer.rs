@@ -3,9 +3,11 @@
 //! 1. Use the `dev_overrides` folder, if one is configured.
 //! 2. Select the latest matching version. Offline, use the latest installed version and warn.
 //! 3. Look in the provider cache, then in Terraform's plugin cache, then download from the provider's sources.
+//!    Offline, fall back to a copy that the Go bridge installed.
 //! 4. Verify the signed checksum list, and the hashes recorded when the package was added.
 
 mod fetch;
+mod platforms;
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -14,7 +16,7 @@ use semver::Version;
 
 use crate::address::ProviderAddress;
 use crate::cache::{Cache, Found};
-use crate::cli_config::{CliConfiguration, Method, Place, implied_mirrors};
+use crate::cli_config::{CliConfiguration, ConfigurationError, Method, Place, implied_mirrors};
 use crate::constraint::VersionConstraint;
 use crate::environment::Environment;
 use crate::error::InstallError;
@@ -22,8 +24,10 @@ use crate::executable;
 use crate::hashes::PackageHash;
 use crate::http::Http;
 use crate::platform::Platform;
-use crate::source::{Content, FilesystemMirror, Listed, NetworkMirror, Registry, Source};
+use crate::source::{Content, FilesystemMirror, Listed, NetworkMirror, OciMirror, Registry, Source};
 use crate::verification::Policy;
+
+pub use platforms::Checksums;
 
 /// The provider to install.
 #[derive(Clone, Debug)]
@@ -32,7 +36,7 @@ pub struct Requirement {
     pub address: ProviderAddress,
     /// The version constraint.
     pub constraint: VersionConstraint,
-    /// The hashes recorded for all platforms. Unless empty, the package must match one.
+    /// The recorded hashes. The package must match one, unless there are none or they belong to another platform.
     pub recorded: Vec<PackageHash>,
     /// Disables network access.
     pub offline: bool,
@@ -52,6 +56,10 @@ impl Requirement {
     pub fn parse(address: &str, version: &str) -> Result<Self, InstallError> {
         Ok(Self::new(ProviderAddress::parse(address)?, VersionConstraint::parse(version)?))
     }
+
+    fn may_use(&self, source: &Source) -> bool {
+        !self.offline || !source.is_remote()
+    }
 }
 
 /// A provider that can be run.
@@ -61,7 +69,8 @@ pub struct InstalledProvider {
     pub path: PathBuf,
     /// The version, or 0.0.0 for a development override.
     pub version: Version,
-    /// The hashes to record: `zh:` for all known platforms and `h1:` for this one. Empty for a development override.
+    /// The known hashes, which may cover only this platform; see [`Installer::checksums`]. Empty for a development
+    /// override.
     pub hashes: Vec<PackageHash>,
     /// Warnings for the user, without secrets.
     pub warnings: Vec<String>,
@@ -134,6 +143,11 @@ impl Installer {
     /// # Errors
     /// Fails if the provider is unavailable or cannot be verified.
     pub async fn install(&self, requirement: &Requirement) -> Result<InstalledProvider, InstallError> {
+        self.install_recorded_for(requirement, &[]).await
+    }
+
+    /// Finds or installs a provider that matches the recorded hashes, if there are any.
+    async fn resolve(&self, requirement: &Requirement) -> Result<InstalledProvider, InstallError> {
         let mut warnings = self.configuration.warnings.clone();
         if let Some(folder) = self.configuration.dev_overrides.get(&requirement.address) {
             return self.overridden(requirement, folder, warnings);
@@ -205,6 +219,13 @@ impl Installer {
         Ok(vec![self.source(Place::Direct { download_retries: None }, address, "")?])
     }
 
+    /// The registry that an implied mirror takes precedence over. It may still supply a package that the recorded hashes
+    /// require.
+    fn implied_registry(&self, address: &ProviderAddress, sources: &[Source]) -> Option<Source> {
+        let is_hidden = self.configuration.installation.is_none() && !sources.iter().any(Source::is_remote);
+        is_hidden.then(|| self.source(Place::Direct { download_retries: None }, address, "").ok())?
+    }
+
     fn source(&self, place: Place, address: &ProviderAddress, file: &str) -> Result<Source, InstallError> {
         let configuration = &self.configuration;
         Ok(match place {
@@ -223,7 +244,12 @@ impl Installer {
                 Source::NetworkMirror(NetworkMirror::new(url, http, configuration, download_retries, trusts_all_hashes))
             }
             Place::FilesystemMirror { folder } => Source::FilesystemMirror(FilesystemMirror::configured(folder)),
-            Place::Unsupported { kind } => Source::Unsupported { kind, file: file.to_owned() },
+            Place::OciMirror { template } => {
+                let invalid =
+                    |reason| ConfigurationError::new(file, format!("invalid `repository_template`: {reason}"));
+                let repository = template.repository(address).map_err(invalid)?;
+                Source::OciMirror(OciMirror::new(repository, self.http()?, configuration, &self.environment))
+            }
         })
     }
 
@@ -232,7 +258,7 @@ impl Installer {
         if let Some(version) = requirement.constraint.exact() {
             return Ok(Choice { version: version.clone(), warnings: Vec::new() });
         }
-        let asked: Vec<&Source> = sources.iter().filter(|source| !requirement.offline || !source.is_remote()).collect();
+        let asked: Vec<&Source> = sources.iter().filter(|source| requirement.may_use(source)).collect();
         let result = match asked.is_empty() {
             true => Err(offline(requirement)),
             false => self.newest(requirement, &asked).await,
@@ -256,7 +282,7 @@ impl Installer {
     fn newest_here(&self, requirement: &Requirement, error: InstallError) -> Result<Choice, InstallError> {
         let address = &requirement.address;
         let mut here = self.cache.versions(address);
-        let plugin_cache = self.plugin_cache().and_then(|mirror| mirror.versions_here(address));
+        let plugin_cache = self.plugin_cache().and_then(|mirror| mirror.versions_for(address, &self.platform));
         here.extend(plugin_cache.into_iter().flatten());
         let Some(version) = requirement.constraint.newest(&here) else { return Err(error) };
         let why = if requirement.offline { "network access is disabled".to_owned() } else { error.to_string() };
@@ -279,7 +305,7 @@ impl Installer {
             blocking(move || entry.check()).await?
         };
         Ok(match checked {
-            Found::Good(record) if is_recorded(requirement, &record.own_hashes()) => {
+            Found::Good(record) if is_recorded(requirement, &record.matching_hashes()) => {
                 Kept::Good(fetch::from_entry(&requirement.address, version, &entry, &record)?)
             }
             Found::Good(_) | Found::Nothing => Kept::Nothing,
@@ -307,13 +333,46 @@ impl Installer {
         if let Some(installed) = self.in_plugin_cache(requirement, version).await {
             return Ok(installed);
         }
-        let asked: Vec<&Source> = sources.iter().filter(|source| !requirement.offline || !source.is_remote()).collect();
-        for source in &asked {
-            if let Some(package) = source.package(address, version, &self.platform).await? {
-                let mut installed = self.fetch(requirement, package).await?;
-                installed.warnings.append(&mut warnings);
-                return Ok(installed);
+        if !requirement.recorded.is_empty()
+            && let Some(installed) = self.in_go_cache(requirement, version).await
+        {
+            return Ok(installed);
+        }
+        let mut installed = match self.download(requirement, version, sources).await {
+            Err(error) if error.is_unreachable() || matches!(error, InstallError::Offline { .. }) => {
+                let Some(installed) = self.in_go_cache(requirement, version).await else { return Err(error) };
+                warnings.push(format!(
+                    "using {} {version} from the provider cache without verifying it: {error}",
+                    address.for_display()
+                ));
+                installed
             }
+            result => result?,
+        };
+        installed.warnings.append(&mut warnings);
+        Ok(installed)
+    }
+
+    /// Installs a version from the first source that has it.
+    async fn download(
+        &self,
+        requirement: &Requirement,
+        version: &Version,
+        sources: &[Source],
+    ) -> Result<InstalledProvider, InstallError> {
+        let asked: Vec<&Source> = sources.iter().filter(|source| requirement.may_use(source)).collect();
+        for (index, source) in asked.iter().enumerate() {
+            let Some(package) = source.package(&requirement.address, version, &self.platform).await? else { continue };
+            let is_folder = matches!(package.content, Content::Folder(_));
+            return match self.fetch(requirement, package).await {
+                // A folder cannot match the `zh:` hashes that were recorded for it on another platform, but an archive can.
+                Err(error @ InstallError::NotAsRecorded { .. }) if is_folder => {
+                    let registry = self.implied_registry(&requirement.address, sources);
+                    let later = asked.iter().copied().skip(index + 1).chain(&registry).collect();
+                    self.replace_folder(requirement, version, source, later).await.ok_or(error)
+                }
+                result => result,
+            };
         }
         if asked.len() < sources.len() {
             return Err(offline(&Requirement {
@@ -322,6 +381,44 @@ impl Installer {
             }));
         }
         Err(self.not_there(requirement, version, &asked).await)
+    }
+
+    /// Looks for a package that matches the recorded hashes in the sources after `skipped`.
+    async fn replace_folder(
+        &self,
+        requirement: &Requirement,
+        version: &Version,
+        skipped: &Source,
+        later: Vec<&Source>,
+    ) -> Option<InstalledProvider> {
+        for source in later.into_iter().filter(|source| requirement.may_use(source)) {
+            if let Ok(Some(package)) = source.package(&requirement.address, version, &self.platform).await
+                && let Ok(mut installed) = self.fetch(requirement, package).await
+            {
+                installed.warnings.push(format!(
+                    "using {} {version} from {}, because the unpacked copy in {} matches no recorded checksum",
+                    requirement.address.for_display(),
+                    source.place(),
+                    skipped.place()
+                ));
+                return Some(installed);
+            }
+        }
+        None
+    }
+
+    /// Looks for a copy that the Go bridge installed. A copy that fails the recorded hashes is ignored.
+    async fn in_go_cache(&self, requirement: &Requirement, version: &Version) -> Option<InstalledProvider> {
+        let entry = self.cache.entry(&requirement.address, version);
+        if !entry.is_unrecorded() {
+            return None;
+        }
+        // The Go bridge unpacks in place while it holds the lock. A read-only cache cannot be locked.
+        let lock = entry.lock(&self.configuration.limits).await;
+        if matches!(lock, Err(InstallError::Locked { .. })) {
+            return None;
+        }
+        self.foreign_folder(requirement, version, entry.folder(), Vec::new()).await.ok()
     }
 
     /// Looks in Terraform's plugin cache, which Terraform has verified. Entries that fail the recorded hashes are

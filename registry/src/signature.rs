@@ -4,8 +4,8 @@
 //!
 //! - The signer must be the primary key, or a cross-certified signing subkey.
 //! - The latest self-signature determines a key's usage, expiry and revocation.
-//! - SHA-1 and older hashes are rejected for documents. They are accepted in self-signatures, which are often that old
-//!   and are not exposed to collision attacks.
+//! - SHA-1 and older hashes are rejected for documents, unless the user allows SHA-1. They are accepted in
+//!   self-signatures, which are often that old and are not exposed to collision attacks.
 
 use std::time::{Duration, SystemTime};
 
@@ -53,18 +53,31 @@ pub enum KeyError {
     WeakHash(String),
 }
 
+impl KeyError {
+    /// Whether the signature was rejected for using SHA-1.
+    pub(crate) fn is_sha1(&self) -> bool {
+        matches!(self, Self::WeakHash(hash) if *hash == HashAlgorithm::Sha1.to_string())
+    }
+}
+
 /// Checks a signature against one armored block of keys.
 ///
 /// # Errors
 /// Fails if the input is malformed, or a matching key produced an unacceptable signature.
-pub(crate) fn check(document: &[u8], signature: &[u8], key: &str, now: SystemTime) -> Result<Outcome, KeyError> {
+pub(crate) fn check(
+    document: &[u8],
+    signature: &[u8],
+    key: &str,
+    now: SystemTime,
+    allows_sha1: bool,
+) -> Result<Outcome, KeyError> {
     let (keys, _) = SignedPublicKey::from_string_many(key).map_err(unreadable_key)?;
     let keys: Vec<SignedPublicKey> = keys.collect::<Result<_, _>>().map_err(unreadable_key)?;
     let signatures = signatures(signature)?;
     let mut expired = None;
     for key in &keys {
         for signature in &signatures {
-            match Signer::find(key, signature).map(|signer| signer.check(document, signature, now)) {
+            match Signer::find(key, signature).map(|signer| signer.check(document, signature, now, allows_sha1)) {
                 Some(Ok(Outcome::Valid)) => return Ok(Outcome::Valid),
                 Some(Ok(outcome)) => expired = expired.or(Some(outcome)),
                 Some(Err(error)) => return Err(error),
@@ -111,9 +124,17 @@ impl<'k> Signer<'k> {
         subkey.map(|subkey| Self::Subkey(key, subkey))
     }
 
-    fn check(&self, document: &[u8], signature: &Signature, now: SystemTime) -> Result<Outcome, KeyError> {
+    fn check(
+        &self,
+        document: &[u8],
+        signature: &Signature,
+        now: SystemTime,
+        allows_sha1: bool,
+    ) -> Result<Outcome, KeyError> {
         match signature.hash_alg() {
-            Some(hash @ (HashAlgorithm::Md5 | HashAlgorithm::Sha1 | HashAlgorithm::Ripemd160)) => {
+            Some(hash @ (HashAlgorithm::Md5 | HashAlgorithm::Sha1 | HashAlgorithm::Ripemd160))
+                if !(allows_sha1 && hash == HashAlgorithm::Sha1) =>
+            {
                 return Err(KeyError::WeakHash(hash.to_string()));
             }
             _ if signature.typ() == Some(SignatureType::Binary) || signature.typ() == Some(SignatureType::Text) => {}
@@ -235,7 +256,7 @@ mod tests {
         ($signature:literal of $document:ident by $key:literal) => {{
             let signature = include_bytes!(concat!("signature/testdata/", $signature, ".sig"));
             let key = include_str!(concat!("signature/testdata/", $key, ".asc"));
-            match check($document, signature, key, SystemTime::now()) {
+            match check($document, signature, key, SystemTime::now(), false) {
                 Ok(Outcome::Valid) => "valid".to_owned(),
                 Ok(Outcome::Expired(what)) => what,
                 Ok(Outcome::OtherSigner(ids)) => format!("none of {}", ids.join(", ")),
@@ -279,10 +300,10 @@ mod tests {
         let key = include_str!("signature/testdata/primary.asc");
         let signature = include_bytes!("signature/testdata/primary.sig");
         let told = [
-            check(DOCUMENT, signature, "", SystemTime::now()),
-            check(DOCUMENT, signature, &key[..key.len() / 2], SystemTime::now()),
-            check(DOCUMENT, b"", key, SystemTime::now()),
-            check(DOCUMENT, &signature[..100], key, SystemTime::now()),
+            check(DOCUMENT, signature, "", SystemTime::now(), false),
+            check(DOCUMENT, signature, &key[..key.len() / 2], SystemTime::now(), false),
+            check(DOCUMENT, b"", key, SystemTime::now(), false),
+            check(DOCUMENT, &signature[..100], key, SystemTime::now(), false),
         ]
         .map(|outcome| outcome.unwrap_err().to_string());
         insta::assert_snapshot!(told.join("\n"), @"

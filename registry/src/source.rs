@@ -3,6 +3,7 @@
 mod discovery;
 mod filesystem_mirror;
 mod network_mirror;
+mod oci_mirror;
 mod registry;
 
 use std::path::PathBuf;
@@ -19,6 +20,7 @@ use crate::platform::Platform;
 pub(crate) use discovery::PROVIDERS_SERVICE;
 pub(crate) use filesystem_mirror::{FilesystemMirror, provider_folder};
 pub(crate) use network_mirror::NetworkMirror;
+pub(crate) use oci_mirror::OciMirror;
 pub(crate) use registry::Registry;
 
 /// A source of providers.
@@ -26,7 +28,7 @@ pub(crate) enum Source {
     Registry(Registry),
     NetworkMirror(NetworkMirror),
     FilesystemMirror(FilesystemMirror),
-    Unsupported { kind: String, file: String },
+    OciMirror(OciMirror),
 }
 
 /// A version available from a source.
@@ -56,6 +58,8 @@ pub(crate) struct Package {
     pub(crate) required: Vec<PackageHash>,
     /// The known hashes for all platforms.
     pub(crate) hashes: Vec<PackageHash>,
+    /// Whether `hashes` is a registry's list of all packages of this version.
+    pub(crate) covers_all_platforms: bool,
     pub(crate) warnings: Vec<String>,
 }
 
@@ -87,7 +91,7 @@ impl Source {
             Self::Registry(registry) => format!("the registry {}", registry.host()),
             Self::NetworkMirror(mirror) => format!("the mirror {}", crate::http::shown(mirror.url())),
             Self::FilesystemMirror(mirror) => format!("the directory {}", mirror.folder().display()),
-            Self::Unsupported { kind, .. } => kind.clone(),
+            Self::OciMirror(mirror) => format!("the OCI repository {}", mirror.repository()),
         }
     }
 
@@ -102,7 +106,7 @@ impl Source {
             Self::Registry(registry) => registry.versions(address).await,
             Self::NetworkMirror(mirror) => mirror.versions(address).await,
             Self::FilesystemMirror(mirror) => mirror.versions(address),
-            Self::Unsupported { kind, file } => Err(unsupported(address, kind, file)),
+            Self::OciMirror(mirror) => mirror.versions().await,
         }
     }
 
@@ -117,13 +121,9 @@ impl Source {
             Self::Registry(registry) => registry.package(address, version, platform).await,
             Self::NetworkMirror(mirror) => mirror.package(address, version, platform).await,
             Self::FilesystemMirror(mirror) => mirror.package(address, version, platform),
-            Self::Unsupported { kind, file } => Err(unsupported(address, kind, file)),
+            Self::OciMirror(mirror) => mirror.package(version, platform).await,
         }
     }
-}
-
-fn unsupported(address: &ProviderAddress, kind: &str, file: &str) -> InstallError {
-    InstallError::UnsupportedSource { address: address.clone(), kind: kind.to_owned(), file: file.to_owned() }
 }
 
 /// Parses a JSON document.

@@ -23,17 +23,25 @@ pub const ENFORCE_VALIDATION: &str = "OPENTOFU_ENFORCE_GPG_VALIDATION";
 /// The variable that rejects expired keys.
 pub const ENFORCE_EXPIRATION: &str = "OPENTOFU_ENFORCE_GPG_EXPIRATION";
 
+/// The variable that accepts SHA-1 signatures.
+pub const ALLOW_SHA1: &str = "DENOBRIDGE_PROVIDER_ALLOW_SHA1";
+
 /// Which exceptions are allowed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Policy {
     pub(crate) unsigned_from_default_registry: bool,
     pub(crate) expired: bool,
+    pub(crate) sha1: bool,
 }
 
 impl Policy {
     pub(crate) fn from(environment: &Environment) -> Self {
         let enforced = |name| environment.variable(name) == Some("true");
-        Self { unsigned_from_default_registry: !enforced(ENFORCE_VALIDATION), expired: !enforced(ENFORCE_EXPIRATION) }
+        Self {
+            unsigned_from_default_registry: !enforced(ENFORCE_VALIDATION),
+            expired: !enforced(ENFORCE_EXPIRATION),
+            sha1: matches!(environment.variable(ALLOW_SHA1), Some("1" | "true")),
+        }
     }
 
     /// Whether the provider may be unsigned if its registry publishes no key.
@@ -124,6 +132,9 @@ impl VerificationError {
             Self::Expired { .. } => {
                 format!("ask the author for a new key, or unset {ENFORCE_EXPIRATION} to continue with a warning")
             }
+            Self::Key(error) if error.is_sha1() => {
+                format!("ask the author to sign with SHA-256, or set {ALLOW_SHA1}=true to accept SHA-1 signatures")
+            }
             Self::WrongArchive { .. } => {
                 "retry the download; if the mismatch persists, the package may have been tampered with".into()
             }
@@ -165,8 +176,19 @@ fn check_signature(claim: &Claim<'_>, policy: Policy, now: SystemTime) -> Result
     let mut expired = None;
     let mut strangers = Vec::new();
     for key in claim.keys {
-        match signature::check(claim.list, claim.signature, key, now)? {
-            Outcome::Valid => return Ok(Vec::new()),
+        let check = |allows_sha1| signature::check(claim.list, claim.signature, key, now, allows_sha1);
+        let (outcome, warning) = match check(false) {
+            Err(error) if error.is_sha1() && policy.sha1 => {
+                let name = claim.address.for_display();
+                (
+                    check(true)?,
+                    Some(format!("accepting the insecure SHA-1 signature of {name} because {ALLOW_SHA1} is set")),
+                )
+            }
+            outcome => (outcome?, None),
+        };
+        match outcome {
+            Outcome::Valid => return Ok(Vec::from_iter(warning)),
             Outcome::Expired(what) => expired = expired.or(Some(what)),
             Outcome::OtherSigner(ids) => strangers.extend(ids),
         }
@@ -200,8 +222,8 @@ fn hashes(list: &[u8]) -> Vec<PackageHash> {
 mod tests {
     use super::*;
 
-    const STRICT: Policy = Policy { unsigned_from_default_registry: false, expired: false };
-    const LENIENT: Policy = Policy { unsigned_from_default_registry: true, expired: true };
+    const STRICT: Policy = Policy { unsigned_from_default_registry: false, expired: false, sha1: false };
+    const LENIENT: Policy = Policy { unsigned_from_default_registry: true, expired: true, sha1: false };
 
     fn unsigned(address: &str, policy: Policy, list: &str) -> Result<Verified, String> {
         let address = ProviderAddress::parse(address).unwrap();

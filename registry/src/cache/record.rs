@@ -7,7 +7,8 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use super::unpack::sum_of;
+use super::file_name::FileName;
+use super::unpack::{Contents, sum_of};
 use crate::error::InstallError;
 use crate::hashes::{PackageHash, Sum};
 use crate::stamp::FileStamp;
@@ -23,8 +24,13 @@ pub(crate) struct Record {
     pub(crate) archive: Option<PackageHash>,
     /// The known hashes for all platforms.
     pub(crate) hashes: Vec<PackageHash>,
-    /// Keyed by path, with `/` separators on every platform.
-    files: BTreeMap<String, FileRecord>,
+    /// Whether `hashes` came from a registry's checksum list.
+    #[serde(default)]
+    pub(crate) covers_all_platforms: bool,
+    /// The `h1:` hash of the source archive's entries, if any.
+    #[serde(default)]
+    hash_of_entries: Option<PackageHash>,
+    files: BTreeMap<FileName, FileRecord>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,14 +49,14 @@ pub(super) enum State {
 
 impl Record {
     /// Creates a record from known checksums.
-    pub(super) fn of(sums: BTreeMap<String, Sum>, folder: &Path) -> Result<Self, InstallError> {
+    pub(super) fn of(contents: Contents, folder: &Path) -> Result<Self, InstallError> {
         let mut files = BTreeMap::new();
-        for (name, sum) in sums {
-            let path = folder.join(&name);
+        for (name, sum) in contents.files {
+            let path = name.below(folder);
             let stamp = FileStamp::of(&path.symlink_metadata().map_err(InstallError::io(path))?);
             files.insert(name, FileRecord { sum, stamp });
         }
-        Ok(Self { form: FORM, files, ..Self::default() })
+        Ok(Self { form: FORM, files, hash_of_entries: Some(contents.hash_of_entries), ..Self::default() })
     }
 
     /// Returns `None` if the record is missing or invalid.
@@ -77,12 +83,20 @@ impl Record {
 
     /// The `h1:` hash of the files.
     pub(crate) fn hash_of_files(&self) -> PackageHash {
-        PackageHash::of_files(self.files.iter().map(|(name, file)| (name.as_str(), file.sum)))
+        PackageHash::of_entries(self.files.iter().map(|(name, file)| (name.as_bytes(), file.sum)))
     }
 
     /// The hashes of this installation only.
     pub(crate) fn own_hashes(&self) -> Vec<PackageHash> {
         self.archive.into_iter().chain([self.hash_of_files()]).collect()
+    }
+
+    /// Every hash that identifies this installation.
+    pub(crate) fn matching_hashes(&self) -> Vec<PackageHash> {
+        let mut hashes = self.own_hashes();
+        hashes.extend(self.hash_of_entries);
+        hashes.dedup();
+        hashes
     }
 
     /// Compares a folder with the record, reading only files whose metadata changed.
@@ -112,9 +126,9 @@ impl Record {
     pub(super) fn updated(&self, folder: &Path, fallback: &Self) -> Result<(Self, bool), InstallError> {
         let mut now = Self { form: FORM, files: BTreeMap::new(), ..self.clone() };
         let mut names = Vec::new();
-        list(folder, "", &mut names)?;
+        list(folder, &FileName::default(), &mut names)?;
         for name in names {
-            let path = folder.join(&name);
+            let path = name.below(folder);
             // Follow symbolic links, as execution does.
             let stamp = FileStamp::of(&path.metadata().map_err(InstallError::io(&path))?);
             let known = [self, fallback]
@@ -136,13 +150,13 @@ impl Record {
 }
 
 /// The paths of all files below a folder.
-fn list(folder: &Path, prefix: &str, names: &mut Vec<String>) -> Result<(), InstallError> {
+fn list(folder: &Path, prefix: &FileName, names: &mut Vec<FileName>) -> Result<(), InstallError> {
     let io = |error| InstallError::io(folder)(error);
     for entry in fs::read_dir(folder).map_err(io)? {
         let entry = entry.map_err(io)?;
-        let name = format!("{prefix}{}", entry.file_name().to_string_lossy());
+        let name = prefix.join(&entry.file_name());
         if entry.file_type().map_err(io)?.is_dir() {
-            list(&entry.path(), &format!("{name}/"), names)?;
+            list(&entry.path(), &name, names)?;
         } else {
             names.push(name);
         }

@@ -1,109 +1,157 @@
-//! Unpacks untrusted archives, with size limits and path traversal checks.
+//! Hashes and unpacks untrusted archives, with size limits and path traversal checks.
+//!
+//! The result is the folder that Terraform would create. A symbolic link becomes a regular file that contains the link's
+//! target, so no entry can redirect a later one. The last entry with a given name wins.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::fs::{self, File};
-use std::io::{self, Read, Seek as _, SeekFrom, Write as _};
-use std::path::{Component, Path};
+use std::io::{self, Read, Seek as _, SeekFrom, Write};
+use std::path::Path;
 
 use sha2::{Digest as _, Sha256};
-use zip::ZipArchive;
-use zip::result::ZipError;
+use zip::read::Config;
+use zip::unstable::read::ZipIterable;
+use zip::{System, ZipArchive};
 
+use super::file_name::FileName;
 use crate::error::InstallError;
-use crate::hashes::Sum;
-use crate::limits::{Limits, PACKAGE_FILES};
+use crate::executable;
+use crate::hashes::{PackageHash, Sum};
+use crate::limits::PACKAGE_FILES;
 
-/// Unpacks an archive and returns the checksum of each file.
-pub(super) fn unpack(
-    archive: &mut File,
-    folder: &Path,
-    place: &str,
-    limits: &Limits,
-    provider_type: &str,
-) -> Result<BTreeMap<String, Sum>, InstallError> {
-    let unusable = |reason: String| InstallError::Archive { place: place.to_owned(), reason };
-    let broken = |error: ZipError| unusable(error.to_string());
-    archive.seek(SeekFrom::Start(0)).map_err(|error| unusable(error.to_string()))?;
-    let mut archive = ZipArchive::new(archive).map_err(broken)?;
-    if archive.len() > PACKAGE_FILES {
-        return Err(unusable(format!("the archive contains more than {PACKAGE_FILES} files")));
-    }
-    fs::create_dir(folder).map_err(InstallError::io(folder))?;
-    let mut sums = BTreeMap::new();
-    let mut left = limits.package_bytes;
-    for index in 0..archive.len() {
-        let mut packed = archive.by_index(index).map_err(broken)?;
-        let given = packed.name().map_err(broken)?.into_owned();
-        let name = safe_name(&given).ok_or_else(|| unusable(format!("invalid file name {given:?}")))?;
-        let path = folder.join(&name);
-        if packed.is_dir() {
-            fs::create_dir_all(&path).map_err(InstallError::io(&path))?;
-            continue;
-        }
-        if packed.is_symlink() {
-            return Err(unusable(format!("{name} is a symbolic link")));
-        }
-        let mode = mode(packed.unix_mode(), is_executable(&name, provider_type));
-        let sum = write(&mut packed, &path, mode, &mut left, &unusable)?;
-        let sum = sum.ok_or_else(|| InstallError::TooLarge { place: place.to_owned(), limit: limits.package_bytes })?;
-        if sums.insert(name.clone(), sum).is_some() {
-            return Err(unusable(format!("duplicate entry {name}")));
-        }
-    }
-    Ok(sums)
+/// Reads a provider's archive.
+pub(crate) struct Unpacker<'a> {
+    /// The archive's URL or path, for messages.
+    pub(crate) place: &'a str,
+    pub(crate) provider_type: &'a str,
+    /// The limit on the total size of the files.
+    pub(crate) max_bytes: u64,
 }
 
-/// Accepts only paths that stay inside the target on every platform. Directory names end with a slash.
-fn safe_name(name: &str) -> Option<String> {
-    let name = name.strip_suffix('/').unwrap_or(name);
-    let is_plain = |part| matches!(part, Component::Normal(_));
-    let stays = !name.is_empty() && !name.contains(['\\', ':', '\0']) && Path::new(name).components().all(is_plain);
-    stays.then(|| name.to_owned())
+/// The checksums of an archive's content.
+pub(crate) struct Contents {
+    pub(super) files: BTreeMap<FileName, Sum>,
+    /// The `h1:` hash that Terraform computes without unpacking, and that mirrors publish. It covers every entry under its
+    /// literal name, so it differs from the hash of the unpacked files if there are directory entries or `./` prefixes.
+    pub(super) hash_of_entries: PackageHash,
+}
+
+impl Contents {
+    /// The `h1:` hashes of the package, unpacked and packed.
+    pub(crate) fn hashes(&self) -> [PackageHash; 2] {
+        [PackageHash::of_entries(self.files.iter().map(|(name, sum)| (name.as_bytes(), *sum))), self.hash_of_entries]
+    }
+}
+
+impl Unpacker<'_> {
+    /// Hashes the archive's entries, and writes them to `folder` if one is given.
+    pub(crate) fn read(&self, archive: &mut File, folder: Option<&Path>) -> Result<Contents, InstallError> {
+        let mut zip = ZipArchive::new(&mut *archive).map_err(|error| self.invalid(error))?;
+        if zip.len() > PACKAGE_FILES {
+            return Err(self.invalid(format!("the archive contains more than {PACKAGE_FILES} files")));
+        }
+        if let Some(folder) = folder {
+            fs::create_dir(folder).map_err(InstallError::io(folder))?;
+        }
+        let (mut files, mut entries) = (BTreeMap::new(), BTreeMap::new());
+        let mut left = self.max_bytes;
+        for index in 0..zip.len() {
+            let mut entry = zip.by_index(index).map_err(|error| self.invalid(error))?;
+            let given = entry.name_raw().to_vec();
+            let is_directory = given.ends_with(b"/") || is_directory(entry.system(), entry.external_attributes());
+            let name = FileName::of_entry(&given, cfg!(windows));
+            let Some(name) = name.filter(|name| is_directory || !name.as_bytes().is_empty()) else {
+                return Err(self.invalid(format!("invalid file name {:?}", String::from_utf8_lossy(&given))));
+            };
+            let path = folder.map(|folder| name.below(folder));
+            let sum = match &path {
+                Some(path) if !is_directory => {
+                    let mode = mode(entry.unix_mode(), executable::is_named(&name.to_string(), self.provider_type));
+                    self.write(&mut entry, path, mode, &mut left)?
+                }
+                _ => self.copy(&mut entry, &mut io::sink(), Path::new(self.place), &mut left)?,
+            };
+            if !is_directory {
+                files.insert(name, sum);
+            } else if let Some(path) = path {
+                fs::create_dir_all(&path).map_err(InstallError::io(&path))?;
+            }
+            entries.insert(given, sum);
+        }
+        let hash_of_entries = self.hash_of_entries(archive, &entries)?;
+        Ok(Contents { files, hash_of_entries })
+    }
+
+    /// Terraform hashes a repeated name once per occurrence. `ZipArchive` hides repetitions, so this lists the names again.
+    fn hash_of_entries(&self, archive: &mut File, sums: &BTreeMap<Vec<u8>, Sum>) -> Result<PackageHash, InstallError> {
+        let mut directory = ZipIterable::try_new(archive, Config::default()).map_err(|error| self.invalid(error))?;
+        let mut entries = Vec::new();
+        for entry in directory.files().map_err(|error| self.invalid(error))? {
+            let entry = entry.map_err(|error| self.invalid(error))?;
+            let (name, sum) = sums
+                .get_key_value(entry.name_raw())
+                .ok_or_else(|| self.invalid("the archive has conflicting lists of files"))?;
+            entries.push((name.as_slice(), *sum));
+        }
+        Ok(PackageHash::of_entries(entries))
+    }
+
+    fn write(&self, entry: &mut impl Read, path: &Path, mode: u32, left: &mut u64) -> Result<Sum, InstallError> {
+        let io = |error| InstallError::io(path)(error);
+        if let Some(parent) = path.parent() {
+            fs::create_dir_all(parent).map_err(InstallError::io(parent))?;
+        }
+        let mut file = File::create(path).map_err(io)?;
+        let sum = self.copy(entry, &mut file, path, left)?;
+        set_mode(&file, mode).map_err(io)?;
+        // Sync before the rename, so that a crash cannot leave a partial installation.
+        file.sync_all().map_err(io)?;
+        Ok(sum)
+    }
+
+    /// Copies and hashes an entry, and subtracts its size from `left`. Write errors name `path`.
+    fn copy(
+        &self,
+        from: &mut impl Read,
+        to: &mut impl Write,
+        path: &Path,
+        left: &mut u64,
+    ) -> Result<Sum, InstallError> {
+        let too_large = || InstallError::TooLarge { place: self.place.to_owned(), limit: self.max_bytes };
+        let mut sum = Sha256::new();
+        let mut buffer = vec![0; 64 << 10];
+        loop {
+            let chunk = match from.read(&mut buffer) {
+                Ok(0) => return Ok(Sum(sum.finalize().into())),
+                Ok(length) => &buffer[..length],
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+                Err(error) => return Err(self.invalid(error)),
+            };
+            *left = left.checked_sub(chunk.len() as u64).ok_or_else(too_large)?;
+            sum.update(chunk);
+            to.write_all(chunk).map_err(|error| InstallError::io(path)(error))?;
+        }
+    }
+
+    fn invalid(&self, reason: impl Display) -> InstallError {
+        InstallError::Archive { place: self.place.to_owned(), reason: reason.to_string() }
+    }
+}
+
+/// Whether an entry's attributes mark it as a directory, on the systems that Go's `archive/zip` recognizes.
+fn is_directory(system: System, attributes: u32) -> bool {
+    match system {
+        System::Unix | System::OsDarwin => (attributes >> 16) & 0o170_000 == 0o040_000,
+        System::Dos | System::MVS | System::VFAT => attributes & 0x10 != 0,
+        _ => false,
+    }
 }
 
 /// The archived mode plus owner read and write. Archives created on Windows have no executable bits.
 fn mode(archived: Option<u32>, is_executable: bool) -> u32 {
     let mode = archived.unwrap_or(0o644) & 0o755 | 0o600;
     if is_executable { mode | 0o755 } else { mode }
-}
-
-fn is_executable(name: &str, provider_type: &str) -> bool {
-    crate::executable::is_named(name, provider_type)
-}
-
-/// Returns `None` if the file exceeds the remaining size limit.
-fn write(
-    packed: &mut impl Read,
-    path: &Path,
-    mode: u32,
-    left: &mut u64,
-    unusable: &impl Fn(String) -> InstallError,
-) -> Result<Option<Sum>, InstallError> {
-    let io = |error| InstallError::io(path)(error);
-    if let Some(parent) = path.parent() {
-        fs::create_dir_all(parent).map_err(InstallError::io(parent))?;
-    }
-    let mut file = File::create(path).map_err(io)?;
-    let mut sum = Sha256::new();
-    let mut buffer = vec![0; 64 << 10];
-    loop {
-        let length = match packed.read(&mut buffer) {
-            Ok(length) => length,
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-            Err(error) => return Err(unusable(error.to_string())),
-        };
-        let Some(chunk) = buffer.get(..length).filter(|chunk| !chunk.is_empty()) else { break };
-        match left.checked_sub(length as u64) {
-            Some(rest) => *left = rest,
-            None => return Ok(None),
-        }
-        sum.update(chunk);
-        file.write_all(chunk).map_err(io)?;
-    }
-    set_mode(&file, mode).map_err(io)?;
-    // Sync before the rename, so that a crash cannot leave a partial installation.
-    file.sync_all().map_err(io)?;
-    Ok(Some(Sum(sum.finalize().into())))
 }
 
 #[cfg(unix)]
@@ -127,25 +175,6 @@ pub(crate) fn sum_of(file: &mut File) -> io::Result<Sum> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn names_stay_within_their_folder() {
-        for (name, safe) in [
-            ("terraform-provider-x", true),
-            ("docs/a.md", true),
-            ("docs/", true),
-            ("../x", false),
-            ("a/../../x", false),
-            ("/x", false),
-            ("./x", false),
-            ("C:x", false),
-            ("a\\..\\x", false),
-            ("", false),
-            ("/", false),
-        ] {
-            assert_eq!(safe_name(name).is_some(), safe, "{name}");
-        }
-    }
 
     #[test]
     fn modes_are_the_archives_and_providers_can_be_run() {

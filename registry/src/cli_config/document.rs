@@ -5,6 +5,8 @@ use std::path::Path;
 #[cfg(test)]
 use std::fmt;
 
+use denobridge_process::user_file;
+
 use super::hcl;
 
 /// A value.
@@ -35,13 +37,15 @@ pub(super) struct Item {
     pub(super) value: Value,
 }
 
-/// Parses a file. As in HCL 1, a `.json` suffix or a leading brace selects JSON.
+/// Parses a file. As in HCL 1, a leading brace selects JSON, and a `.json` file may be empty or contain HCL.
 pub(super) fn read(path: &Path, text: &str) -> Result<Body, String> {
-    let is_json = path.extension().is_some_and(|extension| extension == "json") || text.trim_start().starts_with('{');
-    if !is_json {
+    let json = user_file::standard_json(text);
+    let is_named_json = path.extension().is_some_and(|extension| extension == "json");
+    let start = json.trim_start();
+    if !(start.starts_with('{') || (is_named_json && start.starts_with('['))) {
         return hcl::parse(text);
     }
-    let json: serde_json::Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
+    let json: serde_json::Value = serde_json::from_str(&json).map_err(|error| error.to_string())?;
     match from_json(json, 0)? {
         Value::Body(body) => Ok(body),
         _ => Err("expected a JSON object".to_owned()),

@@ -174,8 +174,12 @@ impl<'t> Parser<'t> {
         self.take(1);
         let mut text = String::new();
         loop {
-            let plain = self.rest.find(['"', '\\', '\n']).unwrap_or(self.rest.len());
+            let plain = self.rest.find(['"', '\\', '\n', '$']).unwrap_or(self.rest.len());
             text.push_str(self.take(plain));
+            if self.rest.starts_with('$') {
+                text.push_str(self.take(interpolation_length(self.rest).unwrap_or(1)));
+                continue;
+            }
             if self.accept("\"") {
                 return Ok(text);
             }
@@ -230,6 +234,21 @@ impl<'t> Parser<'t> {
         let common = if is_indented { lines.iter().map(indentation).min().unwrap_or(0) } else { 0 };
         Ok(lines.into_iter().map(|line| line.get(common..).unwrap_or_default()).collect())
     }
+}
+
+/// The length of the `${…}` sequence that `text` starts with. HCL 1 keeps it verbatim, including any quotes.
+fn interpolation_length(text: &str) -> Option<usize> {
+    let mut depth = 0_usize;
+    let end = text.strip_prefix("${")?.find(|letter| {
+        match letter {
+            '}' if depth == 0 => return true,
+            '}' => depth -= 1,
+            '{' => depth += 1,
+            _ => {}
+        }
+        false
+    })?;
+    Some("${".len() + end + 1)
 }
 
 #[cfg(test)]

@@ -4,11 +4,13 @@
 //! <https://developer.hashicorp.com/terraform/internals/credentials-helpers>
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
-use std::process::Stdio;
+use std::path::{Path, PathBuf};
+use std::process::{Output, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fs, io};
 
+use semver::Version;
 use serde_json::{Map, Value};
 use tokio::process::Command;
 use tokio::sync::Mutex;
@@ -18,6 +20,7 @@ use super::credentials::Token;
 use super::locate::helper_folders;
 use crate::environment::Environment;
 use crate::limits::REQUEST_TIMEOUT;
+use crate::version::parse_version;
 
 const PREFIX: &str = "terraform-credentials-";
 
@@ -37,7 +40,7 @@ pub(super) struct Helper {
 }
 
 impl Helper {
-    /// Finds the helper's executable. As in Terraform, a missing helper is only a warning.
+    /// Finds the latest version of the helper's executable. As in Terraform, a missing helper is only a warning.
     pub(super) fn find(
         name: &str,
         arguments: Vec<&str>,
@@ -46,8 +49,10 @@ impl Helper {
     ) -> Result<Self, String> {
         let program_name = format!("{PREFIX}{name}{}", std::env::consts::EXE_SUFFIX);
         let folders = helper_folders(environment);
-        let program = folders.iter().map(|folder| folder.join(&program_name)).find(|program| program.is_file());
-        let Some(program) = program else {
+        let files = folders.iter().rev().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
+        let programs =
+            files.filter_map(|path| Some((version_of(&path, name)?, path))).filter(|(_, path)| path.is_file());
+        let Some((_, program)) = programs.max_by(|(one, _), (other, _)| one.cmp(other)) else {
             let folders: Vec<_> = folders.iter().map(|folder| folder.display().to_string()).collect();
             return Err(format!(
                 "ignoring the credentials_helper {name:?} in {file}: {program_name} was not found in {}",
@@ -78,14 +83,9 @@ impl Helper {
         let mut command = Command::new(&self.program);
         command.args(&self.arguments).args(["get", &ascii]);
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
-        let output = tokio::time::timeout(limit, command.output())
-            .await
-            .map_err(|_| format!("timed out after {}s (limit set by {REQUEST_TIMEOUT})", limit.as_secs_f32()))?;
-        let output = output.map_err(|error| format!("failed to start: {error}"))?;
+        let output = finished(command.output(), limit).await?;
         if !output.status.success() {
-            let complaint = String::from_utf8_lossy(&output.stderr);
-            let complaint: String = complaint.trim().chars().take(SHOWN).collect();
-            return Err(format!("failed with {}: {complaint}", output.status));
+            return Err(failure(&output));
         }
         let answer: Map<String, Value> =
             serde_json::from_slice(&output.stdout).map_err(|_| "did not print a JSON object".to_owned())?;
@@ -100,11 +100,30 @@ impl Helper {
     }
 }
 
+/// The version in `terraform-credentials-NAME[_vVERSION[_xPROTOCOL]][.exe]`, or `None` if the file is not this helper.
+fn version_of(path: &Path, name: &str) -> Option<Version> {
+    let stem = path.file_name()?.to_str()?.strip_prefix(PREFIX)?.to_lowercase();
+    match stem.strip_suffix(".exe").unwrap_or(&stem).strip_prefix(&name.to_lowercase())? {
+        "" => Some(Version::new(0, 0, 0)),
+        suffix => parse_version(suffix.strip_prefix("_v")?.split("_x").next()?).ok(),
+    }
+}
+
+/// Waits for a helper program. The error is the predicate of a sentence about that program.
+pub(super) async fn finished(run: impl Future<Output = io::Result<Output>>, limit: Duration) -> Result<Output, String> {
+    let late = |_| format!("timed out after {}s (limit set by {REQUEST_TIMEOUT})", limit.as_secs_f32());
+    tokio::time::timeout(limit, run).await.map_err(late)?.map_err(|error| format!("failed to start: {error}"))
+}
+
+/// Describes a helper's unsuccessful exit.
+pub(super) fn failure(output: &Output) -> String {
+    let message: String = String::from_utf8_lossy(&output.stderr).trim().chars().take(SHOWN).collect();
+    format!("failed with {}: {message}", output.status)
+}
+
 #[cfg(test)]
 #[cfg(unix)]
 mod tests {
-    use std::fs;
-
     use super::*;
 
     /// A helper whose program is this script.

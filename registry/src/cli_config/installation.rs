@@ -1,12 +1,13 @@
 //! The `provider_installation` block of the CLI configuration.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use denobridge_core::url::redact_url;
 use reqwest::Url;
 
 use super::document::{Body, Item, Value};
+use super::oci::RepositoryTemplate;
 use crate::address::{DEFAULT_HOST, ProviderAddress, normal_hostname, normal_part};
 use crate::environment::Environment;
 
@@ -36,8 +37,8 @@ pub(crate) enum Place {
     NetworkMirror { url: Url, download_retries: Option<u32>, trusts_all_hashes: bool },
     /// A filesystem mirror.
     FilesystemMirror { folder: PathBuf },
-    /// A method that denobridge does not support.
-    Unsupported { kind: String },
+    /// A mirror in an OCI registry.
+    OciMirror { template: RepositoryTemplate },
 }
 
 impl Method {
@@ -133,11 +134,24 @@ fn method(kind: &str, block: &Body, environment: &Environment) -> Result<Method,
             trusts_all_hashes: block.flag("trust_all_hashes")?,
         },
         "filesystem_mirror" => Place::FilesystemMirror { folder: environment.resolve(required("path")?) },
-        // An error only when a requested provider matches this method.
-        "oci_mirror" => Place::Unsupported { kind: kind.to_owned() },
+        "oci_mirror" => {
+            let text = block.text("repository_template")?.unwrap_or_default().to_owned();
+            Place::OciMirror { template: RepositoryTemplate { text, is_fixed: fixed_parts(&patterns("include")?) } }
+        }
         _ => return Err(format!("unknown installation method {kind:?}")),
     };
     Ok(Method { place, include: patterns("include")?, exclude: patterns("exclude")? })
+}
+
+/// Whether the patterns name exactly one hostname, namespace and type, respectively. As in OpenTofu, `*` does not count.
+fn fixed_parts(patterns: &[Pattern]) -> [bool; 3] {
+    let is_fixed =
+        |part: fn(&Pattern) -> Option<&String>| patterns.iter().filter_map(part).collect::<BTreeSet<_>>().len() == 1;
+    [
+        is_fixed(|it| it.hostname.as_ref()),
+        is_fixed(|it| it.namespace.as_ref()),
+        is_fixed(|it| it.provider_type.as_ref()),
+    ]
 }
 
 /// Requires TLS, because a mirror may receive tokens, and adds the trailing slash that relative URLs need.
@@ -218,7 +232,7 @@ mod tests {
             "{}",
             places[1]
         );
-        assert_eq!(places[2], r#"Unsupported { kind: "oci_mirror" }"#);
+        assert!(places[2].starts_with("OciMirror"), "{}", places[2]);
         assert_eq!(places[3], "Direct { download_retries: None }");
         assert_eq!(overrides[&ProviderAddress::parse("a/b").unwrap()], Path::new("/work/../bin"));
     }

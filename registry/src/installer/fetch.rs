@@ -8,7 +8,7 @@ use semver::Version;
 
 use super::{InstalledProvider, Installer, Kept, Requirement, blocking, is_recorded};
 use crate::address::ProviderAddress;
-use crate::cache::{Entry, Lock, Record, sum_of, unpacked};
+use crate::cache::{Entry, Lock, Record, Unpacker, sum_of, unpacked};
 use crate::error::InstallError;
 use crate::executable;
 use crate::hashes::PackageHash;
@@ -46,14 +46,7 @@ impl Installer {
             return Ok(InstalledProvider { warnings: package.warnings, ..installed });
         }
         let staging = entry.staging(&lock)?;
-        let archive = match &package.content {
-            Content::Download { url, access, retries } => {
-                let path = staging.path().join("archive.zip");
-                self.http()?.download(url, access, *retries, &path).await?;
-                path
-            }
-            Content::Archive(path) | Content::Folder(path) => path.clone(),
-        };
+        let archive = self.local_archive(&package.content, staging.path()).await?;
         let work = Unpacking {
             requirement: requirement.clone(),
             package,
@@ -63,6 +56,24 @@ impl Installer {
         };
         // The task owns the folder and the lock, because it continues if the caller is cancelled.
         blocking(move || work.run(staging.path(), &lock)).await
+    }
+
+    /// Returns the path of an archive, after downloading it to `folder` if it is remote.
+    pub(super) async fn local_archive(&self, content: &Content, folder: &Path) -> Result<PathBuf, InstallError> {
+        match content {
+            Content::Download { url, access, retries } => {
+                let path = folder.join("archive.zip");
+                self.http()?.download(url, access, *retries, &path).await?;
+                Ok(path)
+            }
+            Content::Archive(path) | Content::Folder(path) => Ok(path.clone()),
+        }
+    }
+
+    /// Computes the `h1:` hash of an external folder.
+    pub(super) async fn hash_folder(&self, folder: PathBuf) -> Result<PackageHash, InstallError> {
+        let cache = self.cache.clone();
+        blocking(move || cache.hash_of_foreign(&folder)).await
     }
 
     /// Uses an external folder in place, because its owner may change it.
@@ -79,8 +90,7 @@ impl Installer {
             return Ok(InstalledProvider { path, version: version.clone(), hashes: Vec::new(), warnings });
         }
         let place = folder.display().to_string();
-        let cache = self.cache.clone();
-        let hashes = vec![blocking(move || cache.hash_of_foreign(&folder)).await?];
+        let hashes = vec![self.hash_folder(folder).await?];
         check_recorded(requirement, version, &place, &hashes)?;
         Ok(InstalledProvider { path, version: version.clone(), hashes, warnings })
     }
@@ -104,10 +114,12 @@ impl Unpacking {
         let mut archive = File::open(&self.archive).map_err(InstallError::io(&self.archive))?;
         let sum = PackageHash::Archive(sum_of(&mut archive).map_err(InstallError::io(&self.archive))?);
         self.check_archive(sum, &place)?;
-        let limits = &self.limits;
-        let mut record = self.entry.unpack(&mut archive, staging, &place, limits, &address.provider_type)?;
+        let unpacker =
+            Unpacker { place: &place, provider_type: &address.provider_type, max_bytes: self.limits.package_bytes };
+        let mut record = self.entry.unpack(&mut archive, staging, &unpacker)?;
         record.archive = Some(sum);
         record.hashes = self.package.hashes.clone();
+        record.covers_all_platforms = self.package.covers_all_platforms;
         self.check_content(&record, &place)?;
         executable::required(&unpacked(staging), &address.provider_type, &place)?;
         self.entry.put(staging, &record, lock)?;
@@ -130,7 +142,7 @@ impl Unpacking {
     }
 
     fn check_content(&self, record: &Record, place: &str) -> Result<(), InstallError> {
-        let own = record.own_hashes();
+        let own = record.matching_hashes();
         let required = &self.package.required;
         if !required.is_empty() && !required.iter().any(|hash| own.contains(hash)) {
             return Err(self.wrong(record.hash_of_files(), place));

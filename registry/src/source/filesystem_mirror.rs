@@ -15,6 +15,7 @@ use super::{Content, Listed, Package, Versions};
 use crate::address::ProviderAddress;
 use crate::error::InstallError;
 use crate::platform::Platform;
+use crate::version::parse_version;
 
 /// A filesystem mirror. Its content is trusted.
 pub(crate) struct FilesystemMirror {
@@ -70,9 +71,10 @@ impl FilesystemMirror {
         Ok((!listed.is_empty()).then(|| Versions { listed, warnings: Vec::new() }))
     }
 
-    /// Lists a provider's versions, ignoring read errors.
-    pub(crate) fn versions_here(&self, address: &ProviderAddress) -> Option<Vec<Version>> {
-        Some(self.found(address).ok()?.into_iter().map(|found| found.version).collect())
+    /// Lists a provider's versions for a platform, ignoring read errors.
+    pub(crate) fn versions_for(&self, address: &ProviderAddress, platform: &Platform) -> Option<Vec<Version>> {
+        let found = self.found(address).ok()?.into_iter().filter(|found| found.platform == *platform);
+        Some(found.map(|found| found.version).collect())
     }
 
     pub(crate) fn package(
@@ -88,6 +90,7 @@ impl FilesystemMirror {
             content: found.content,
             required: Vec::new(),
             hashes: Vec::new(),
+            covers_all_platforms: false,
             warnings: Vec::new(),
         }))
     }
@@ -132,7 +135,7 @@ fn name(path: &Path) -> Option<&str> {
 }
 
 fn unpacked(version_folder: &Path) -> Result<Vec<Found>, InstallError> {
-    let Some(version) = name(version_folder).and_then(|name| Version::parse(name).ok()) else { return Ok(Vec::new()) };
+    let Some(version) = name(version_folder).and_then(|name| parse_version(name).ok()) else { return Ok(Vec::new()) };
     let found = |path: PathBuf| {
         let platform = Platform::parse(name(&path)?)?;
         path.is_dir().then(|| Found { version: version.clone(), platform, content: Content::Folder(path) })
@@ -145,7 +148,7 @@ fn packed(path: &Path, provider_type: &str) -> Option<Found> {
     let inner = name.strip_prefix(&format!("terraform-provider-{provider_type}_"))?.strip_suffix(".zip")?;
     let (version, platform) = inner.split_once('_')?;
     Some(Found {
-        version: Version::parse(version).ok()?,
+        version: parse_version(version).ok()?,
         platform: Platform::parse(platform)?,
         content: Content::Archive(path.to_owned()),
     })

@@ -19,6 +19,7 @@ use crate::error::InstallError;
 use crate::hashes::known;
 use crate::http::{Access, Document, Http};
 use crate::platform::Platform;
+use crate::version::parse_version;
 
 /// A network mirror. It is trusted, and authenticated only by TLS.
 pub(crate) struct NetworkMirror {
@@ -78,7 +79,7 @@ impl NetworkMirror {
     pub(super) async fn versions(&self, address: &ProviderAddress) -> Result<Option<Versions>, InstallError> {
         let Some(document) = self.ask(address, "index.json").await? else { return Ok(None) };
         let index: Index = parse(&document)?;
-        let versions = index.versions.keys().filter_map(|version| Version::parse(version).ok());
+        let versions = index.versions.keys().filter_map(|version| parse_version(version).ok());
         let listed = versions.map(|version| Listed { version, protocols: Vec::new(), platforms: Vec::new() });
         Ok(Some(Versions { listed: listed.collect(), warnings: Vec::new() }))
     }
@@ -104,6 +105,13 @@ impl NetworkMirror {
             false => required.clone(),
         };
         let content = Content::Download { url, access: self.access().await?, retries: self.retries };
-        Ok(Some(Package { version: version.clone(), content, required, hashes, warnings: Vec::new() }))
+        Ok(Some(Package {
+            version: version.clone(),
+            content,
+            required,
+            hashes,
+            covers_all_platforms: false,
+            warnings: Vec::new(),
+        }))
     }
 }

@@ -20,6 +20,7 @@ use crate::hashes::{PackageHash, Sum, known};
 use crate::http::{Document, Http};
 use crate::platform::Platform;
 use crate::verification::{Claim, Policy, verify};
+use crate::version::parse_version;
 
 /// The registry of a host.
 pub(crate) struct Registry {
@@ -119,7 +120,7 @@ impl Registry {
             let platforms = entry.platforms.unwrap_or_default().into_iter();
             Some(Listed {
                 // Skip invalid versions instead of failing.
-                version: Version::parse(&entry.version).ok()?,
+                version: parse_version(&entry.version).ok()?,
                 protocols: entry.protocols.unwrap_or_default(),
                 platforms: platforms.map(|PlatformEntry { os, arch }| format!("{os}_{arch}")).collect(),
             })
@@ -217,7 +218,14 @@ impl Registry {
         }
         required.truncate(1);
         let content = Content::Download { url: archive, access: access.clone(), retries: self.retries };
-        Ok(Package { version: version.clone(), content, required, hashes, warnings: verified.warnings })
+        Ok(Package {
+            version: version.clone(),
+            content,
+            required,
+            hashes,
+            covers_all_platforms: true,
+            warnings: verified.warnings,
+        })
     }
 }
 

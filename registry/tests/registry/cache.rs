@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 
 use denobridge_registry::PackageHash;
-use denobridge_registry_testing::{Package, Registry, SigningKey, platform};
+use denobridge_registry_testing::{Fault, Package, Registry, Reply, SigningKey, platform};
 
 use super::machine::{Machine, world};
 
@@ -104,9 +104,9 @@ async fn what_was_recorded_elsewhere_is_what_is_installed_here() {
     }
     insta::assert_snapshot!(texts.join("\n"), @"
     HOST/acme/random 1.0.0 from https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip does not match the recorded checksums: found zh:SUM, h1:SUM, expected one of zh:SUM, h1:SUM
-    hint: the package may have been tampered with. If the change is intentional, run `pulumi package add` again to record the new checksums. An unpacked directory matches only checksums recorded on the same platform; use the packed archive instead.
+    hint: the package may have been tampered with. If the change is intentional, or the SDK was generated on a platform that this source does not have, run `pulumi package add` again. An unpacked directory cannot match a zh: checksum; use the packed archive instead.
     HOST/acme/random 1.0.0 from https://HOST/files/terraform-provider-random_1.0.0_PLATFORM.zip does not match the recorded checksums: found zh:SUM, expected one of zh:SUM
-    hint: the package may have been tampered with. If the change is intentional, run `pulumi package add` again to record the new checksums. An unpacked directory matches only checksums recorded on the same platform; use the packed archive instead.
+    hint: the package may have been tampered with. If the change is intentional, or the SDK was generated on a platform that this source does not have, run `pulumi package add` again. An unpacked directory cannot match a zh: checksum; use the packed archive instead.
     ");
     let unrecorded = machine.install(&address, "1.0.0").await.unwrap();
     assert!(machine.install_recorded(&address, "1.0.0", &recorded).await.is_err(), "{unrecorded:?}");
@@ -120,4 +120,41 @@ async fn a_cache_that_cannot_be_written_is_named() {
     let told = machine.told(&address, "1.0.0").await;
     assert!(told.starts_with("HOME/file/cache/HOST/acme/random/1.0.0: "), "{told}");
     drop(registry);
+}
+
+#[tokio::test]
+async fn the_go_bridges_copy_is_used_while_the_registry_is_unavailable() {
+    let (registry, mut machine, address, path) = installed().await;
+    let recorded = machine.install(&address, "1.0.0").await.unwrap().hashes;
+    machine.set("TF_REGISTRY_DISCOVERY_RETRY", "").configure("registry_protocols { retry_count = 0 }");
+    registry.server.fault("", Fault::Instead(Reply::status(503)));
+    let original = fs::read(&path).unwrap();
+    fs::write(&path, "modified").unwrap();
+    machine.install(&address, "1.0.0").await.expect_err("the copy contradicts its record");
+
+    fs::remove_file(path.parent().unwrap().with_extension("denobridge.json")).unwrap();
+    machine.install_recorded(&address, "1.0.0", &recorded).await.expect_err("the copy contradicts the SDK");
+    fs::write(&path, original).unwrap();
+    for version in ["1.0.0", "~> 1.0", ""] {
+        for installed in [machine.install(&address, version).await, machine.install_offline(&address, version).await] {
+            let installed = installed.unwrap();
+            assert_eq!(installed.path, path);
+            assert!(installed.warnings.last().unwrap().contains("without verifying it"), "{installed:?}");
+        }
+    }
+    let requests = registry.server.asked().len();
+    let verified = machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
+    assert_eq!((verified.warnings.len(), registry.server.asked().len()), (0, requests));
+}
+
+#[tokio::test]
+async fn a_record_without_the_optional_fields_stays_valid() {
+    let (registry, machine, address, path) = installed().await;
+    let file = path.parent().unwrap().with_extension("denobridge.json");
+    let mut record: serde_json::Map<_, _> = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    record.retain(|name, _| ["form", "archive", "hashes", "files"].contains(&name.as_str()));
+    assert!(record["files"]["docs/README.md"]["sum"].is_string());
+    fs::write(file, serde_json::to_vec(&record).unwrap()).unwrap();
+    machine.install(&address, "1.0.0").await.unwrap();
+    assert_eq!(registry.downloads(), 1);
 }

@@ -12,14 +12,6 @@ fn pack(machine: &Machine, folder: &str, package: &Package, address: &str) {
     fs::write(folder.join(package.archive_name(&platform())), package.archive()).unwrap();
 }
 
-fn unpack(machine: &Machine, folder: &str, address: &str, version: &str, content: &str) {
-    let folder = machine.path(folder).join(address).join(version).join(platform());
-    fs::create_dir_all(&folder).unwrap();
-    let name = address.rsplit('/').next().unwrap();
-    let path = folder.join(format!("terraform-provider-{name}"));
-    fs::write(&path, content).unwrap();
-}
-
 #[tokio::test]
 async fn a_network_mirror_is_asked_instead_of_the_registry_with_its_own_token() {
     let (_authority, mirror, mut machine) = world().await;
@@ -53,7 +45,7 @@ async fn a_filesystem_mirror_has_providers_in_both_layouts() {
     let (_authority, _registry, machine) = world().await;
     let package = Package::new("acme/random", "1.0.0");
     pack(&machine, "mirror", &package, "unreachable.example/acme/random");
-    unpack(&machine, "mirror", "unreachable.example/acme/other", "2.0.0", "one");
+    machine.unpack("mirror", "unreachable.example/acme/other", "2.0.0", &platform(), b"one");
     machine.configure("provider_installation { filesystem_mirror { path = \"mirror\" } }");
     let packed = machine.install("unreachable.example/acme/random", "").await.unwrap();
     assert!(packed.path.starts_with(machine.path(".pulumi")), "{packed:?}");
@@ -61,11 +53,11 @@ async fn a_filesystem_mirror_has_providers_in_both_layouts() {
     let unpacked = machine.install("unreachable.example/acme/other", "").await.unwrap();
     assert!(unpacked.path.starts_with(machine.path("mirror")), "used where it is: {unpacked:?}");
     assert_eq!(unpacked.hashes.len(), 1);
-    unpack(&machine, "mirror", "unreachable.example/acme/other", "2.0.0", "another");
+    machine.unpack("mirror", "unreachable.example/acme/other", "2.0.0", &platform(), b"another");
     let replaced = machine.install_recorded("unreachable.example/acme/other", "2.0.0", &unpacked.hashes).await;
     insta::assert_snapshot!(machine.tidy(&replaced.unwrap_err().report()), @"
     unreachable.example/acme/other 2.0.0 from HOME/mirror/unreachable.example/acme/other/2.0.0/PLATFORM does not match the recorded checksums: found h1:SUM, expected one of h1:SUM
-    hint: the package may have been tampered with. If the change is intentional, run `pulumi package add` again to record the new checksums. An unpacked directory matches only checksums recorded on the same platform; use the packed archive instead.
+    hint: the package may have been tampered with. If the change is intentional, or the SDK was generated on a platform that this source does not have, run `pulumi package add` again. An unpacked directory cannot match a zh: checksum; use the packed archive instead.
     ");
 }
 
@@ -100,7 +92,7 @@ async fn folders_that_terraform_implies_come_before_the_registry() {
     let (_authority, registry, machine) = world().await;
     let address = format!("{}/acme/random", registry.host());
     registry.publish(&Package::new("acme/random", "2.0.0"), &[&SigningKey::new()]);
-    unpack(&machine, ".terraform.d/plugins", &address, "1.0.0", "local");
+    machine.unpack(".terraform.d/plugins", &address, "1.0.0", &platform(), b"local");
     assert_eq!(machine.install(&address, "").await.unwrap().version.to_string(), "1.0.0");
     assert_eq!(registry.server.asked(), []);
 }
@@ -109,7 +101,7 @@ async fn folders_that_terraform_implies_come_before_the_registry() {
 async fn terraforms_plugin_cache_is_read_and_never_written() {
     let (authority, registry, mut machine) = world().await;
     let address = format!("{}/acme/random", registry.host());
-    unpack(&machine, "plugin-cache", &address, "1.0.0", "cached");
+    machine.unpack("plugin-cache", &address, "1.0.0", &platform(), b"cached");
     machine.set("TF_PLUGIN_CACHE_DIR", machine.path("plugin-cache").to_str().unwrap());
     let found = machine.install(&address, "1.0.0").await.unwrap();
     assert!(found.path.starts_with(machine.path("plugin-cache")), "{found:?}");
@@ -180,7 +172,7 @@ async fn a_host_block_says_where_a_registry_is() {
 async fn what_cannot_be_used_is_told_when_it_would_be() {
     let (_authority, registry, mut machine) = world().await;
     machine.configure("provider_installation { oci_mirror { repository_template = \"x\" include = [\"a/*\"] } }");
-    let unsupported = machine.told("a/b", "").await;
+    let template = machine.told("a/b", "").await;
     machine.configure("provider_installation { filesystem_mirror { path = \"/none\" } }");
     let missing = machine.told("a/b", "").await;
     machine.configure("provider_installation {");
@@ -188,13 +180,32 @@ async fn what_cannot_be_used_is_told_when_it_would_be() {
     machine.configure("");
     machine.set("DENOBRIDGE_PROVIDER_MAX_BYTES", "lots");
     let setting = machine.told("a/b", "").await;
-    insta::assert_snapshot!([unsupported, missing, syntax, setting].join("\n"), @r#"
-    cannot install registry.opentofu.org/a/b: the `oci_mirror` method in HOME/.terraformrc is not supported
-    hint: use `direct`, `network_mirror` or `filesystem_mirror` for this provider
+    insta::assert_snapshot!([template, missing, syntax, setting].join("\n"), @r#"
+    failed to use HOME/.terraformrc: invalid `repository_template`: the template must contain ${type} unless `include` selects exactly one type
+    hint: correct the file, or set TF_CLI_CONFIG_FILE to another one
     /none: the `filesystem_mirror` path is not a directory
     failed to use HOME/.terraformrc: line 1: unclosed block
     hint: correct the file, or set TF_CLI_CONFIG_FILE to another one
     invalid value "lots" for DENOBRIDGE_PROVIDER_MAX_BYTES: expected a positive integer
     "#);
     drop(registry);
+}
+
+#[tokio::test]
+async fn configuration_files_are_read_as_editors_save_them() {
+    let (_authority, registry, machine) = world().await;
+    let host = registry.host();
+    let hcl = format!("\u{feff}credentials \"{host}\" {{\r\n token = \"t\"\r\n}}\r\n");
+    let json =
+        format!("\u{feff}// Saved by hand.\n{{\"credentials\": {{\"{host}\": {{\"token\": \"t\",}}, /* end */}}}}");
+    machine.write(".terraform.d/blank.tfrc.json", "\u{feff} // Nothing yet.\r\n");
+    for (file, text) in [(".terraformrc", &hcl), (".terraformrc", &json), (".terraform.d/credentials.tfrc.json", &json)]
+    {
+        for bytes in [text.clone().into_bytes(), text.encode_utf16().flat_map(u16::to_le_bytes).collect()] {
+            machine.write(file, bytes);
+            assert!(machine.told(&format!("{host}/acme/none"), "").await.contains("was not found"), "{text}");
+            assert_eq!(registry.server.asked().pop().unwrap().authorization.as_deref(), Some("Bearer t"));
+            fs::remove_file(machine.path(file)).unwrap();
+        }
+    }
 }

@@ -38,6 +38,18 @@ impl Machine {
         self
     }
 
+    /// Writes a file below the home folder.
+    pub fn write(&self, name: &str, content: impl AsRef<[u8]>) {
+        fs::create_dir_all(self.path(name).parent().unwrap()).unwrap();
+        fs::write(self.path(name), content).unwrap();
+    }
+
+    /// Adds an unpacked provider to a mirror or cache.
+    pub fn unpack(&self, folder: &str, address: &str, version: &str, platform: &str, content: &[u8]) {
+        let name = address.rsplit('/').next().unwrap();
+        self.write(&format!("{folder}/{address}/{version}/{platform}/terraform-provider-{name}"), content);
+    }
+
     pub fn path(&self, name: &str) -> PathBuf {
         self.home.path().join(name)
     }

@@ -10,6 +10,13 @@ mod faults;
 mod go_bridge;
 mod hashing;
 mod machine;
+#[cfg(unix)]
+mod oci;
+#[cfg(target_os = "linux")]
+mod parity;
+#[cfg(unix)]
+mod platforms;
+mod reference;
 mod signatures;
 mod terraform;
 mod transport;

@@ -58,7 +58,7 @@ async fn what_is_not_signed_as_it_should_be_is_not_installed() {
     certifier: failed to verify HOST/acme/certifier 1.0.0 from the registry HOST: the signing key KEY is not authorized for signing
     hint: the package may have been tampered with; contact the registry's operator, or select another version
     sha1: failed to verify HOST/acme/sha1 1.0.0 from the registry HOST: the signature uses the insecure hash algorithm SHA1
-    hint: the package may have been tampered with; contact the registry's operator, or select another version
+    hint: ask the author to sign with SHA-256, or set DENOBRIDGE_PROVIDER_ALLOW_SHA1=true to accept SHA-1 signatures
     garbled: failed to verify HOST/acme/garbled 1.0.0 from the registry HOST: failed to parse the signature of the checksum file: not enough bytes in buffer: armor header
     hint: the package may have been tampered with; contact the registry's operator, or select another version
     forged: failed to verify HOST/acme/forged 1.0.0 from the registry HOST: the checksum file lists SUM for terraform-provider-forged_1.0.0_PLATFORM.zip, but the registry reports SUM
@@ -112,4 +112,17 @@ async fn a_good_key_among_expired_ones_is_enough() {
     registry.publish_signed(&Package::new("acme/random", "1.0.0"), Some(&good), &[&expired, &good]);
     let installed = machine.install(&format!("{}/acme/random", registry.host()), "").await.unwrap();
     assert_eq!(installed.warnings, [""; 0]);
+}
+
+#[tokio::test]
+async fn sha1_signatures_are_verified_after_an_opt_in() {
+    let (_authority, registry, mut machine) = world().await;
+    let (key, package) = (SigningKey::rsa().signing_by_sha1(), Package::new("acme/random", "1.0.0"));
+    let address = format!("{}/acme/random", registry.host());
+    machine.set("DENOBRIDGE_PROVIDER_ALLOW_SHA1", "true");
+    registry.publish(&package, &[&key]);
+    registry.replace("terraform-provider-random_1.0.0_SHA256SUMS.sig", &key.sign(b"another document"));
+    assert!(machine.told(&address, "").await.contains("does not match the checksum file"));
+    registry.publish(&package, &[&key]);
+    insta::assert_snapshot!(machine.told(&address, "").await, @"installed 1.0.0; accepting the insecure SHA-1 signature of HOST/acme/random because DENOBRIDGE_PROVIDER_ALLOW_SHA1 is set");
 }

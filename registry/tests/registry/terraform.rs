@@ -3,39 +3,11 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::process::Command;
 
 use denobridge_registry_testing::{Package, SigningKey, platform};
 
-use super::machine::{Machine, world};
-
-/// Runs `terraform init` and returns its output.
-#[expect(clippy::expect_used, reason = "a missing tool must fail the test")]
-async fn init(machine: &Machine, address: &str, version: &str) -> String {
-    let pinned = concat!(env!("CARGO_MANIFEST_DIR"), "/../.tools/bin/terraform");
-    let terraform = std::env::var_os("DENOBRIDGE_TEST_TERRAFORM").unwrap_or_else(|| pinned.into());
-    let folder = machine.path("project");
-    fs::create_dir_all(&folder).unwrap();
-    let _ = fs::remove_dir_all(folder.join(".terraform"));
-    let provider = format!("random = {{ source = {address:?}, version = {version:?} }}");
-    let block = format!("terraform {{\n required_providers {{\n {provider}\n }}\n}}\n");
-    fs::write(folder.join("main.tf"), block).unwrap();
-    let mut command = Command::new(terraform);
-    command.args(["init", "-no-color"]).current_dir(folder).env_clear().envs(&machine.variables);
-    command.env("CHECKPOINT_DISABLE", "1");
-    let output = tokio::task::spawn_blocking(move || command.output()).await.unwrap();
-    let output = output.expect("Terraform is not installed: run `cargo xtask tools`");
-    let text = String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{text}");
-    text
-}
-
-/// The hashes that Terraform recorded.
-fn locked(machine: &Machine) -> BTreeSet<String> {
-    let lock = fs::read_to_string(machine.path("project/.terraform.lock.hcl")).unwrap();
-    let quoted = lock.split('"').filter(|text| text.starts_with("h1:") || text.starts_with("zh:"));
-    quoted.map(str::to_owned).collect()
-}
+use super::machine::world;
+use super::reference::{init, locked};
 
 #[tokio::test]
 async fn terraform_records_the_same_hashes_from_a_registry() {
@@ -46,7 +18,7 @@ async fn terraform_records_the_same_hashes_from_a_registry() {
         registry.publish(&package, &[&SigningKey::with_subkey()]);
     }
     let address = format!("{}/acme/random", registry.host());
-    let told = init(&machine, &address, "~> 1.0").await;
+    let told = init("terraform", &machine, &address, "~> 1.0").await.unwrap();
     assert!(told.contains("v1.4.0") && told.contains("self-signed"), "{told}");
     let installed = machine.install(&address, "~> 1.0").await.unwrap();
     let hashes: BTreeSet<_> = installed.hashes.iter().map(ToString::to_string).collect();
@@ -60,7 +32,7 @@ async fn terraform_uses_the_same_mirror_and_we_use_its_plugin_cache() {
     machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", registry.mirror()));
     machine.set("TF_PLUGIN_CACHE_DIR", machine.path("plugin-cache").to_str().unwrap());
     fs::create_dir(machine.path("plugin-cache")).unwrap();
-    init(&machine, "unreachable.example/acme/random", "1.0.0").await;
+    init("terraform", &machine, "unreachable.example/acme/random", "1.0.0").await.unwrap();
     drop(registry);
     let installed = machine.install("unreachable.example/acme/random", "1.0.0").await.unwrap();
     assert!(installed.path.starts_with(machine.path("plugin-cache")), "{installed:?}");

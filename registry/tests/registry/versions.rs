@@ -85,7 +85,7 @@ async fn what_is_not_there_is_told_with_what_is() {
     acme/early : could not find a stable version of HOST/acme/early: only pre-releases are available in the registry HOST; the latest is 0.1.0-alpha
     hint: to use a pre-release, specify its exact version: 0.1.0-alpha
     acme/other : HOST/acme/other 1.0.0 is not available for PLATFORM in the registry HOST
-    hint: select another version; this version is only available for plan9_mips, linux_riscv64
+    hint: select another version; this version is only available for linux_riscv64, plan9_mips
     acme/old : HOST/acme/old 1.2.0 requires plugin protocol 4.0, but only 5 and 6 are supported
     hint: use version 1.1.0
     a b/c : invalid provider address "HOST/a b/c": the namespace "a b" must contain only letters, digits and dashes

@@ -1,0 +1,148 @@
+//! Selects the credentials for an OCI repository from `oci_credentials` blocks and Docker-style configuration files.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use super::{Repository, docker};
+use crate::cli_config::document::Body;
+use crate::cli_config::{ConfigurationError, Token};
+use crate::environment::Environment;
+
+/// Credentials for an OCI registry.
+#[derive(Clone, Debug)]
+pub(crate) enum OciLogin {
+    /// A username and password, for the registry or its token service.
+    Password(Token),
+    /// A bearer token that the registry accepts directly.
+    AccessToken(Token),
+}
+
+/// A source of credentials for some repositories.
+#[derive(Clone, Debug)]
+pub(super) struct Candidate {
+    /// `HOST[/PATH]`, or `None` for all registries.
+    pub(super) prefix: Option<String>,
+    pub(super) origin: Origin,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Origin {
+    Static(OciLogin),
+    /// The name of a Docker credential helper.
+    Helper(String),
+}
+
+impl Candidate {
+    /// The number of address segments that the prefix matches, or `None` if it does not apply.
+    fn specificity(&self, repository: &Repository) -> Option<usize> {
+        let Some(prefix) = &self.prefix else { return Some(0) };
+        format!("{repository}/").starts_with(&format!("{prefix}/")).then(|| prefix.split('/').count())
+    }
+}
+
+/// The `oci_credentials` and `oci_default_credentials` blocks.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct OciCredentials {
+    blocks: Vec<Candidate>,
+    defaults: Option<Defaults>,
+    /// The file and cause of the first invalid block. Only OCI mirrors report it, because nothing else uses the blocks.
+    invalid: Option<(String, String)>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Defaults {
+    helper: Option<String>,
+    /// Replaces the standard locations of Docker-style files.
+    files: Option<Vec<PathBuf>>,
+}
+
+impl OciCredentials {
+    pub(in crate::cli_config) fn add_file(&mut self, body: &Body, file: &str) {
+        if let Err(reason) = self.add_blocks(body, file) {
+            self.invalid.get_or_insert((file.to_owned(), reason));
+        }
+    }
+
+    fn add_blocks(&mut self, body: &Body, file: &str) -> Result<(), String> {
+        for (prefix, block) in body.labelled("oci_credentials") {
+            let origin = origin(prefix, block, file);
+            let origin = origin.map_err(|reason| format!("invalid `oci_credentials {prefix:?}` block: {reason}"))?;
+            self.blocks.push(Candidate { prefix: Some(prefix.to_owned()), origin });
+        }
+        for block in body.blocks("oci_default_credentials") {
+            let read = defaults(block, file);
+            let read = read.map_err(|reason| format!("invalid `oci_default_credentials` block: {reason}"))?;
+            if self.defaults.replace(read).is_some() {
+                return Err("duplicate `oci_default_credentials` block".to_owned());
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the most specific credentials. Among equally specific ones, blocks precede files.
+    pub(crate) async fn login(
+        &self,
+        repository: &Repository,
+        environment: &Environment,
+        timeout: Duration,
+    ) -> Result<Option<OciLogin>, ConfigurationError> {
+        if let Some((file, reason)) = &self.invalid {
+            return Err(ConfigurationError::new(file, reason));
+        }
+        let Defaults { helper, files } = self.defaults.clone().unwrap_or_default();
+        let mut candidates = self.blocks.clone();
+        candidates.extend(helper.map(|name| Candidate { prefix: None, origin: Origin::Helper(name) }));
+        match files {
+            Some(files) => {
+                for file in files {
+                    candidates.extend(docker::read(&file)?);
+                }
+            }
+            // Other tools own these files, so OpenTofu skips the ones that it cannot read.
+            None => candidates.extend(docker::files(environment).iter().flat_map(|file| docker::read(file)).flatten()),
+        }
+        let ranked = candidates.into_iter().filter_map(|found| Some((found.specificity(repository)?, found.origin)));
+        match ranked.rev().max_by_key(|(specificity, _)| *specificity) {
+            Some((_, Origin::Static(login))) => Ok(Some(login)),
+            Some((_, Origin::Helper(name))) => docker::run_helper(&name, &repository.host, environment, timeout).await,
+            None => Ok(None),
+        }
+    }
+}
+
+fn origin(prefix: &str, block: &Body, file: &str) -> Result<Origin, String> {
+    let found_in = format!("the oci_credentials block in {file}");
+    let password = (block.text("username")?, block.text("password")?);
+    let tokens = (block.text("access_token")?, block.text("refresh_token")?);
+    match (password, tokens, block.text("docker_credentials_helper")?) {
+        ((Some(username), Some(password)), (None, None), None) => {
+            Ok(Origin::Static(OciLogin::Password(Token::basic(username, password, found_in))))
+        }
+        // OpenTofu does not use the refresh token while it has an access token.
+        ((None, None), (Some(token), _), None) => {
+            Ok(Origin::Static(OciLogin::AccessToken(Token::new(token, found_in))))
+        }
+        ((None, None), (None, None), Some(_)) if prefix.contains('/') => {
+            Err("`docker_credentials_helper` applies to a whole registry; remove the path from the label".to_owned())
+        }
+        ((None, None), (None, None), Some(name)) => Ok(Origin::Helper(name.to_owned())),
+        _ => Err("set either `username` and `password`, `access_token` and `refresh_token`, or \
+                  `docker_credentials_helper`"
+            .to_owned()),
+    }
+}
+
+fn defaults(block: &Body, file: &str) -> Result<Defaults, String> {
+    const DISCOVER: &str = "discover_ambient_credentials";
+    const FILES: &str = "docker_style_config_files";
+    let discovers = block.value(DISCOVER).is_none() || block.flag(DISCOVER)?;
+    let files = match (discovers, block.value(FILES)) {
+        (true, None) => None,
+        (false, Some(_)) => return Err(format!("`{FILES}` requires `{DISCOVER}`")),
+        _ => {
+            let folder = Path::new(file).parent().unwrap_or(Path::new(""));
+            Some(block.texts(FILES)?.into_iter().map(|name| folder.join(name)).collect())
+        }
+    };
+    Ok(Defaults { helper: block.text("docker_credentials_helper")?.map(str::to_owned), files })
+}

@@ -1,0 +1,109 @@
+//! Docker-style configuration files and credential helpers, which `docker login` and similar commands set up.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::{Output, Stdio};
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use denobridge_process::user_file;
+use serde::Deserialize;
+use tokio::io::AsyncWriteExt as _;
+use tokio::process::Command;
+
+use super::credentials::{Candidate, OciLogin, Origin};
+use crate::cli_config::helper::{failure, finished};
+use crate::cli_config::{ConfigurationError, Token};
+use crate::environment::Environment;
+
+/// The output of a helper that has no credentials for a host.
+const NOT_FOUND: &str = "credentials not found in native keychain";
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct ConfigFile {
+    auths: Option<BTreeMap<String, Option<Auth>>>,
+    cred_helpers: Option<BTreeMap<String, String>>,
+    creds_store: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct Auth {
+    /// `USERNAME:PASSWORD` in base64.
+    auth: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct HelperResponse {
+    #[serde(default)]
+    username: String,
+    secret: String,
+}
+
+/// The standard locations, in order of precedence.
+pub(super) fn files(environment: &Environment) -> Vec<PathBuf> {
+    let in_home = |name| environment.home().map(|home| home.join(name));
+    let primary = if cfg!(target_os = "linux") { environment.folder("XDG_RUNTIME_DIR") } else { in_home(".config") };
+    let folders = [primary, environment.folder("XDG_CONFIG_HOME").or_else(|| in_home(".config"))];
+    let containers = folders.into_iter().flatten().map(|folder| folder.join("containers/auth.json"));
+    containers.chain(in_home(".docker/config.json")).chain(in_home(".dockercfg")).collect()
+}
+
+/// Reads a file's credentials. Errors never quote its content.
+pub(super) fn read(path: &Path) -> Result<Vec<Candidate>, ConfigurationError> {
+    let file = path.display().to_string();
+    let text = user_file::read_json(path).map_err(|error| ConfigurationError::new(&file, error.to_string()))?;
+    let config: ConfigFile = serde_json::from_str(&text).map_err(|error| {
+        ConfigurationError::new(&file, format!("line {}: invalid Docker-style configuration", error.line()))
+    })?;
+    let password = |(prefix, auth): (String, Option<Auth>)| {
+        let pair = String::from_utf8(STANDARD.decode(auth?.auth?).ok()?).ok()?;
+        let (username, password) = pair.split_once(':')?;
+        let login = OciLogin::Password(Token::basic(username, password, &file));
+        Some(Candidate { prefix: Some(prefix), origin: Origin::Static(login) })
+    };
+    let helpers = config.cred_helpers.into_iter().flatten().map(|(host, name)| (Some(host), name));
+    let helpers = helpers.chain(config.creds_store.map(|name| (None, name))).filter(|(_, name)| !name.is_empty());
+    let helpers = helpers.map(|(prefix, name)| Candidate { prefix, origin: Origin::Helper(name) });
+    Ok(config.auths.into_iter().flatten().filter_map(password).chain(helpers).collect())
+}
+
+/// Runs `docker-credential-NAME get`. Errors never quote its stdout, which may contain a password.
+pub(super) async fn run_helper(
+    name: &str,
+    host: &str,
+    environment: &Environment,
+    timeout: Duration,
+) -> Result<Option<OciLogin>, ConfigurationError> {
+    let program = format!("docker-credential-{name}");
+    let error = |reason: String| {
+        let hint = format!("hint: check that `{program} get` works, or add an `oci_credentials {host:?}` block");
+        ConfigurationError::new(format!("the credentials for {host}"), format!("{program} {reason}\n{hint}"))
+    };
+    if name.is_empty() || name.contains(['/', '\\']) {
+        return Err(error("is not a valid program name".to_owned()));
+    }
+    let output = finished(get(&program, host, environment), timeout).await.map_err(error)?;
+    if !output.status.success() {
+        let is_unknown = String::from_utf8_lossy(&output.stdout).trim() == NOT_FOUND;
+        return if is_unknown { Ok(None) } else { Err(error(failure(&output))) };
+    }
+    let response: HelperResponse =
+        serde_json::from_slice(&output.stdout).map_err(|_| error("did not print credentials as JSON".to_owned()))?;
+    let token = Token::basic(&response.username, &response.secret, &program);
+    Ok((!response.secret.is_empty()).then_some(OciLogin::Password(token)))
+}
+
+async fn get(program: &str, host: &str, environment: &Environment) -> io::Result<Output> {
+    let mut command = Command::new(program);
+    command.arg("get").envs(environment.variables()).kill_on_drop(true);
+    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+    if let Some(mut stdin) = child.stdin.take() {
+        // A helper may exit without reading its input.
+        let _ = stdin.write_all(format!("https://{host}").as_bytes()).await;
+    }
+    child.wait_with_output().await
+}

@@ -1,0 +1,160 @@
+//! Evaluates `repository_template`, an HCL 2 template over the parts of a provider address.
+
+use hcl_edit::expr::{BinaryOperator, Expression, ObjectKey, Traversal, TraversalOperator, UnaryOperator};
+use hcl_edit::template::{Directive, Element, Template};
+use hcl_edit::visit::{Visit, visit_expr};
+
+use super::Repository;
+use crate::address::ProviderAddress;
+
+const VARIABLES: [&str; 3] = ["hostname", "namespace", "type"];
+
+/// A template that is validated on use, so that a mirror does not affect the providers that it excludes.
+#[derive(Clone, Debug)]
+pub(crate) struct RepositoryTemplate {
+    pub(in crate::cli_config) text: String,
+    /// Whether `include` allows only one hostname, namespace and type, respectively.
+    pub(in crate::cli_config) is_fixed: [bool; 3],
+}
+
+impl RepositoryTemplate {
+    /// The repository that holds a provider.
+    pub(crate) fn repository(&self, address: &ProviderAddress) -> Result<Repository, String> {
+        let template = self.text.parse::<Template>().map_err(|error| error.message().to_owned())?;
+        let mut used = Variables::default();
+        used.visit_template(&template);
+        let is_missing = |(name, is_fixed): &(&str, bool)| !is_fixed && !used.0.iter().any(|used| used == name);
+        if let Some((name, _)) = VARIABLES.into_iter().zip(self.is_fixed).find(is_missing) {
+            return Err(format!("the template must contain ${{{name}}} unless `include` selects exactly one {name}"));
+        }
+        Repository::parse(&render(template.iter(), address)?)
+    }
+}
+
+/// The variables that a template refers to.
+#[derive(Default)]
+struct Variables(Vec<String>);
+
+impl Visit for Variables {
+    fn visit_expr(&mut self, expression: &Expression) {
+        self.0.extend(expression.as_variable().map(|name| name.as_str().to_owned()));
+        visit_expr(self, expression);
+    }
+}
+
+fn render<'t>(elements: impl Iterator<Item = &'t Element>, address: &ProviderAddress) -> Result<String, String> {
+    let text = |element: &Element| match element {
+        // An address contains no whitespace, so trimming has the effect of the `~` strip markers.
+        Element::Literal(text) => Ok(text.trim().to_owned()),
+        Element::Interpolation(interpolation) => evaluate(&interpolation.expr, address),
+        Element::Directive(directive) => match &**directive {
+            Directive::If(choice) if is_true(&choice.if_expr.cond_expr, address)? => {
+                render(choice.if_expr.template.iter(), address)
+            }
+            Directive::If(choice) => {
+                choice.else_expr.as_ref().map_or(Ok(String::new()), |other| render(other.template.iter(), address))
+            }
+            Directive::For(_) => Err("`for` directives are not supported".to_owned()),
+        },
+    };
+    elements.map(text).collect()
+}
+
+fn evaluate(expression: &Expression, address: &ProviderAddress) -> Result<String, String> {
+    match expression {
+        Expression::Variable(name) => match name.as_str() {
+            "hostname" => Ok(address.hostname.clone()),
+            "namespace" => Ok(address.namespace.clone()),
+            "type" => Ok(address.provider_type.clone()),
+            name => Err(format!("unknown variable {name:?}; expected one of: {}", VARIABLES.join(", "))),
+        },
+        Expression::String(text) => Ok(text.as_str().to_owned()),
+        Expression::StringTemplate(template) => render(template.iter(), address),
+        Expression::Parenthesis(inner) => evaluate(inner.inner(), address),
+        Expression::Conditional(choice) if is_true(&choice.cond_expr, address)? => evaluate(&choice.true_expr, address),
+        Expression::Conditional(choice) => evaluate(&choice.false_expr, address),
+        Expression::Traversal(traversal) => look_up(traversal, address)?.ok_or_else(|| unsupported(expression)),
+        _ => Err(unsupported(expression)),
+    }
+}
+
+/// Evaluates `{ KEY = VALUE, … }[INDEX]`. Returns `None` for other traversals.
+fn look_up(traversal: &Traversal, address: &ProviderAddress) -> Result<Option<String>, String> {
+    let (Expression::Object(object), [operator]) = (&traversal.expr, traversal.operators.as_slice()) else {
+        return Ok(None);
+    };
+    let TraversalOperator::Index(index) = operator.value() else { return Ok(None) };
+    let index = evaluate(index, address)?;
+    for (key, value) in object.iter() {
+        let key = match key {
+            ObjectKey::Ident(name) => name.as_str().to_owned(),
+            ObjectKey::Expression(key) => evaluate(key, address)?,
+        };
+        if key == index {
+            return evaluate(value.expr(), address).map(Some);
+        }
+    }
+    Err(format!("the object has no key {index:?}"))
+}
+
+fn is_true(condition: &Expression, address: &ProviderAddress) -> Result<bool, String> {
+    match condition {
+        Expression::Parenthesis(inner) => is_true(inner.inner(), address),
+        Expression::UnaryOp(not) if *not.operator == UnaryOperator::Not => Ok(!is_true(&not.expr, address)?),
+        Expression::BinaryOp(operation) => {
+            let (left, right) = (&operation.lhs_expr, &operation.rhs_expr);
+            match *operation.operator {
+                BinaryOperator::Eq => Ok(evaluate(left, address)? == evaluate(right, address)?),
+                BinaryOperator::NotEq => Ok(evaluate(left, address)? != evaluate(right, address)?),
+                BinaryOperator::And => Ok(is_true(left, address)? && is_true(right, address)?),
+                BinaryOperator::Or => Ok(is_true(left, address)? || is_true(right, address)?),
+                _ => Err(unsupported(condition)),
+            }
+        }
+        _ => Err(unsupported(condition)),
+    }
+}
+
+fn unsupported(expression: &Expression) -> String {
+    format!("unsupported expression `{}`", expression.to_string().trim())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn repository(text: &str, is_fixed: [bool; 3]) -> Result<String, String> {
+        let template = RepositoryTemplate { text: text.to_owned(), is_fixed };
+        template.repository(&ProviderAddress::parse("a.example/acme/x").unwrap()).map(|found| found.to_string())
+    }
+
+    #[test]
+    fn templates_are_evaluated() {
+        for (text, expected) in [
+            ("h:5000/${hostname}/${ namespace }_${type}", "h:5000/a.example/acme_x"),
+            ("h/ ${~ type ~} ", "h/x"),
+            (r#"h/${ {"b.example": "b", "a.example": "a-${type}"}[hostname] }"#, "h/a-x"),
+            (r#"h/${ namespace == "acme" && !(type != "x") ? "ours" : namespace }"#, "h/ours"),
+            (r#"h/%{ if type == "y" }one%{ else }two%{ endif }"#, "h/two"),
+        ] {
+            assert_eq!(repository(text, [true; 3]).as_deref(), Ok(expected), "{text}");
+        }
+    }
+
+    #[test]
+    fn invalid_templates_are_rejected() {
+        for (text, expected) in [
+            ("h/${namespace}", "must contain ${type}"),
+            ("h/${type}/${name}", "unknown variable \"name\""),
+            ("h/${upper(type)}", "unsupported expression `upper(type)`"),
+            ("h/${ {a = \"b\"}[type] }", "no key \"x\""),
+            ("https://h/${type}", "invalid repository address"),
+            ("h/${type}:1.0", "invalid repository address"),
+            ("h/../${type}", "invalid repository address"),
+            ("${type}", "invalid repository address"),
+        ] {
+            let error = repository(text, [true, true, false]).unwrap_err();
+            assert!(error.contains(expected), "{text}: {error}");
+        }
+    }
+}

@@ -1,0 +1,211 @@
+//! Keeps recorded hashes usable on other platforms.
+//!
+//! A registry signs one checksum list for all platforms. Other sources may hold only some platforms, so their hashes are
+//! recorded together with the platforms that they cover.
+//!
+//! Hashes that were recorded without that list may describe one unnamed platform. When a package does not match them, it
+//! is either modified or for a different platform. It is accepted only after the package that does match has been found
+//! and belongs to another platform.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use semver::Version;
+
+use super::{InstalledProvider, Installer, Requirement, blocking, is_recorded};
+use crate::address::ProviderAddress;
+use crate::cache::{Unpacker, sum_of, unpacked};
+use crate::error::InstallError;
+use crate::executable;
+use crate::hashes::PackageHash;
+use crate::platform::Platform;
+use crate::source::{Content, Package, Source};
+
+/// The platforms that Pulumi is released for, most common first.
+const PLATFORMS: [&str; 6] =
+    ["darwin_arm64", "linux_amd64", "windows_amd64", "darwin_amd64", "linux_arm64", "windows_arm64"];
+
+/// The hashes to record for a provider version, from [`Installer::checksums`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Checksums {
+    /// The hashes of the packages.
+    pub hashes: Vec<PackageHash>,
+    /// The platforms that the hashes cover. Empty if they cover all platforms.
+    pub platforms: Vec<Platform>,
+    /// Warnings for the user, without secrets.
+    pub warnings: Vec<String>,
+}
+
+impl Installer {
+    /// Collects the hashes of an installed provider for as many platforms as its sources hold. Downloads no archives. A
+    /// source that fails causes only a warning.
+    pub async fn checksums(&self, requirement: &Requirement, installed: &InstalledProvider) -> Checksums {
+        let (address, version) = (&requirement.address, &installed.version);
+        let entry = self.cache.entry(address, version);
+        if installed.hashes.is_empty() || (installed.path.starts_with(entry.folder()) && entry.covers_all_platforms()) {
+            return Checksums { hashes: installed.hashes.clone(), ..Checksums::default() };
+        }
+        let mut hashes: BTreeSet<_> = installed.hashes.iter().copied().collect();
+        let mut platforms = BTreeSet::from([self.platform.clone()]);
+        let mut failures = Vec::new();
+        let mut is_complete = false;
+        let sources = self.sources(address).map_err(|error| failures.push(error)).unwrap_or_default();
+        for source in sources.iter().filter(|source| requirement.may_use(source)) {
+            match self.collect(source, address, version, &mut hashes, &mut platforms).await {
+                Ok(complete) => is_complete = complete,
+                Err(error) => failures.push(error),
+            }
+            if is_complete {
+                break;
+            }
+        }
+        // The installation may already have hashes from a source that is unavailable now.
+        if is_complete || (!failures.is_empty() && archive_count(&installed.hashes) > 1) {
+            return Checksums { hashes: hashes.into_iter().collect(), ..Checksums::default() };
+        }
+        let name = address.for_display();
+        let warning = |error| format!("could not record the checksums of {name} {version} for all platforms: {error}");
+        Checksums {
+            hashes: hashes.into_iter().collect(),
+            platforms: platforms.into_iter().collect(),
+            warnings: failures.into_iter().map(warning).collect(),
+        }
+    }
+
+    /// Adds a source's hashes for the platforms that are not covered yet. Returns whether all platforms are covered now.
+    async fn collect(
+        &self,
+        source: &Source,
+        address: &ProviderAddress,
+        version: &Version,
+        hashes: &mut BTreeSet<PackageHash>,
+        platforms: &mut BTreeSet<Platform>,
+    ) -> Result<bool, InstallError> {
+        for platform in [self.platform.clone()].into_iter().chain(self.other_platforms()) {
+            // A registry's response for any platform lists the hashes of all platforms.
+            if platforms.contains(&platform) && !matches!(source, Source::Registry(_)) {
+                continue;
+            }
+            let Some(package) = source.package(address, version, &platform).await? else { continue };
+            let found = match package.content {
+                Content::Download { .. } => package.hashes,
+                Content::Archive(path) => self.hash_archive(address, path, None).await?,
+                Content::Folder(folder) => vec![self.hash_folder(folder).await?],
+            };
+            if !found.is_empty() {
+                hashes.extend(found);
+                platforms.insert(platform);
+            }
+            if package.covers_all_platforms {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Like [`Installer::install`], for recorded hashes that cover only `platforms`, as returned by
+    /// [`Installer::checksums`]. On other platforms, the provider is verified only by its source, with a warning.
+    ///
+    /// # Errors
+    /// Fails if the provider is unavailable or cannot be verified.
+    pub async fn install_recorded_for(
+        &self,
+        requirement: &Requirement,
+        platforms: &[Platform],
+    ) -> Result<InstalledProvider, InstallError> {
+        if requirement.recorded.is_empty() || platforms.contains(&self.platform) {
+            return self.resolve(requirement).await;
+        }
+        if platforms.is_empty() && !self.cache.is_for_other_platform(requirement) {
+            match self.resolve(requirement).await {
+                Err(error) if !self.was_recorded_elsewhere(requirement, &error).await => return Err(error),
+                Err(_) => self.cache.mark_for_other_platform(requirement),
+                installed => return installed,
+            }
+        }
+        let mut installed = self.resolve(&Requirement { recorded: Vec::new(), ..requirement.clone() }).await?;
+        installed.warnings.push(format!(
+            "the SDK records no checksum of {} for {}, so the provider was not verified against the SDK\n\
+             hint: to record one, run `pulumi package add` again with a source that has the provider for all platforms",
+            requirement.address.for_display(),
+            self.platform
+        ));
+        Ok(installed)
+    }
+
+    /// Whether `error` is a mismatch with hashes that belong to another platform's package.
+    async fn was_recorded_elsewhere(&self, requirement: &Requirement, error: &InstallError) -> bool {
+        let InstallError::NotAsRecorded { address, version, recorded, .. } = error else { return false };
+        // One package has at most one hash in each scheme.
+        let archives = archive_count(recorded);
+        if archives > 1 || recorded.len() - archives > 1 {
+            return false;
+        }
+        let mut sources = Vec::from_iter(self.plugin_cache().map(Source::FilesystemMirror));
+        sources.extend(self.sources(address).unwrap_or_default());
+        sources.extend(self.implied_registry(address, &sources));
+        for source in sources.iter().filter(|source| requirement.may_use(source)) {
+            for platform in self.other_platforms() {
+                match source.package(address, version, &platform).await {
+                    Ok(Some(package)) if self.is_foreign_match(requirement, &package).await.unwrap_or(false) => {
+                        return true;
+                    }
+                    Err(error) if error.is_unreachable() => break,
+                    _ => {}
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether a package matches the recorded hashes and is not built for this platform. The second check stops a source
+    /// from replacing this platform's package and listing the original under another platform.
+    async fn is_foreign_match(&self, requirement: &Requirement, package: &Package) -> Result<bool, InstallError> {
+        let address = &requirement.address;
+        let is_comparable = archive_count(&requirement.recorded) > 0 && archive_count(&package.required) > 0;
+        if is_comparable && !is_recorded(requirement, &package.required) {
+            return Ok(false);
+        }
+        let scratch = tempfile::tempdir().map_err(InstallError::io(std::env::temp_dir()))?;
+        let files = unpacked(scratch.path());
+        let (hashes, folder) = match &package.content {
+            Content::Folder(folder) => (vec![self.hash_folder(folder.clone()).await?], folder),
+            content => {
+                let archive = self.local_archive(content, scratch.path()).await?;
+                (self.hash_archive(address, archive, Some(&files)).await?, &files)
+            }
+        };
+        let program = executable::required(folder, &address.provider_type, &package.content.place())?;
+        let is_native = self.platform.is_target_of(&program).map_err(InstallError::io(&program))?;
+        Ok(is_recorded(requirement, &hashes) && !is_native)
+    }
+
+    /// Computes all hashes of an archive, and unpacks it if `folder` is given.
+    async fn hash_archive(
+        &self,
+        address: &ProviderAddress,
+        path: PathBuf,
+        folder: Option<&Path>,
+    ) -> Result<Vec<PackageHash>, InstallError> {
+        let (provider_type, folder) = (address.provider_type.clone(), folder.map(Path::to_owned));
+        let max_bytes = self.configuration.limits.package_bytes;
+        blocking(move || {
+            let mut archive = File::open(&path).map_err(InstallError::io(&path))?;
+            let mut hashes = vec![PackageHash::Archive(sum_of(&mut archive).map_err(InstallError::io(&path))?)];
+            let unpacker = Unpacker { place: &path.display().to_string(), provider_type: &provider_type, max_bytes };
+            hashes.extend(unpacker.read(&mut archive, folder.as_deref())?.hashes());
+            Ok(hashes)
+        })
+        .await
+    }
+
+    fn other_platforms(&self) -> Vec<Platform> {
+        PLATFORMS.into_iter().filter_map(Platform::parse).filter(|platform| *platform != self.platform).collect()
+    }
+}
+
+fn archive_count(hashes: &[PackageHash]) -> usize {
+    hashes.iter().filter(|hash| matches!(hash, PackageHash::Archive(_))).count()
+}

@@ -1,0 +1,103 @@
+//! Provider mirrors in OCI registries.
+//!
+//! Each version is a tag. The tag refers to an index, the index to one manifest per platform, and the manifest to the
+//! provider's archive: <https://opentofu.org/docs/cli/oci_registries/provider-mirror/>
+
+mod client;
+mod header;
+mod manifest;
+
+use std::sync::Arc;
+
+use semver::Version;
+use serde::Deserialize;
+
+use super::{Content, Listed, Package, Versions, answer, parse};
+use crate::cli_config::{CliConfiguration, Repository};
+use crate::environment::Environment;
+use crate::error::InstallError;
+use crate::hashes::PackageHash;
+use crate::http::{Document, Http};
+use crate::platform::Platform;
+use crate::version::parse_version;
+use client::Client;
+use manifest::{Manifest, check_digest};
+
+/// Stops a registry whose tag list never ends.
+const MAX_PAGES: usize = 1000;
+
+/// The repository of one provider. Like a network mirror, it is trusted, and authenticated only by TLS.
+pub(crate) struct OciMirror {
+    client: Client,
+}
+
+#[derive(Deserialize)]
+struct Tags {
+    tags: Option<Vec<String>>,
+}
+
+impl OciMirror {
+    pub(crate) fn new(
+        repository: Repository,
+        http: Http,
+        configuration: &Arc<CliConfiguration>,
+        environment: &Environment,
+    ) -> Self {
+        Self { client: Client::new(repository, http, Arc::clone(configuration), environment.clone()) }
+    }
+
+    pub(super) fn repository(&self) -> &Repository {
+        &self.client.repository
+    }
+
+    pub(super) async fn versions(&self) -> Result<Option<Versions>, InstallError> {
+        let mut url = self.client.url("tags/list")?;
+        let mut listed = Vec::new();
+        for _ in 0..MAX_PAGES {
+            let Some(page) = self.client.get(&url, None).await? else { return Ok(None) };
+            // A tag cannot contain `+`, so `_` precedes the build metadata.
+            let tags = parse::<Tags>(&page)?.tags.into_iter().flatten();
+            let versions = tags.filter_map(|tag| parse_version(&tag.replace('_', "+")).ok());
+            listed.extend(versions.map(|version| Listed { version, protocols: Vec::new(), platforms: Vec::new() }));
+            let Some(next) = header_of(&page, "link").and_then(header::next_page) else {
+                return Ok(Some(Versions { listed, warnings: Vec::new() }));
+            };
+            url = page.url.join(next).map_err(|error| answer(&page.url, format!("invalid Link header: {error}")))?;
+        }
+        Err(answer(&url, format!("the tag list has more than {MAX_PAGES} pages")))
+    }
+
+    pub(super) async fn package(
+        &self,
+        version: &Version,
+        platform: &Platform,
+    ) -> Result<Option<Package>, InstallError> {
+        let url = self.client.url(&format!("manifests/{}", version.to_string().replace('+', "_")))?;
+        let Some(index) = self.client.get(&url, Some(manifest::ACCEPT)).await? else { return Ok(None) };
+        if let Some(digest) = header_of(&index, "docker-content-digest") {
+            check_digest(digest, &index.body).map_err(|reason| answer(&url, reason))?;
+        }
+        let digest = parse::<Manifest>(&index)?.digest_for(platform).map_err(|reason| answer(&url, reason))?;
+        let Some(digest) = digest else { return Ok(None) };
+
+        let url = self.client.url(&format!("manifests/{digest}"))?;
+        let missing = || answer(&url, format!("the manifest for {platform} is listed in the index but does not exist"));
+        let manifest = self.client.get(&url, Some(manifest::ACCEPT)).await?.ok_or_else(missing)?;
+        check_digest(&digest, &manifest.body).map_err(|reason| answer(&url, reason))?;
+        let sum = parse::<Manifest>(&manifest)?.archive().map_err(|reason| answer(&url, reason))?;
+
+        let url = self.client.url(&format!("blobs/sha256:{sum}"))?;
+        Ok(Some(Package {
+            version: version.clone(),
+            content: Content::Download { url, access: self.client.access().await, retries: None },
+            required: vec![PackageHash::Archive(sum)],
+            hashes: vec![PackageHash::Archive(sum)],
+            covers_all_platforms: false,
+            warnings: Vec::new(),
+        }))
+    }
+}
+
+fn header_of<'d>(document: &'d Document, name: &str) -> Option<&'d str> {
+    document.headers.get(name)?.to_str().ok()
+}

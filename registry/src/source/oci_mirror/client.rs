@@ -1,0 +1,136 @@
+//! Sends requests to an OCI repository, and authenticates when the registry requires it.
+//!
+//! <https://distribution.github.io/distribution/spec/auth/token/>
+
+use std::sync::Arc;
+
+use denobridge_core::url::redact_url;
+use denobridge_download::Credentials;
+use reqwest::Url;
+use serde::Deserialize;
+use tokio::sync::Mutex;
+
+use super::header::{Challenge, challenges};
+use crate::cli_config::{CliConfiguration, ConfigurationError, OciLogin, Repository, Token};
+use crate::environment::Environment;
+use crate::error::InstallError;
+use crate::http::{Access, Document, FetchError, Http};
+use crate::source::answer;
+
+/// The origin of a token that was issued without credentials.
+const ANONYMOUS: &str = "an anonymous login";
+
+/// The client for one repository.
+pub(super) struct Client {
+    pub(super) repository: Repository,
+    http: Http,
+    configuration: Arc<CliConfiguration>,
+    environment: Environment,
+    /// The result of the last authentication.
+    token: Mutex<Option<Token>>,
+}
+
+/// The response of a token service, which may use either field.
+#[derive(Deserialize)]
+struct Issued {
+    token: Option<String>,
+    access_token: Option<String>,
+}
+
+impl Client {
+    pub(super) fn new(
+        repository: Repository,
+        http: Http,
+        configuration: Arc<CliConfiguration>,
+        environment: Environment,
+    ) -> Self {
+        Self { repository, http, configuration, environment, token: Mutex::default() }
+    }
+
+    /// Resolves a path within the repository's API.
+    pub(super) fn url(&self, path: &str) -> Result<Url, InstallError> {
+        self.repository.url.join(path).map_err(|error| answer(&self.repository.url, error.to_string()))
+    }
+
+    /// Grants the current token to the registry only. Archives are often redirected to a storage service.
+    pub(super) async fn access(&self) -> Access {
+        let mut access = Access::default();
+        access.grant(&self.repository.url, self.token.lock().await.as_ref());
+        access
+    }
+
+    /// Fetches a document. Returns `None` for 404.
+    pub(super) async fn get(&self, url: &Url, accept: Option<&'static str>) -> Result<Option<Document>, InstallError> {
+        let mut result = self.http.document(url, &self.access().await.accepting(accept)).await;
+        if let Err(error) = &result
+            && let Some(challenge) = self.challenge(error)
+            && let Some(token) = self.authenticate(&challenge).await?
+        {
+            *self.token.lock().await = Some(token);
+            result = self.http.document(url, &self.access().await.accepting(accept)).await;
+        }
+        match result {
+            Err(error) if error.status() == Some(404) => Ok(None),
+            result => result.map(Some).map_err(|error| self.explain(error)),
+        }
+    }
+
+    /// The challenge to respond to. A redirect target must not decide who receives the registry's credentials.
+    fn challenge(&self, error: &FetchError) -> Option<Challenge> {
+        if error.status() != Some(401) || error.host != self.repository.url.authority() {
+            return None;
+        }
+        let offered = error.challenges.iter().flat_map(|header| challenges(header));
+        offered.filter(|it| matches!(it.scheme.as_str(), "bearer" | "basic")).min_by_key(|it| it.scheme != "bearer")
+    }
+
+    async fn authenticate(&self, challenge: &Challenge) -> Result<Option<Token>, InstallError> {
+        let timeout = self.configuration.limits.request_timeout;
+        let password = match self.configuration.oci.login(&self.repository, &self.environment, timeout).await? {
+            Some(OciLogin::AccessToken(token)) => return Ok(Some(token)),
+            Some(OciLogin::Password(password)) => Some(password),
+            None => None,
+        };
+        if challenge.scheme == "basic" { Ok(password) } else { self.request_token(challenge, password).await.map(Some) }
+    }
+
+    /// Requests a token from the service that the registry names. Public repositories issue one without a password.
+    async fn request_token(&self, challenge: &Challenge, password: Option<Token>) -> Result<Token, InstallError> {
+        let realm = challenge.parameters.get("realm").map_or("", String::as_str);
+        let Some(mut url) = Url::parse(realm).ok().filter(|url| url.scheme() == "https") else {
+            let reason = format!("the token service {:?} is not an https:// URL", redact_url(realm));
+            return Err(answer(&self.repository.url, reason));
+        };
+        let pull = format!("repository:{}:pull", self.repository.name);
+        let scopes = challenge.parameters.get("scope").unwrap_or(&pull).split_whitespace();
+        url.query_pairs_mut()
+            .extend_pairs(challenge.parameters.get_key_value("service"))
+            .extend_pairs(scopes.map(|scope| ("scope", scope)));
+        let mut access = Access::default();
+        access.grant(&url, password.as_ref());
+        let response = self.http.document(&url, &access).await.map_err(|error| self.explain(error))?;
+        // A parser error could quote the token.
+        let issued = serde_json::from_slice::<Issued>(&response.body).ok();
+        let secret = issued.and_then(|it| [it.access_token, it.token].into_iter().flatten().find(|it| !it.is_empty()));
+        let secret = secret.ok_or_else(|| answer(&url, "the response contains no token"))?;
+        Ok(Token::new(secret, password.map_or_else(|| ANONYMOUS.to_owned(), |password| password.found_in)))
+    }
+
+    /// Replaces the hint about registry tokens, which do not apply to OCI registries.
+    fn explain(&self, error: FetchError) -> InstallError {
+        if !matches!(error.status(), Some(401 | 403)) {
+            return error.into();
+        }
+        let host = &self.repository.host;
+        let hint = match &*error.credentials {
+            Credentials::Sent(from) if from != ANONYMOUS => {
+                format!("check that the credentials from {from} are valid and can read this repository")
+            }
+            _ => format!(
+                "run `docker login {host}`, or add an `oci_credentials {host:?}` block to the CLI configuration"
+            ),
+        };
+        ConfigurationError::new(format!("the OCI repository {}", self.repository), format!("{error}\nhint: {hint}"))
+            .into()
+    }
+}

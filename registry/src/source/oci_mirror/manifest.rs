@@ -1,0 +1,106 @@
+//! The OCI indexes and manifests that describe a provider.
+
+use serde::Deserialize;
+use sha2::{Digest as _, Sha256, Sha384, Sha512};
+
+use crate::hashes::Sum;
+use crate::platform::Platform;
+
+/// The `Accept` header for manifests. Registries hide manifests whose media type it does not list.
+pub(super) const ACCEPT: &str = "application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json";
+
+const INDEX: &str = "application/vnd.oci.image.index.v1+json";
+const MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
+const PROVIDER: &str = "application/vnd.opentofu.provider";
+const PROVIDER_TARGET: &str = "application/vnd.opentofu.provider-target";
+const ARCHIVE: &str = "archive/zip";
+
+/// An index, which has `manifests`, or an image manifest, which has `layers`.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Manifest {
+    media_type: String,
+    artifact_type: String,
+    manifests: Vec<Descriptor>,
+    layers: Vec<Descriptor>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Descriptor {
+    media_type: String,
+    artifact_type: String,
+    digest: String,
+    platform: Option<Target>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Target {
+    os: String,
+    architecture: String,
+    #[serde(rename = "os.version")]
+    os_version: String,
+}
+
+impl Manifest {
+    /// The digest of a platform's manifest in this index, or `None` if the index lists only other platforms.
+    pub(super) fn digest_for(self, platform: &Platform) -> Result<Option<String>, String> {
+        self.check_types(INDEX, PROVIDER)?;
+        let packages: Vec<_> = self.manifests.into_iter().filter(|it| it.artifact_type == PROVIDER_TARGET).collect();
+        if packages.is_empty() {
+            return Err(format!("the index lists no manifest with artifactType {PROVIDER_TARGET:?}"));
+        }
+        let mut digests = Vec::new();
+        for package in packages {
+            let target = package.platform.ok_or("the index lists a provider manifest without a platform")?;
+            if target.os == platform.system
+                && target.architecture == platform.architecture
+                && target.os_version.is_empty()
+            {
+                digests.push(package.digest);
+            }
+        }
+        if digests.len() > 1 {
+            return Err(format!("the index lists more than one manifest for {platform}"));
+        }
+        // The digest becomes part of a URL.
+        let is_valid = |digest: &str| digest.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == ':');
+        match digests.pop() {
+            Some(digest) if !is_valid(&digest) => Err(format!("invalid digest {digest:?}")),
+            digest => Ok(digest),
+        }
+    }
+
+    /// The checksum of the provider's archive in this image manifest.
+    pub(super) fn archive(self) -> Result<Sum, String> {
+        self.check_types(MANIFEST, PROVIDER_TARGET)?;
+        let archives: Vec<_> = self.layers.iter().filter(|layer| layer.media_type == ARCHIVE).collect();
+        let [Descriptor { digest, .. }] = archives.as_slice() else {
+            return Err(format!("expected one layer with mediaType {ARCHIVE:?}, found {}", archives.len()));
+        };
+        let sum = digest.strip_prefix("sha256:").and_then(Sum::parse);
+        sum.ok_or_else(|| format!("expected a sha256 digest for the archive, found {digest:?}"))
+    }
+
+    fn check_types(&self, media_type: &str, artifact_type: &str) -> Result<(), String> {
+        if self.media_type != media_type {
+            return Err(format!("expected mediaType {media_type:?}, found {:?}", self.media_type));
+        }
+        if self.artifact_type != artifact_type {
+            return Err(format!("expected artifactType {artifact_type:?}, found {:?}", self.artifact_type));
+        }
+        Ok(())
+    }
+}
+
+/// Verifies content against a digest of the form `ALGORITHM:HEX`.
+pub(super) fn check_digest(digest: &str, content: &[u8]) -> Result<(), String> {
+    let (expected, found) = match digest.split_once(':') {
+        Some(("sha256", expected)) => (expected, hex::encode(Sha256::digest(content))),
+        Some(("sha384", expected)) => (expected, hex::encode(Sha384::digest(content))),
+        Some(("sha512", expected)) => (expected, hex::encode(Sha512::digest(content))),
+        _ => return Err(format!("unsupported digest {digest:?}")),
+    };
+    if expected == found { Ok(()) } else { Err(format!("the content does not match its digest {digest}")) }
+}

@@ -1,0 +1,126 @@
+//! `oci_mirror`, compared with OpenTofu.
+
+use std::fs;
+
+use denobridge_registry_testing::{Authority, Fault, OciAuth, OciRegistry, Package, Reply, platform, write_executable};
+use serde_json::json;
+
+use super::machine::Machine;
+use super::platforms::{OTHER, checksums, package, zh};
+use super::reference::{init, locked};
+
+const LOGIN: &str = r#"oci_credentials "HOST" { username = "ada", password = "hunter2" }"#;
+const DOCKER: &str = ".docker/config.json";
+
+/// The address names the test server, so that no fallback to the provider's registry can leave this machine.
+fn address(registry: &OciRegistry) -> String {
+    format!("{}/acme/random", registry.server.host())
+}
+
+/// Starts a registry and configures a machine for it. `HOST` in `settings` is the registry's host.
+async fn mirror(auth: OciAuth, settings: &str) -> (OciRegistry, Machine) {
+    let authority = Authority::new();
+    let packages = [package(&platform(), b"ours"), package(OTHER, b"theirs"), Package::new("acme/random", "1.1.0+b1")];
+    let registry = OciRegistry::start(&authority, auth, "mirror/acme-random", &packages).await;
+    let mut machine = Machine::new(&authority);
+    let text = r#"provider_installation {
+        oci_mirror {
+            repository_template = "HOST/${ hostname == "other.example" ? "other" : "mirror" }/${namespace}-${type}"
+        }
+    }
+    "#;
+    machine.configure(&(text.to_owned() + settings).replace("HOST", &registry.server.host()));
+    machine.set("PATH", machine.path("").to_str().unwrap());
+    let helper = r#"#!/bin/sh
+        read -r url
+        case "$1 $url" in "get https://localhost:"*) echo '{"Username": "ada", "Secret": "hunter2"}';; esac"#;
+    write_executable(&machine.path("docker-credential-good"), helper).unwrap();
+    let helper = "#!/bin/sh\necho credentials not found in native keychain\nexit 1\n";
+    write_executable(&machine.path("docker-credential-empty"), helper).unwrap();
+    (registry, machine)
+}
+
+#[tokio::test]
+async fn each_kind_of_credentials_installs_the_same_package_as_opentofu() {
+    let specific = r#"oci_credentials "HOST" { username = "ada", password = "stale" }
+        oci_credentials "HOST/mirror/acme" { username = "ada", password = "other" }"#;
+    for (auth, settings, docker) in [
+        (OciAuth::Open, "", "not JSON"),
+        (OciAuth::PublicToken, "", r#"{"auths": {"HOST": {}}, "credsStore": "empty"}"#),
+        (OciAuth::Basic, LOGIN, r#"{"auths": {"HOST": {"auth": "YWRhOnN0YWxl"}}}"#),
+        (OciAuth::PrivateToken, specific, r#"{"auths": {"HOST/mirror": {"auth": "YWRhOmh1bnRlcjI="}}}"#),
+        (OciAuth::PrivateToken, "", r#"{"credHelpers": {"HOST": "good"}, "credsStore": "empty"}"#),
+        (OciAuth::Basic, r#"oci_default_credentials { docker_credentials_helper = "good" }"#, "{}"),
+        (OciAuth::PrivateToken, r#"oci_credentials "HOST" { access_token = "issued", refresh_token = "r" }"#, "{}"),
+    ] {
+        let (registry, machine) = mirror(auth, settings).await;
+        machine.write(DOCKER, docker.replace("HOST", &registry.server.host()));
+        let installed = machine.install(&address(&registry), ">= 1").await.unwrap();
+        assert_eq!(installed.version.to_string(), "1.1.0+b1");
+        assert!(registry.storage.asked().iter().all(|request| request.authorization.is_none()));
+        init("tofu", &machine, &address(&registry), ">= 1").await.unwrap();
+        assert_eq!(locked(&machine), installed.hashes.iter().map(ToString::to_string).collect(), "{settings} {docker}");
+    }
+}
+
+#[tokio::test]
+async fn the_hashes_of_other_platforms_are_recorded_without_downloading_them() {
+    let (registry, machine) =
+        mirror(OciAuth::Basic, r#"oci_default_credentials { docker_style_config_files = ["a.json"] }"#).await;
+    machine.write("a.json", json!({ "auths": { registry.server.host(): { "auth": "YWRhOmh1bnRlcjI=" } } }).to_string());
+    let found = checksums(&machine, &address(&registry)).await;
+    assert!(found.hashes.contains(&zh(b"theirs")), "{found:?}");
+    assert_eq!((found.platforms.len(), registry.storage.asked().len()), (2, 1));
+}
+
+#[tokio::test]
+async fn authentication_errors_name_the_credentials_but_not_their_secrets() {
+    let mut errors = Vec::new();
+    for settings in [
+        "oci_default_credentials { discover_ambient_credentials = false }",
+        &LOGIN.replace("hunter2", "stale"),
+        r#"oci_credentials "HOST" { username = "ada" }"#,
+        r#"oci_credentials "HOST" { docker_credentials_helper = "missing" }"#,
+    ] {
+        let (registry, machine) = mirror(OciAuth::PrivateToken, settings).await;
+        machine.write(DOCKER, r#"{"credsStore": "good"}"#);
+        errors.push(machine.told(&address(&registry), "").await);
+    }
+    insta::assert_snapshot!(errors.join("\n"));
+}
+
+#[tokio::test]
+async fn invalid_content_is_rejected() {
+    let (registry, machine) = mirror(OciAuth::Open, "").await;
+    let index = json!({ "mediaType": "application/vnd.oci.image.index.v1+json" });
+    let mismatched = Reply::json(&index).header("Docker-Content-Digest", &format!("sha256:{}", "0".repeat(64)));
+    let plaintext = Reply::status(401).header("WWW-Authenticate", r#"Bearer realm="http://localhost:1/token""#);
+    let mut errors = vec![
+        machine.told(&address(&registry), "2.0.0").await,
+        machine.told(&address(&registry).replace("random", "none"), "").await,
+    ];
+    for (path, reply) in [
+        ("manifests/1.0.0", Reply::json(&index)),
+        ("manifests/1.0.0", mismatched),
+        ("manifests/sha256", Reply::json(&index)),
+        ("blobs/", Reply::bytes(package(OTHER, b"modified").archive())),
+        ("manifests/", plaintext),
+    ] {
+        registry.server.fault(path, Fault::Instead(reply));
+        errors.push(machine.told(&address(&registry), "1.0.0").await);
+        registry.server.recover();
+    }
+    insta::assert_snapshot!(errors.join("\n"));
+    assert!(fs::read_dir(machine.cached(&address(&registry), "1.0.0").join(platform())).is_err());
+}
+
+#[tokio::test]
+async fn a_challenge_from_a_redirect_target_receives_no_credentials() {
+    let (registry, machine) = mirror(OciAuth::Open, LOGIN).await;
+    let storage = registry.storage.url();
+    registry.server.fault("tags/", Fault::Instead(Reply::status(307).header("Location", &storage)));
+    let challenge = Reply::status(401).header("WWW-Authenticate", &format!("Bearer realm=\"{storage}/token\""));
+    registry.storage.fault("", Fault::Instead(challenge));
+    machine.install(&address(&registry), "").await.unwrap_err();
+    assert_eq!(registry.storage.asked().iter().map(|request| &request.authorization).collect::<Vec<_>>(), [&None]);
+}

@@ -1,0 +1,115 @@
+//! denobridge accepts the archives, versions and configuration that Terraform and OpenTofu accept.
+
+use std::fs;
+
+use denobridge_registry_testing::{Fault, Package, Reply, SigningKey, platform, write_executable};
+use serde_json::json;
+
+use super::machine::world;
+use super::reference::{TOOLS, init, install_with_all, locked};
+
+fn unusual_archive() -> Package {
+    Package::new("acme/random", "1.0.0")
+        .without_files()
+        .file("./", b"")
+        .file("./terraform-provider-random", b"#!/bin/sh\n")
+        .file("docs/", b"")
+        .file("docs//./a.md", b"first")
+        .file("docs/a.md", b"second")
+        .file(r"docs\b.md", b"backslash")
+        .file("/absolute", b"absolute")
+        .file("C:colon", b"colon")
+        .link("README.md", "../../outside")
+        .file("twice-1", b"first")
+        .file("twice-2", b"second")
+        .renaming(b"twice-2", b"twice-1")
+        .file("latin-?", b"not UTF-8")
+        .renaming(b"latin-?", b"latin-\xe9")
+}
+
+#[tokio::test]
+async fn unusual_archives_unpack_to_the_same_files() {
+    let (_authority, registry, machine) = world().await;
+    registry.publish(&unusual_archive(), &[&SigningKey::new()]);
+    let address = format!("{}/acme/random", registry.host());
+    install_with_all(&machine, &address, "1.0.0").await;
+    let downloads = registry.downloads();
+    let cached = machine.install(&address, "1.0.0").await.unwrap();
+    assert_eq!((cached.warnings.len(), registry.downloads()), (0, downloads));
+    assert!(cached.path.with_file_name("README.md").symlink_metadata().unwrap().is_file());
+}
+
+#[tokio::test]
+async fn a_mirror_may_publish_the_hash_of_the_packed_entries() {
+    let (_authority, mirror, machine) = world().await;
+    let package = unusual_archive();
+    mirror.publish(&package, &[]);
+    // This hash differs from that of the unpacked files. Both tools verify it below.
+    let hash = "h1:XuZpDjnpYtvYm1BcRV/NzjoXKnr0d2LP2JP5dESRskE=";
+    let archive = json!({ "url": format!("/files/{}", package.archive_name(&platform())), "hashes": [hash] });
+    mirror.server.fault("1.0.0.json", Fault::Instead(Reply::json(&json!({ "archives": { platform(): archive } }))));
+    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", mirror.mirror()));
+    // Terraform cannot request a host with a port from a mirror.
+    let address = "unreachable.example/acme/random";
+    let installed = machine.install(address, "1.0.0").await.unwrap();
+    let hashes: Vec<_> = installed.hashes.iter().map(ToString::to_string).collect();
+    for tool in TOOLS {
+        init(tool, &machine, address, "1.0.0").await.unwrap();
+        assert!(locked(&machine).iter().all(|hash| hashes.contains(hash)), "{tool}: {hashes:?}");
+    }
+    drop(mirror);
+    machine.install_recorded(address, "1.0.0", &[hash.parse().unwrap()]).await.unwrap();
+}
+
+#[tokio::test]
+async fn no_entry_is_written_outside_the_package() {
+    let (_authority, registry, machine) = world().await;
+    let (key, outside) = (SigningKey::new(), machine.path("outside"));
+    fs::create_dir(&outside).unwrap();
+    let package = |version| Package::new("acme/random", version);
+    let target = outside.to_str().unwrap();
+    registry.publish(&package("1.0.0").link("out", target).file("out/file", b""), &[&key]);
+    registry.publish(&package("2.0.0").file(r"docs\..\..\file", b""), &[&key]);
+    registry.publish(&package("3.0.0").file(&format!("{target}/file"), b""), &[&key]);
+    let address = format!("{}/acme/random", registry.host());
+    for (version, is_accepted) in [("1.0.0", false), ("2.0.0", false), ("3.0.0", true)] {
+        assert_eq!(machine.install(&address, version).await.is_ok(), is_accepted, "{version}");
+        assert_eq!(init("terraform", &machine, &address, version).await.is_ok(), is_accepted, "{version}");
+    }
+    assert_eq!(machine.names(&outside), [""; 0]);
+}
+
+#[tokio::test]
+async fn versions_may_omit_components() {
+    let (_authority, registry, machine) = world().await;
+    let key = SigningKey::new();
+    for version in ["1.2.0", "1.3.0-rc1"] {
+        registry.publish(&Package::new("acme/random", version), &[&key]);
+    }
+    let versions = ["1", "1.02", "1.3-rc1"].map(|version| json!({ "version": version, "protocols": ["5.0"] }));
+    registry.server.fault("/versions", Fault::Instead(Reply::json(&json!({ "versions": versions }))));
+    let address = format!("{}/acme/random", registry.host());
+    assert_eq!(install_with_all(&machine, &address, ">= 1").await, "1.2.0");
+    assert_eq!(install_with_all(&machine, &address, "1.3-rc1").await, "1.3.0-rc1");
+
+    machine.unpack("mirror", &address, "2.1", &platform(), b"unpacked");
+    machine
+        .configure(&format!("provider_installation {{ filesystem_mirror {{ path = {:?} }} }}", machine.path("mirror")));
+    assert_eq!(install_with_all(&machine, &address, ">= 2").await, "2.1.0");
+}
+
+#[tokio::test]
+async fn the_latest_credentials_helper_is_used_beside_an_empty_credentials_file() {
+    let (_authority, registry, machine) = world().await;
+    registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
+    machine.configure("credentials_helper \"vault\" {}");
+    machine.write(".terraform.d/credentials.tfrc.json", "");
+    fs::create_dir(machine.path(".terraform.d/plugins")).unwrap();
+    for suffix in ["", "_v1.9.0", "_v1.10.0_x1", "-other_v2.0.0"] {
+        let program = machine.path(&format!(".terraform.d/plugins/terraform-credentials-vault{suffix}"));
+        write_executable(&program, format!("#!/bin/sh\necho '{{\"token\": \"from{suffix}\"}}'\n")).unwrap();
+    }
+    install_with_all(&machine, &format!("{}/acme/random", registry.host()), "1.0.0").await;
+    let sent: Vec<_> = registry.server.asked().into_iter().filter_map(|request| request.authorization).collect();
+    assert!(sent.len() >= 3 && sent.iter().all(|token| token == "Bearer from_v1.10.0_x1"), "{sent:?}");
+}

@@ -1,0 +1,128 @@
+//! Hashes that were recorded on one platform work on the others, and still protect each platform that they cover.
+
+use std::fs;
+
+use denobridge_registry::{Checksums, InstallError, Installer, PackageHash, Platform, Requirement, Sum};
+use denobridge_registry_testing::{Fault, Package, Reply, SigningKey, platform};
+
+use super::machine::{Machine, world};
+
+/// A platform that the tests do not run on.
+pub const OTHER: &str = "windows_arm64";
+const EXECUTABLE: &str = "terraform-provider-random";
+const MIRRORED: &str = "unreachable.example/acme/random";
+const FILESYSTEM_MIRROR: &str = "provider_installation { filesystem_mirror { path = \"mirror\" } }";
+
+pub fn package(platform: &str, content: &[u8]) -> Package {
+    Package::new("acme/random", "1.0.0").without_files().file(EXECUTABLE, content).for_platforms(&[platform])
+}
+
+fn h1(content: &[u8]) -> PackageHash {
+    PackageHash::of_files([(EXECUTABLE, Sum::of(content))])
+}
+
+pub fn zh(content: &[u8]) -> PackageHash {
+    PackageHash::Archive(Sum::of(&package(OTHER, content).archive()))
+}
+
+pub async fn checksums(machine: &Machine, address: &str) -> Checksums {
+    let installer = Installer::from_environment(&machine.environment()).unwrap();
+    let requirement = Requirement::parse(address, "1.0.0").unwrap();
+    installer.checksums(&requirement, &installer.install(&requirement).await.unwrap()).await
+}
+
+fn names(checksums: &Checksums) -> Vec<String> {
+    checksums.platforms.iter().map(ToString::to_string).collect()
+}
+
+#[tokio::test]
+async fn a_provider_from_the_plugin_cache_gets_the_registrys_hashes() {
+    let (_authority, registry, mut machine) = world().await;
+    let address = format!("{}/acme/random", registry.host());
+    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER, b"theirs")], &SigningKey::new());
+    machine.unpack("cache", &address, "1.0.0", &platform(), b"ours");
+    machine.set("TF_PLUGIN_CACHE_DIR", "cache");
+    let found = checksums(&machine, &address).await;
+    assert!([h1(b"ours"), zh(b"ours"), zh(b"theirs")].iter().all(|hash| found.hashes.contains(hash)), "{found:?}");
+    assert_eq!((found.platforms.len(), registry.downloads()), (0, 0));
+
+    registry.server.fault("", Fault::Instead(Reply::status(403)));
+    let found = checksums(&machine, &address).await;
+    assert_eq!((names(&found), found.hashes), (vec![platform()], vec![h1(b"ours")]));
+    assert!(found.warnings[0].starts_with("could not record the checksums"), "{:?}", found.warnings);
+}
+
+#[tokio::test]
+async fn mirrors_supply_hashes_for_the_platforms_that_they_hold() {
+    let (_authority, mirror, machine) = world().await;
+    machine.configure(FILESYSTEM_MIRROR);
+    machine.unpack("mirror", MIRRORED, "1.0.0", &platform(), b"ours");
+    machine.unpack("mirror", MIRRORED, "1.0.0", "windows_amd64", b"unpacked");
+    let packed = package(OTHER, b"theirs");
+    machine.write(&format!("mirror/{MIRRORED}/{}", packed.archive_name(OTHER)), packed.archive());
+    let found = checksums(&machine, MIRRORED).await;
+    assert_eq!(names(&found), [&platform(), "windows_amd64", OTHER]);
+    let expected = [h1(b"ours"), h1(b"unpacked"), h1(b"theirs"), zh(b"theirs")];
+    assert!(expected.iter().all(|hash| found.hashes.contains(hash)), "{found:?}");
+
+    mirror.publish_all(&[package(&platform(), b"ours"), packed], &SigningKey::new());
+    machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", mirror.mirror()));
+    let found = checksums(&machine, MIRRORED).await;
+    assert_eq!(names(&found), [&platform(), OTHER]);
+    assert!(found.hashes.contains(&zh(b"theirs")), "{found:?}");
+}
+
+#[tokio::test]
+async fn hashes_are_enforced_exactly_on_the_platforms_that_they_cover() {
+    let (_authority, _registry, machine) = world().await;
+    machine.configure(FILESYSTEM_MIRROR);
+    machine.unpack("mirror", MIRRORED, "1.0.0", &platform(), b"ours");
+    machine.unpack("mirror", MIRRORED, "1.0.0", OTHER, b"theirs");
+    let installer = Installer::from_environment(&machine.environment()).unwrap();
+    let requirement = Requirement { recorded: vec![h1(b"theirs")], ..Requirement::parse(MIRRORED, "1.0.0").unwrap() };
+    let installed = installer.install_recorded_for(&requirement, &[Platform::parse(OTHER).unwrap()]).await.unwrap();
+    assert!(installed.warnings[0].starts_with("the SDK records no checksum"), "{installed:?}");
+    let result = installer.install_recorded_for(&requirement, &[Platform::current()]).await;
+    assert!(matches!(result, Err(InstallError::NotAsRecorded { .. })), "{result:?}");
+}
+
+#[tokio::test]
+async fn hashes_of_one_unnamed_platform_are_traced_to_their_package() {
+    let (_authority, registry, machine) = world().await;
+    let address = format!("{}/acme/random", registry.host());
+    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER, b"theirs")], &SigningKey::new());
+    for recorded in [vec![h1(b"theirs")], vec![zh(b"theirs"), h1(b"theirs")]] {
+        let installed = machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
+        assert_eq!(fs::read(installed.path).unwrap(), b"ours");
+        assert!(installed.warnings[0].starts_with("the SDK records no checksum"));
+        let requests = registry.server.asked().len();
+        machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
+        assert_eq!(registry.server.asked().len(), requests, "the result is cached");
+    }
+    for recorded in [vec![h1(b"original")], vec![zh(b"original"), zh(b"theirs")]] {
+        let result = machine.install_recorded(&address, "1.0.0", &recorded).await;
+        assert!(matches!(result, Err(InstallError::NotAsRecorded { .. })), "{result:?}");
+    }
+}
+
+#[tokio::test]
+async fn listing_the_recorded_package_under_another_platform_does_not_bypass_verification() {
+    let (_authority, registry, machine) = world().await;
+    let address = format!("{}/acme/random", registry.host());
+    let native = &fs::read("/bin/sh").unwrap()[..1024];
+    registry.publish_all(&[package(&platform(), b"modified"), package(OTHER, native)], &SigningKey::new());
+    let result = machine.install_recorded(&address, "1.0.0", &[h1(native)]).await;
+    assert!(matches!(result, Err(InstallError::NotAsRecorded { .. })), "{result:?}");
+}
+
+#[tokio::test]
+async fn an_archive_replaces_a_folder_that_the_hashes_cannot_verify() {
+    let (_authority, registry, machine) = world().await;
+    let address = format!("{}/acme/random", registry.host());
+    registry.publish_all(&[package(&platform(), b"ours"), package(OTHER, b"theirs")], &SigningKey::new());
+    machine.unpack(".terraform.d/plugins", &address, "1.0.0", &platform(), b"ours");
+    let recorded = [zh(b"ours"), zh(b"theirs"), h1(b"theirs")];
+    let installed = machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
+    assert!(installed.path.starts_with(machine.cached(&address, "1.0.0")), "{installed:?}");
+    assert!(installed.warnings[0].contains("matches no recorded checksum"), "{installed:?}");
+}

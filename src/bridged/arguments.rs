@@ -5,7 +5,7 @@ use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, CommandFactory as _, FromArgMatches as _, Parser};
 use denobridge_core::url::redact_urls;
 use denobridge_pulumi::PackageError;
-use denobridge_registry::{Environment, is_local_path};
+use denobridge_registry::{Environment, is_local_path, local_candidates};
 use denobridge_scripts::typed::folder::check_permission;
 use denobridge_scripts::typed::{WantedScripts, is_url};
 use denobridge_sdk_gen::Repairs;
@@ -31,6 +31,8 @@ pub(crate) struct Parsed {
     pub(super) wanted: Wanted,
     /// A warning about options that have no effect.
     pub(super) notice: Option<String>,
+    /// The hint to show if no provider is found.
+    pub(super) lookup_hint: Option<String>,
 }
 
 /// Add a Terraform provider or a package of typed scripts to a Pulumi project.
@@ -87,7 +89,17 @@ pub(super) fn parse(
         return words.scripts().map(Request::Scripts).map_err(refuse);
     }
     words.check().map_err(refuse)?;
-    Ok(Request::Provider(Parsed { notice: words.notice(plugin), wanted: words.wanted().map_err(refuse)? }))
+    let lookup_hint =
+        words.provider.first().filter(|_| takes_scripts).and_then(|word| path_hint(plugin, word, environment));
+    Ok(Request::Provider(Parsed { notice: words.notice(plugin), lookup_hint, wanted: words.wanted().map_err(refuse)? }))
+}
+
+/// Suggests `./word` if an argument that is read as a provider address also names a folder or script.
+fn path_hint(plugin: &str, word: &str, environment: &Environment) -> Option<String> {
+    let exists =
+        !word.is_empty() && !is_path(word) && local_candidates(word, environment).iter().any(|path| path.exists());
+    exists
+        .then(|| format!("to add the local path instead of a provider, run `pulumi package add {plugin} -- ./{word}`"))
 }
 
 pub(crate) fn command(plugin: &str, takes_scripts: bool, environment: &Environment) -> clap::Command {
@@ -201,6 +213,7 @@ impl Parameters {
                 address: first,
                 versions: positionals.next().unwrap_or_default(),
                 hashes: Vec::new(),
+                platforms: Vec::new(),
             },
         };
         let names = |given: Vec<String>| {
@@ -290,7 +303,12 @@ mod tests {
     }
 
     fn remote(address: &str, versions: &str) -> WantedProvider {
-        WantedProvider::Remote { address: address.to_owned(), versions: versions.to_owned(), hashes: Vec::new() }
+        WantedProvider::Remote {
+            address: address.to_owned(),
+            versions: versions.to_owned(),
+            hashes: Vec::new(),
+            platforms: Vec::new(),
+        }
     }
 
     #[test]

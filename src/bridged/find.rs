@@ -6,7 +6,7 @@ use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
 use denobridge_process::files::without_dots;
 use denobridge_pulumi::PackageError;
-use denobridge_registry::{Environment, InstallError, Installer, LocalProvider, PackageHash, Requirement};
+use denobridge_registry::{Environment, InstallError, Installer, LocalProvider, PackageHash, Platform, Requirement};
 use denobridge_terraform::launch::Reattach;
 use semver::Version;
 
@@ -77,25 +77,35 @@ pub(super) async fn find(
         InstallError::Address(_) | InstallError::Constraint(_) => PackageError::InvalidParameter(error.report()),
         _ => PackageError::Unavailable(error.report()),
     };
-    let (address, versions, hashes) = match wanted {
+    let (address, versions, hashes, platforms) = match wanted {
         WantedProvider::Local { path } => {
             return LocalProvider::find(path, environment).map(|found| local(found, environment)).map_err(report);
         }
-        WantedProvider::Remote { address, versions, hashes } => (address, versions, hashes),
+        WantedProvider::Remote { address, versions, hashes, platforms } => (address, versions, hashes, platforms),
     };
     let requirement = Requirement::parse(address, versions).map_err(report)?;
     let requirement = Requirement { recorded: hashes.clone(), ..requirement };
     let running = reattach::running(&requirement.address, environment).map_err(PackageError::InvalidParameter)?;
-    match running {
-        Some(running) => Ok(attached(requirement, running)),
-        None if requirement.constraint.exact() == Some(&NO_VERSION) => Err(PackageError::Unavailable(format!(
-            "the SDK was generated from a debug instance of {} (version 0.0.0), but no such instance is \
-             configured\n\
-             hint: set {}, or regenerate the SDK from a released version",
-            requirement.address.for_display(),
+    if let Some(running) = running {
+        return Ok(attached(requirement, running));
+    }
+    // A provider under development is never in a registry, but `dev_overrides` or a local mirror may supply it.
+    let is_unreleased = requirement.constraint.exact() == Some(&NO_VERSION) && hashes.is_empty();
+    let name = requirement.address.for_display();
+    match installed(call, Requirement { offline: is_unreleased, ..requirement }, platforms, purpose, environment).await
+    {
+        Err(
+            InstallError::Offline { .. }
+            | InstallError::NoSource { .. }
+            | InstallError::UnknownProvider { .. }
+            | InstallError::NoVersion { .. },
+        ) if is_unreleased => Err(PackageError::Unavailable(format!(
+            "the SDK was generated from a development build of {name} (version 0.0.0), but no such build is configured\n\
+             hint: add the provider to `dev_overrides` in the CLI configuration, set {}, or regenerate the SDK from a \
+             released version",
             reattach::variables()
         ))),
-        None => installed(call, requirement, purpose, environment).await.map_err(report),
+        found => found.map_err(report),
     }
 }
 
@@ -103,7 +113,12 @@ fn attached(requirement: Requirement, running: Reattach) -> Found {
     let address = requirement.address;
     Found {
         title: address.for_display(),
-        record: Record::Remote { address: address.to_string(), version: NO_VERSION.to_string(), hashes: Vec::new() },
+        record: Record::Remote {
+            address: address.to_string(),
+            version: NO_VERSION.to_string(),
+            hashes: Vec::new(),
+            platforms: Vec::new(),
+        },
         name: address.provider_type,
         namespace: Some(address.namespace),
         version: NO_VERSION,
@@ -114,6 +129,7 @@ fn attached(requirement: Requirement, running: Reattach) -> Found {
 async fn installed(
     call: &Call,
     requirement: Requirement,
+    platforms: &[Platform],
     purpose: Purpose,
     environment: &Environment,
 ) -> Result<Found, InstallError> {
@@ -124,22 +140,30 @@ async fn installed(
     if purpose == Purpose::Run {
         installer = installer.hash_only_to_verify();
     }
-    let install = installer.install(&requirement);
+    let install = installer.install_recorded_for(&requirement, platforms);
     let installed = denobridge_download::progress::report_to(call.progress_sink().clone(), install).await?;
-    for warning in &installed.warnings {
+    let mut warnings = installed.warnings.clone();
+    let (version, hashes, platforms) = match purpose {
+        Purpose::Add => {
+            let checksums = installer.checksums(&requirement, &installed).await;
+            warnings.extend(checksums.warnings);
+            (installed.version, checksums.hashes, checksums.platforms)
+        }
+        // Pulumi requires the SDK's version, even if `dev_overrides` supplies the executable.
+        Purpose::Run => {
+            (requirement.constraint.exact().cloned().unwrap_or(installed.version), installed.hashes, platforms.to_vec())
+        }
+    };
+    for warning in &warnings {
         call.log(LogLevel::Warn, MODULE, warning);
     }
     let address = requirement.address;
     Ok(Found {
-        title: format!("{} {}", address.for_display(), installed.version),
-        record: Record::Remote {
-            address: address.to_string(),
-            version: installed.version.to_string(),
-            hashes: installed.hashes,
-        },
+        title: format!("{} {version}", address.for_display()),
+        record: Record::Remote { address: address.to_string(), version: version.to_string(), hashes, platforms },
         name: address.provider_type,
         namespace: Some(address.namespace),
-        version: installed.version,
+        version,
         place: Place::Program(installed.path),
     })
 }

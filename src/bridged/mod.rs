@@ -25,7 +25,7 @@ use denobridge_core::Call;
 use denobridge_core::provider::schema_of;
 use denobridge_process::children::Watcher;
 use denobridge_pulumi::{PackageError, ServedPackage};
-use denobridge_registry::{Environment, PackageHash};
+use denobridge_registry::{Environment, PackageHash, Platform};
 use denobridge_sdk_gen::{Repairs, needs_identifier_repair};
 use denobridge_terraform::ForeignProvider;
 use futures::future::join_all;
@@ -59,6 +59,8 @@ enum WantedProvider {
         versions: String,
         /// The recorded package checksums.
         hashes: Vec<PackageHash>,
+        /// The platforms that the checksums cover, if the SDK lists them.
+        platforms: Vec<Platform>,
     },
     /// A local executable.
     Local {
@@ -87,6 +89,12 @@ struct View {
     package: Option<String>,
     /// The enabled fixes for the Go plugin's schema mapping.
     repairs: Repairs,
+}
+
+fn with_hint(mut error: PackageError, hint: Option<String>) -> PackageError {
+    let (PackageError::InvalidParameter(message) | PackageError::Unavailable(message)) = &mut error;
+    message.extend(hint.map(|hint| format!("\nhint: {hint}")));
+    error
 }
 
 async fn end(providers: &[Arc<ForeignProvider>]) {
@@ -131,7 +139,7 @@ impl Bridge {
         if let Some(notice) = wanted.notice {
             call.log(denobridge_core::call::LogLevel::Warn, &self.plugin.name, &notice);
         }
-        self.package(call, wanted.wanted, None).await
+        self.package(call, wanted.wanted, None, wanted.lookup_hint).await
     }
 
     /// Recreates the package `name` from the parameter stored in its SDK.
@@ -146,7 +154,7 @@ impl Bridge {
                 self.plugin.name
             ))
         })?;
-        self.package(call, wanted, Some(parameter)).await
+        self.package(call, wanted, Some(parameter), None).await
     }
 
     /// Stops all providers that this bridge started.
@@ -161,10 +169,11 @@ impl Bridge {
         call: &Call,
         wanted: Wanted,
         parameter: Option<&[u8]>,
+        lookup_hint: Option<String>,
     ) -> Result<ServedPackage, PackageError> {
         let cancelled = call.cancellation().cancelled();
         tokio::select! {
-            package = self.made(call, wanted, parameter) => package,
+            package = self.made(call, wanted, parameter, lookup_hint) => package,
             () = cancelled => Err(PackageError::Unavailable("cancelled while starting the provider".to_owned())),
         }
     }
@@ -174,9 +183,11 @@ impl Bridge {
         call: &Call,
         mut wanted: Wanted,
         parameter: Option<&[u8]>,
+        lookup_hint: Option<String>,
     ) -> Result<ServedPackage, PackageError> {
         let purpose = if parameter.is_some() { Purpose::Run } else { Purpose::Add };
-        let found = find::find(call, &wanted.provider, purpose, &self.environment).await?;
+        let found = find::find(call, &wanted.provider, purpose, &self.environment).await;
+        let found = found.map_err(|error| with_hint(error, lookup_hint))?;
         if parameter.is_none() {
             self.plugin.refuse_own_name(wanted.view.package.as_ref().unwrap_or(&found.name))?;
         }

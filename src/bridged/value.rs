@@ -5,9 +5,9 @@
 //! {"local":{"path":"./terraform-provider-mine"}}
 //! ```
 //!
-//! `hashes` and `repairs` are denobridge extensions, which the Go plugin ignores.
+//! `hashes`, `platforms` and `repairs` are denobridge extensions, which the Go plugin ignores.
 
-use denobridge_registry::PackageHash;
+use denobridge_registry::{PackageHash, Platform};
 use denobridge_sdk_gen::{Repair, Repairs};
 use serde::{Deserialize, Serialize};
 
@@ -40,6 +40,9 @@ struct Remote {
     /// Strings, so that hash schemes added by later versions can be ignored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     hashes: Vec<String>,
+    /// The platforms that `hashes` covers. Absent if a registry supplied the hashes, and in SDKs that predate this field.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    platforms: Vec<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -59,6 +62,8 @@ pub(super) enum Record {
         version: String,
         /// The package checksums.
         hashes: Vec<PackageHash>,
+        /// The platforms that the checksums cover, unless they cover all.
+        platforms: Vec<Platform>,
     },
     /// A local executable.
     Local {
@@ -70,9 +75,10 @@ pub(super) enum Record {
 /// Serializes the parameter for a resolved provider.
 pub(super) fn write(record: &Record, view: &View) -> Vec<u8> {
     let (remote, local) = match record {
-        Record::Remote { address, version, hashes } => {
+        Record::Remote { address, version, hashes, platforms } => {
             let hashes = hashes.iter().map(ToString::to_string).collect();
-            (Some(Remote { url: address.clone(), version: version.clone(), hashes }), None)
+            let platforms = platforms.iter().map(ToString::to_string).collect();
+            (Some(Remote { url: address.clone(), version: version.clone(), hashes, platforms }), None)
         }
         Record::Local { path } => (None, Some(Local { path: path.clone() })),
     };
@@ -100,7 +106,9 @@ pub(super) fn read(parameter: &[u8]) -> Result<Wanted, String> {
             given(&remote.url, "remote.url")?;
             given(&remote.version, "remote.version")?;
             let hashes = remote.hashes.iter().filter_map(|hash| hash.parse().ok()).collect();
-            WantedProvider::Remote { address: remote.url, versions: remote.version, hashes }
+            let platform = |name: &String| Platform::parse(name).ok_or_else(|| format!("invalid platform {name:?}"));
+            let platforms = remote.platforms.iter().map(platform).collect::<Result<_, _>>()?;
+            WantedProvider::Remote { address: remote.url, versions: remote.version, hashes, platforms }
         }
         (None, Some(local)) => {
             given(&local.path, "local.path")?;
@@ -146,6 +154,7 @@ mod tests {
             address: "registry.opentofu.org/hashicorp/random".to_owned(),
             version: "3.3.0".to_owned(),
             hashes: hashes.iter().map(|hash| hash.parse().unwrap()).collect(),
+            platforms: Vec::new(),
         }
     }
 
@@ -175,7 +184,7 @@ mod tests {
         assert_eq!(read.view, view);
         let hashes = vec![zip.parse().unwrap()];
         let (address, versions) = ("registry.opentofu.org/hashicorp/random".to_owned(), "3.3.0".to_owned());
-        assert_eq!(read.provider, WantedProvider::Remote { address, versions, hashes });
+        assert_eq!(read.provider, WantedProvider::Remote { address, versions, hashes, platforms: Vec::new() });
     }
 
     #[test]

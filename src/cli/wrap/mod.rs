@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use denobridge_registry::{
-    Environment, InstallError, Installer, LocalProvider, ProviderAddress, Requirement, is_local_path,
+    Environment, InstallError, Installer, LocalProvider, ProviderAddress, Requirement, is_local_path, parse_version,
 };
 use thiserror::Error;
 
@@ -97,11 +97,9 @@ fn local(arguments: &Arguments, environment: &Environment) -> Result<Wrapped, Wr
     let Some(address) = &arguments.address else { return Err(WrapError::NoAddress(found.given)) };
     let version = if arguments.version.is_empty() { NO_VERSION } else { &arguments.version };
     let version = version.strip_prefix('v').unwrap_or(version);
-    if semver::Version::parse(version).is_err() {
-        return Err(WrapError::Version(version.to_owned()));
-    }
+    let version = parse_version(version).map_err(|_| WrapError::Version(version.to_owned()))?;
     let address = ProviderAddress::parse(&with_host(arguments, address)).map_err(InstallError::from)?;
-    Ok(Wrapped { address: address.to_string(), version: version.to_owned(), program: found.executable })
+    Ok(Wrapped { address: address.to_string(), version: version.to_string(), program: found.executable })
 }
 
 /// Resolves a provider by address, from a local installation or its registry.

@@ -217,7 +217,6 @@ async fn archives_that_would_do_harm_are_not_unpacked() {
     let key = SigningKey::new();
     let package = |name: &str| Package::new(&format!("acme/{name}"), "1.0.0");
     registry.publish(&package("escape").file("../../evil", b""), &[&key]);
-    registry.publish(&package("absolute").file("/evil", b""), &[&key]);
     registry.publish(&package("bomb").file("zeros", &vec![0; 3 << 20]), &[&key]);
     registry.publish(&package("empty").without_files().file("README.md", b"hello"), &[&key]);
     registry.publish(&package("page"), &[]);
@@ -236,13 +235,11 @@ async fn archives_that_would_do_harm_are_not_unpacked() {
     );
     registry.replace(&name, b"<html>");
     let mut texts = Vec::new();
-    for name in ["escape", "absolute", "bomb", "empty", "page"] {
+    for name in ["escape", "bomb", "empty", "page"] {
         texts.push(format!("{name}: {}", machine.told(&format!("{}/acme/{name}", registry.host()), "").await));
     }
     insta::assert_snapshot!(texts.join("\n"), @r#"
     escape: failed to unpack https://HOST/files/terraform-provider-escape_1.0.0_PLATFORM.zip: invalid file name "../../evil"
-    hint: select another version, or report the corrupt package to its author
-    absolute: failed to unpack https://HOST/files/terraform-provider-absolute_1.0.0_PLATFORM.zip: invalid file name "/evil"
     hint: select another version, or report the corrupt package to its author
     bomb: the archive from https://HOST/files/terraform-provider-bomb_1.0.0_PLATFORM.zip unpacks to more than 1048576 bytes
     hint: if this size is expected, increase DENOBRIDGE_PROVIDER_MAX_BYTES

@@ -4,6 +4,7 @@
 //! that xtask builds without the product.
 
 mod archive;
+mod command_line;
 mod target;
 
 use std::path::{Path, PathBuf};
@@ -42,6 +43,9 @@ pub fn require_empty(folder: &Path) -> Result<(), Error> {
     if has_entries { Err(Error::NotEmpty(folder.to_owned())) } else { Ok(()) }
 }
 
+/// Returns the files that only the archive of one platform contains.
+pub type PlatformFiles<'a> = dyn Fn(&Target) -> Vec<Entry> + 'a;
+
 /// The contents of a release. Methods that write files return their paths in order.
 pub struct Packager<'a> {
     /// The provider name, such as `infra`.
@@ -58,26 +62,48 @@ impl Packager<'_> {
     /// Writes a zip for each platform, the registry manifest and their checksums.
     ///
     /// The `sign` command receives the checksum file as its last argument and must write `FILE.sig`.
+    /// Quotes in the command group words into one argument.
     pub fn terraform(&self, folder: &Path, sign: Option<&str>) -> Result<Vec<PathBuf>, Error> {
+        self.terraform_with(folder, sign, &|_| Vec::new())
+    }
+
+    /// Like [`terraform`](Self::terraform), with additional files for each platform.
+    pub fn terraform_with(
+        &self,
+        folder: &Path,
+        sign: Option<&str>,
+        extra: &PlatformFiles<'_>,
+    ) -> Result<Vec<PathBuf>, Error> {
+        let signer = sign.map(Signer::parse).transpose()?;
         let Self { name, version, .. } = self;
         let named = |suffix: &str| folder.join(format!("terraform-provider-{name}_{version}_{suffix}"));
         let mut files = Vec::new();
         for target in self.targets {
             let file = named(&format!("{}_{}.zip", target.system, target.architecture));
-            let entries = self.entries(target, &format!("terraform-provider-{name}_v{version}"));
+            let entries = self.entries(target, &format!("terraform-provider-{name}_v{version}"), extra);
             archive::zip(&file, &entries).map_err(writing(&file))?;
             files.push(file);
         }
         let manifest = serde_json::json!({ "version": 1, "metadata": { "protocol_versions": [TERRAFORM_PROTOCOL] } });
         files.push(write(named("manifest.json"), &format!("{manifest:#}\n"))?);
         let checksums = checksums(named("SHA256SUMS"), &files)?;
-        let signature = sign.map(|command| signature(command, &checksums)).transpose()?;
+        let signature = signer.map(|signer| signer.sign(&checksums)).transpose()?;
         Ok(files.into_iter().chain([checksums]).chain(signature).collect())
     }
 
     /// Writes a plugin tarball for each platform, the package schema if given, and their checksums.
     pub fn pulumi(&self, folder: &Path, schema: Option<&serde_json::Value>) -> Result<Vec<PathBuf>, Error> {
-        let mut files = self.tarballs(folder, &format!("pulumi-resource-{}", self.name))?;
+        self.pulumi_with(folder, schema, &|_| Vec::new())
+    }
+
+    /// Like [`pulumi`](Self::pulumi), with additional files for each platform.
+    pub fn pulumi_with(
+        &self,
+        folder: &Path,
+        schema: Option<&serde_json::Value>,
+        extra: &PlatformFiles<'_>,
+    ) -> Result<Vec<PathBuf>, Error> {
+        let mut files = self.tarballs(folder, &format!("pulumi-resource-{}", self.name), extra)?;
         if let Some(schema) = schema {
             files.push(write(folder.join("schema.json"), &format!("{schema:#}\n"))?);
         }
@@ -87,23 +113,28 @@ impl Packager<'_> {
 
     /// Writes a tarball for each platform with the executable under its plain name, and their checksums.
     pub fn cli(&self, folder: &Path) -> Result<Vec<PathBuf>, Error> {
-        let mut files = self.tarballs(folder, self.name)?;
+        let mut files = self.tarballs(folder, self.name, &|_| Vec::new())?;
         files.push(checksums(folder.join("SHA256SUMS"), &files)?);
         Ok(files)
     }
 
-    fn tarballs(&self, folder: &Path, program: &str) -> Result<Vec<PathBuf>, Error> {
+    fn tarballs(&self, folder: &Path, program: &str, extra: &PlatformFiles<'_>) -> Result<Vec<PathBuf>, Error> {
         let tarball = |target @ Target { system, architecture, .. }: &Target| {
             let file = folder.join(format!("{program}-v{}-{system}-{architecture}.tar.gz", self.version));
-            archive::tar_gz(&file, &self.entries(target, program)).map_err(writing(&file))?;
+            archive::tar_gz(&file, &self.entries(target, program, extra)).map_err(writing(&file))?;
             Ok(file)
         };
         self.targets.iter().map(tarball).collect()
     }
 
-    fn entries(&self, target: &Target, program: &str) -> Vec<Entry> {
+    fn entries(&self, target: &Target, program: &str, extra: &PlatformFiles<'_>) -> Vec<Entry> {
         let name = if target.system == "windows" { format!("{program}.exe") } else { program.to_owned() };
-        [&[Entry { name, content: Content::File(target.program.clone()), is_program: true }], self.files].concat()
+        [
+            &[Entry { name, content: Content::File(target.program.clone()), is_program: true }],
+            self.files,
+            &extra(target),
+        ]
+        .concat()
     }
 }
 
@@ -127,18 +158,32 @@ fn checksums(output: PathBuf, files: &[PathBuf]) -> Result<PathBuf, Error> {
     write(output, &text)
 }
 
-fn signature(command: &str, checksums: &Path) -> Result<PathBuf, Error> {
-    let failed = |reason: String| Error::Sign(command.to_owned(), reason);
-    let mut words = command.split_whitespace();
-    let program = words.next().ok_or_else(|| failed("the command is empty".to_owned()))?;
-    let status = Command::new(program).args(words).arg(checksums).status();
-    let status = status.map_err(|error| failed(error.to_string()))?;
-    if !status.success() {
-        return Err(failed(status.to_string()));
+/// A signing command.
+struct Signer<'a> {
+    command: &'a str,
+    program: String,
+    arguments: Vec<String>,
+}
+
+impl<'a> Signer<'a> {
+    fn parse(command: &'a str) -> Result<Self, Error> {
+        let invalid = |reason: String| Error::Sign(command.to_owned(), reason);
+        let mut words = command_line::split(command, !cfg!(windows)).map_err(invalid)?.into_iter();
+        let program = words.next().ok_or_else(|| invalid("the command is empty".to_owned()))?;
+        Ok(Self { command, program, arguments: words.collect() })
     }
-    let signature = PathBuf::from(format!("{}.sig", checksums.display()));
-    if !signature.is_file() {
-        return Err(failed(format!("the command did not create {}", signature.display())));
+
+    fn sign(&self, checksums: &Path) -> Result<PathBuf, Error> {
+        let failed = |reason: String| Error::Sign(self.command.to_owned(), reason);
+        let status = Command::new(&self.program).args(&self.arguments).arg(checksums).status();
+        let status = status.map_err(|error| failed(error.to_string()))?;
+        if !status.success() {
+            return Err(failed(status.to_string()));
+        }
+        let signature = PathBuf::from(format!("{}.sig", checksums.display()));
+        if !signature.is_file() {
+            return Err(failed(format!("the command did not create {}", signature.display())));
+        }
+        Ok(signature)
     }
-    Ok(signature)
 }

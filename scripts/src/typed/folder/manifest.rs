@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use denobridge_process::user_file;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -62,7 +63,7 @@ impl Manifest {
     /// The file is unreadable or invalid.
     pub fn of_folder(folder: &Path) -> Result<Self, FolderError> {
         let file = folder.join(MANIFEST);
-        match read_utf8(&file) {
+        match user_file::read_text(&file) {
             Ok(text) => Self::parse(&file.display().to_string(), &text),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Self::default()),
             Err(error) => Err(FolderError::Unreadable { path: file, reason: error.to_string() }),
@@ -80,13 +81,7 @@ impl Manifest {
             member: Some(member).filter(|member| !["", ".", "?"].contains(&member.as_str())),
             problem,
         };
-        let text = text.trim_start_matches('\u{feff}');
-        if let Some(line) = comment_line(text) {
-            return Err(wrong(
-                String::new(),
-                format!("JSON does not allow comments\nhint: remove the comment on line {line}"),
-            ));
-        }
+        let text = &user_file::standard_json(text.trim_start_matches('\u{feff}'));
         // serde would also accept an array for a struct.
         if !text.trim_start().starts_with('{') {
             return Err(wrong(String::new(), "must be a JSON object".to_owned()));
@@ -149,23 +144,6 @@ impl Manifest {
     }
 }
 
-/// Like `read_to_string`, but identifies the UTF-16 that Windows PowerShell writes.
-fn read_utf8(file: &Path) -> std::io::Result<String> {
-    String::from_utf8(std::fs::read(file)?).map_err(|error| match error.as_bytes() {
-        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => {
-            std::io::Error::other("the file is encoded as UTF-16\nhint: save it as UTF-8")
-        }
-        _ => std::io::Error::other(error),
-    })
-}
-
-/// The line of the first syntax error, if a comment caused it.
-fn comment_line(text: &str) -> Option<usize> {
-    let error = serde_json::from_str::<Json>(text).err()?;
-    let rest = text.lines().nth(error.line().checked_sub(1)?)?.get(error.column().checked_sub(1)?..)?;
-    ["//", "/*", "#"].iter().any(|marker| rest.starts_with(marker)).then(|| error.line())
-}
-
 /// Validates a package name.
 ///
 /// The name becomes part of Terraform types, Pulumi tokens and file names.
@@ -207,9 +185,7 @@ mod tests {
         let told = [
             ("{", "infra/denobridge.json: EOF while parsing an object"),
             ("[]", "infra/denobridge.json: must be a JSON object"),
-            ("// Ours.\n{}", "remove the comment on line 1"),
-            ("{\n\"homepage\": \"https://ä\" /* Ours. */\n}", "remove the comment on line 2"),
-            (r#"{"homepage": "https://a",}"#, "trailing comma"),
+            ("// Ours.\n{\n  name }", "line 3 column 3"),
             ("{} {}", "trailing characters"),
             ("{\n  \"nmae\": \"infra\"\n}", "infra/denobridge.json, `nmae`: unknown field `nmae`"),
             (r#"{"version": 1}"#, "`version`: invalid type"),
@@ -238,10 +214,13 @@ mod tests {
     }
 
     #[test]
-    fn a_utf16_manifest_is_identified() {
+    fn byte_order_marks_comments_and_trailing_commas_are_accepted() {
         let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join(MANIFEST), b"\xff\xfe{\0}\0").unwrap();
-        assert!(Manifest::of_folder(folder.path()).unwrap_err().to_string().contains("UTF-16"));
+        let text = "\u{feff}// Ours.\r\n{ \"name\": \"shop\", /* More to come. */ }";
+        for bytes in [text.as_bytes().to_vec(), text.encode_utf16().flat_map(u16::to_le_bytes).collect()] {
+            std::fs::write(folder.path().join(MANIFEST), bytes).unwrap();
+            assert_eq!(Manifest::of_folder(folder.path()).unwrap().name.as_deref(), Some("shop"));
+        }
     }
 
     #[test]

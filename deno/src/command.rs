@@ -160,6 +160,16 @@ pub fn arguments(
     configuration: &ConfigurationFile,
     permissions: &Permissions,
 ) -> Vec<OsString> {
+    with_flags(mode, location, configuration, permissions.flags(Path::new(".")))
+}
+
+/// Deno's arguments for a script, with `flags` before the script.
+pub(crate) fn with_flags(
+    mode: Mode,
+    location: &Location,
+    configuration: &ConfigurationFile,
+    flags: Vec<OsString>,
+) -> Vec<OsString> {
     let words: &[&str] = match mode {
         Mode::Run => &["run", "-q"],
         // No `-q`: the port is read from Deno's output.
@@ -169,7 +179,7 @@ pub fn arguments(
     arguments.extend(configuration.arguments());
     // Stdin carries requests, so a prompt would hang.
     arguments.push("--no-prompt".into());
-    arguments.extend(permissions.flags(Path::new(".")));
+    arguments.extend(flags);
     arguments.push(location.argument());
     arguments
 }

@@ -3,7 +3,7 @@
 //! ```text
 //! terraform-provider-infra_v1.2.0     the denobridge executable
 //! infra.denobridge.json               the manifest and the script schemas
-//! infra.denobridge/                   the scripts and the modules that they load
+//! infra.denobridge/                   the scripts; see `denobridge_deno::release`
 //! ```
 //!
 //! No script runs at startup.

@@ -77,14 +77,15 @@ impl ImportMap {
         mapped.unwrap_or(specifier)
     }
 
-    /// The map for a file at `base`, with relative paths.
-    pub fn relative_to(self, base: &Url) -> Self {
-        let relative = |text: String| Url::parse(&text).ok().and_then(|url| relative_url(base, &url)).unwrap_or(text);
-        let table = |table: Specifiers| -> Specifiers {
-            table.into_iter().map(|(key, target)| (relative(key), target.map(relative))).collect()
+    /// Converts every scope, specifier and target, and removes the entries for which `convert` returns `None`.
+    pub fn convert(self, convert: impl Fn(&str) -> Option<String>) -> Self {
+        let entry = |(key, target): (String, Option<String>)| match target {
+            Some(target) => Some((convert(&key)?, Some(convert(&target)?))),
+            None => Some((convert(&key)?, None)),
         };
-        let scopes = self.scopes.into_iter().map(|(scope, specifiers)| (relative(scope), table(specifiers)));
-        Self { imports: table(self.imports), scopes: scopes.collect() }
+        let table = |table: Specifiers| table.into_iter().filter_map(entry).collect::<Specifiers>();
+        let scopes = self.scopes.into_iter().filter_map(|(scope, entries)| Some((convert(&scope)?, table(entries))));
+        Self { scopes: scopes.collect(), imports: table(self.imports) }
     }
 
     fn tables(&mut self) -> impl Iterator<Item = &mut Specifiers> {
@@ -106,7 +107,8 @@ pub fn relative_url(base: &Url, target: &Url) -> Option<String> {
     Some(if path.starts_with("../") { path } else { format!("./{}", path.trim_start_matches('/')) })
 }
 
-fn absolute(specifier: &str, base: &Url) -> String {
+/// Resolves a specifier that is a path against `base`.
+pub(super) fn absolute(specifier: &str, base: &Url) -> String {
     let is_path = ["/", "./", "../"].iter().any(|prefix| specifier.starts_with(prefix));
     base.join(specifier).ok().filter(|_| is_path).map_or_else(|| specifier.to_owned(), String::from)
 }

@@ -9,8 +9,8 @@
 mod map;
 mod node;
 mod project;
+mod relocate;
 mod scan;
-mod standalone;
 #[cfg(test)]
 mod tests;
 
@@ -23,7 +23,8 @@ use sha2::{Digest as _, Sha256};
 
 use self::map::ImportMap;
 pub use self::map::relative_url;
-use self::project::Project;
+pub use self::project::Project;
+pub use self::relocate::{Relocation, ResolvedImport};
 use self::scan::Scan;
 use super::command::{self, ConfigurationFile, Location, Mode, Permissions};
 use super::library::{self, EXPORTS, NAME};
@@ -41,11 +42,8 @@ pub fn script_arguments(
     directory: &Path,
 ) -> io::Result<Vec<OsString>> {
     let configuration = configuration.in_mode(mode, script);
-    let mut arguments = command::arguments(mode, script, &configuration, &Permissions::default());
     let flags = [permissions.flags(directory), Imports::of_script(&configuration, script).flags()?];
-    let before_script = arguments.len() - 1;
-    arguments.splice(before_script..before_script, flags.concat());
-    Ok(arguments)
+    Ok(command::with_flags(mode, script, &configuration, flags.concat()))
 }
 
 /// The imports of scripts that share a Deno configuration.
@@ -89,10 +87,7 @@ impl Imports {
 
     /// The flags for `deno run`, `serve`, `info` and `cache`.
     pub fn flags(&self) -> io::Result<Vec<OsString>> {
-        let mut flags = Vec::new();
-        if let Some(map) = self.import_map()? {
-            flags.extend(["--import-map".into(), map.into()]);
-        }
+        let mut flags = self.import_map_flags()?;
         if self.needs_npm_cache() {
             flags.push("--node-modules-dir=none".into());
             if self.project.config.is_none() {
@@ -101,6 +96,11 @@ impl Imports {
             }
         }
         Ok(flags)
+    }
+
+    /// The flags that resolve the embedded library.
+    pub(crate) fn import_map_flags(&self) -> io::Result<Vec<OsString>> {
+        Ok(self.import_map()?.map(|map| vec!["--import-map".into(), map.into()]).unwrap_or_default())
     }
 
     fn import_map(&self) -> io::Result<Option<PathBuf>> {

@@ -13,7 +13,7 @@ struct Installed {
 
 /// Whether `module` finds an installed package for `NAME[@VERSION][/SUBPATH]`.
 pub(super) fn satisfies(module: &Url, specifier: &str) -> bool {
-    let (name, range) = split(specifier);
+    let (name, range, _) = split(specifier);
     // Without an operator, npm means `=` and the semver crate means `^`.
     let operator = if range.starts_with(|first: char| first.is_ascii_digit()) { "=" } else { "" };
     let range = VersionReq::parse(&format!("{operator}{range}"));
@@ -24,10 +24,10 @@ pub(super) fn satisfies(module: &Url, specifier: &str) -> bool {
     })
 }
 
-/// The package name in a bare specifier, and the `npm:` specifier of the version that `module` finds installed.
-pub(super) fn pinned<'s>(module: &Url, specifier: &'s str) -> Option<(&'s str, String)> {
-    let (name, _) = split(specifier);
-    installed(module, name).map(|package| (name, format!("npm:{}@{}", package.name, package.version)))
+/// Converts `NAME[@VERSION][/SUBPATH]` to the `npm:` specifier of the version that `module` finds installed.
+pub(super) fn pinned(module: &Url, specifier: &str) -> Option<String> {
+    let (name, _, subpath) = split(specifier);
+    installed(module, name).map(|package| format!("npm:{}@{}{subpath}", package.name, package.version))
 }
 
 fn installed(module: &Url, name: &str) -> Option<Installed> {
@@ -37,9 +37,10 @@ fn installed(module: &Url, name: &str) -> Option<Installed> {
     })
 }
 
-/// The package name and the version range, which may be empty.
-fn split(specifier: &str) -> (&str, &str) {
-    let subpath = specifier.match_indices('/').nth(usize::from(specifier.starts_with('@')));
-    let package = subpath.map_or(specifier, |(start, _)| &specifier[..start]);
-    package.rsplit_once('@').filter(|(name, _)| !name.is_empty()).unwrap_or((package, ""))
+/// The package name, the version range and the subpath. The last two may be empty.
+fn split(specifier: &str) -> (&str, &str, &str) {
+    let slash = specifier.match_indices('/').nth(usize::from(specifier.starts_with('@')));
+    let (package, subpath) = specifier.split_at(slash.map_or(specifier.len(), |(start, _)| start));
+    let (name, range) = package.rsplit_once('@').filter(|(name, _)| !name.is_empty()).unwrap_or((package, ""));
+    (name, range, subpath)
 }

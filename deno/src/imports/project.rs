@@ -1,7 +1,7 @@
 //! The configuration files that Deno applies to a script.
 
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 use globset::GlobBuilder;
 use jsonc_parser::ParseOptions;
@@ -11,6 +11,7 @@ use serde_json::Value as Json;
 use super::map::ImportMap;
 use crate::command::ConfigurationFile;
 use denobridge_process::files::without_dots;
+use denobridge_process::user_file;
 
 /// The nearest folder with a `deno.json` or `package.json`, together with its workspace.
 pub struct Project {
@@ -68,6 +69,26 @@ impl Project {
         Some(without_dots(&self.root_config.as_deref()?.parent()?.join(name)))
     }
 
+    /// The lock file, if it exists and Deno reads it.
+    pub fn active_lock_file(&self) -> Option<PathBuf> {
+        self.lock_file().filter(|file| self.settings["lock"] != false && file.is_file())
+    }
+
+    /// A configuration file that Deno cannot parse because it starts with a byte order mark.
+    pub fn config_with_byte_order_mark(&self) -> Option<&Path> {
+        let has_mark = |file: &&Path| {
+            std::fs::read(file)
+                .is_ok_and(|bytes| matches!(bytes[..], [0xef, 0xbb, 0xbf, ..] | [0xff, 0xfe, ..] | [0xfe, 0xff, ..]))
+        };
+        [&self.config, &self.root_config].into_iter().filter_map(Option::as_deref).find(has_mark)
+    }
+
+    /// The `.npmrc` of the workspace, or of the folder outside of one.
+    pub fn npmrc(&self) -> Option<PathBuf> {
+        let folder = self.folder.as_deref()?;
+        Some(workspace_of(folder).unwrap_or(folder).join(".npmrc")).filter(|file| file.is_file())
+    }
+
     /// Whether Deno takes npm packages from `node_modules` only because it finds a `package.json`.
     pub(super) fn defaults_to_node_modules(&self) -> bool {
         self.has_package_json && self.settings["nodeModulesDir"].is_null() && self.settings["vendor"] != true
@@ -76,11 +97,10 @@ impl Project {
 
 /// Reads JSON that may have comments and trailing commas.
 fn read_jsonc(path: &Path) -> io::Result<Json> {
-    let parse = |text: String| {
-        jsonc_parser::parse_to_serde_value(text.trim_start_matches('\u{feff}'), &ParseOptions::default())
-            .map_err(io::Error::other)
-    };
-    fs::read_to_string(path).and_then(parse).map_err(|error| io::Error::other(format!("{}: {error}", path.display())))
+    // Deno's syntax is more lenient than that of `user_file::read_json`.
+    let parse =
+        |text: String| jsonc_parser::parse_to_serde_value(&text, &ParseOptions::default()).map_err(io::Error::other);
+    user_file::read_text(path).and_then(parse).map_err(|error| io::Error::other(format!("{}: {error}", path.display())))
 }
 
 /// An invalid file counts as empty, because Deno reports it.

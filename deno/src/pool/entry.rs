@@ -14,12 +14,13 @@ use crate::command::{ConfigurationFile, Location};
 use crate::error::ScriptErrorKind;
 use crate::log::{LogLevel, LogSink};
 use crate::process::{Phase, Process};
+use crate::release::Prepared;
 use std::collections::VecDeque;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::{OnceCell, Semaphore, oneshot};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -48,6 +49,8 @@ pub(super) struct Entry {
     location: Location,
     configuration: ConfigurationFile,
     working_directory: PathBuf,
+    /// The settings for a script in a release, from the first start.
+    release: OnceCell<Prepared>,
     pool: PoolShared,
     /// Limits concurrency when each call needs a new process.
     fresh: Semaphore,
@@ -155,6 +158,7 @@ impl Entry {
             location: Location::parse(&spec.script, &working_directory).map_err(failed)?,
             configuration: ConfigurationFile::parse(spec.config_file.as_deref(), &working_directory).map_err(failed)?,
             working_directory,
+            release: OnceCell::new(),
             fresh: Semaphore::new(pool.options.limits.processes.max(1)),
             served: Mutex::default(),
             seen: Mutex::default(),

@@ -12,6 +12,7 @@ use denobridge_framework::provider::Configured;
 use denobridge_framework::schema::{SchemaKind, is_reserved};
 use denobridge_sdk_gen::native::{self, Level};
 
+use super::bundled_deno::BundledDeno;
 use super::component::PackageData;
 use super::error::SchemaFault;
 use super::hints::Adviser;
@@ -39,6 +40,7 @@ pub(super) struct Configuration {
     /// The settings that the package declares for its scripts.
     properties: Vec<Property>,
     checker: Option<Checker>,
+    bundled_deno: Option<BundledDeno>,
 }
 
 impl Configuration {
@@ -68,7 +70,14 @@ impl Configuration {
             }
         }
         let schema = schema(package, &properties);
-        Ok(Self { package: package.clone(), provider: provider.to_owned(), schema, properties, checker })
+        Ok(Self {
+            package: package.clone(),
+            provider: provider.to_owned(),
+            schema,
+            properties,
+            checker,
+            bundled_deno: BundledDeno::of(package),
+        })
     }
 
     pub fn schema(&self) -> Schema {
@@ -147,6 +156,10 @@ impl Configuration {
                 .flatten()
                 .fold(nothing, |generic, (name, value)| generic.with_attribute(Arc::clone(name), value.clone())),
             None => nothing,
+        };
+        let generic = match &self.bundled_deno {
+            Some(deno) => deno.as_default_in(generic),
+            None => generic,
         };
         if self.package.config.is_none() {
             return generic;

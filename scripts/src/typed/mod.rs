@@ -7,6 +7,7 @@
 //! A typed component converts its attributes for the matching generic component ([`crate::scripted`]), which implements
 //! the lifecycle, and converts the result back.
 
+mod bundled_deno;
 mod collect;
 mod component;
 #[doc(hidden)]

@@ -8,6 +8,7 @@ use denobridge_core::schema::{Block, Schema};
 use denobridge_framework::ProviderBuilder;
 use denobridge_sdk_gen::{ComponentKind, native};
 
+use super::bundled_deno::BundledDeno;
 use super::component::{
     Component, ComponentName, FunctionScripts, Layout, Outline, Script, TypedAction, TypedDataSource, TypedEphemeral,
     TypedFunction, TypedList, TypedResource, checker, kind_name,
@@ -30,6 +31,7 @@ pub fn provider(package: &ScriptPackage, options: ScriptedOptions) -> Result<Arc
     let prefix = type_prefix(package)?;
     let configuration = Arc::new(Configuration::read(package, &prefix)?);
     let ScriptedOptions { runtime, deno } = options;
+    let deno = deno.or_else(|| BundledDeno::of(package)?.select(None));
     let adviser = Adviser::new(package, &prefix, Grant::default()).of_functions();
     let functions = Arc::new(CallScript::new(runtime.clone(), deno).owned_by(Arc::new(adviser)));
     let validated = Arc::clone(&configuration);

@@ -6,11 +6,17 @@
 //! | `docs` | the same registries | a page for each component |
 //! | `pulumi` | Pulumi's plugin downloads, with `--pulumi` | a tar.gz for each platform, the package's schema, and checksums |
 //!
-//! Schemas are collected at build time, so the provider runs no scripts at startup.
+//! Schemas are collected at build time, so the provider runs no scripts at startup. The release is assembled in a temporary
+//! folder ([`staging`], [`standalone`]), and its scripts must load from there ([`verify`]) before any archive is written.
 
 pub(super) mod dev;
+mod graph;
+mod licenses;
+mod lock;
 mod mirror;
-mod modules;
+mod staging;
+mod standalone;
+mod verify;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -30,7 +36,8 @@ use denobridge_scripts::typed::schema_warnings;
 use thiserror::Error;
 
 use self::mirror::{Address, copy_archives, installable_version, previous_release, reject_conflicts};
-use self::modules::{Files, ModulesError};
+use self::staging::Staging;
+use self::standalone::Bundle;
 use super::tell;
 use crate::typed::folder::{self, FolderError, Opened, Wishes};
 use crate::typed::{self, CollectError, Collector, CollectorOptions, Release, TypedError};
@@ -64,6 +71,13 @@ pub struct Arguments {
     /// to the running executable.
     #[arg(long, value_name = "PLATFORM=PATH")]
     binary: Vec<Target>,
+    /// Include Deno and all dependencies, so that the provider runs without network access.
+    #[arg(long)]
+    standalone: bool,
+    /// Include this Deno executable for a platform. May be repeated. Defaults to the local Deno, or to a download of the
+    /// same version for other platforms.
+    #[arg(long, value_name = "PLATFORM=PATH", requires = "standalone")]
+    deno_binary: Vec<Target>,
     /// Also add the provider to this filesystem mirror, for Terraform and OpenTofu.
     #[arg(long, value_name = "FOLDER")]
     mirror: Option<PathBuf>,
@@ -74,7 +88,7 @@ pub struct Arguments {
     #[arg(long, value_name = "URL", requires = "pulumi")]
     download_url: Option<String>,
     /// Sign the checksums with this command. It receives the checksum file as its last argument and must write a
-    /// detached signature to FILE.sig.
+    /// detached signature to FILE.sig. Quote arguments that contain spaces.
     #[arg(long, value_name = "COMMAND")]
     sign: Option<String>,
 }
@@ -88,8 +102,15 @@ enum BuildError {
     Collect(#[from] CollectError),
     #[error(transparent)]
     Typed(#[from] TypedError),
-    #[error(transparent)]
-    Modules(#[from] ModulesError),
+    #[error("failed to {task}: {reason}")]
+    Failed { task: String, reason: String },
+    #[error("failed to load {module}, imported by {script}: {reason}")]
+    MissingModule { script: String, module: String, reason: String },
+    #[error(
+        "the scripts do not load from the release:\n{0}\n\
+         hint: a release includes only modules that are imported by a literal name, and npm packages from a registry"
+    )]
+    Verification(String),
     #[error("{0}")]
     Deno(#[from] FindError),
     #[error("invalid value {given:?} for --{option}: {problem}")]
@@ -108,6 +129,11 @@ enum BuildError {
     CurrentExe(std::io::Error),
 }
 
+/// Converts an error to [`BuildError::Failed`]. `task` follows "failed to".
+fn failed_to<E: ToString>(task: impl Into<String>) -> impl FnOnce(E) -> BuildError {
+    move |error| BuildError::Failed { task: task.into(), reason: error.to_string() }
+}
+
 /// Builds the release and lists the generated files.
 pub async fn run(arguments: Arguments) -> ExitCode {
     tell(build(arguments).await)
@@ -119,32 +145,36 @@ async fn build(arguments: Arguments) -> Result<String, BuildError> {
     let options = CollectorOptions::from_environment()?;
     let opened = open(&call, &arguments.package, Collector::new(options.clone())).await?;
     let schema = schema(&call, &opened).await?;
-    let deno = options.deno.locate().await?;
-    let files = Files::of(&opened.package, &folder::root(&arguments.package.path), &deno).await?;
     let (name, version) = (&opened.package.name, installable_version(&opened.package.version));
     let address = Address::parse(arguments.package.address.as_deref(), name)?;
     let mirrors = arguments.mirror.as_deref().map(|mirror| address.folders(mirror)).unwrap_or_default();
     reject_conflicts(mirrors.iter().map(|folder| folder.join(version)))?;
-    let mut release = Release::new(address.qualified(), opened.manifest.clone(), files.relative(&opened.package));
+    let targets = targets(&arguments)?;
+
+    let deno = options.deno.locate().await?;
+    let staging = Staging::create(&opened.package, &folder::root(&arguments.package.path), &deno).await?;
+    let bundle = if arguments.standalone {
+        Some(Bundle::create(&staging, &targets, &arguments.deno_binary).await?)
+    } else {
+        staging.make_portable()?;
+        None
+    };
+    staging.freeze()?;
+    verify::scripts_load(&staging, options).await?;
+
+    let mut release = Release::new(address.qualified(), opened.manifest.clone(), staging.package.clone());
     release.download_url.clone_from(&arguments.download_url);
     if let Some(previous) = previous_release(&mirrors, name, version) {
         release.record_removed(previous);
     }
-    let mut targets = arguments.binary.clone();
-    if targets.is_empty() {
-        let Platform { system, architecture } = Platform::current();
-        targets.push(Target {
-            system,
-            architecture,
-            program: std::env::current_exe().map_err(BuildError::CurrentExe)?,
-        });
-    }
     // Serializing strings and string maps cannot fail.
     let sidecar = Content::Bytes(serde_json::to_vec_pretty(&release).unwrap_or_default());
     let mut entries = vec![Entry { name: Release::file_name(name), content: sidecar, is_program: false }];
-    entries.extend(files.entries(name));
+    entries.extend(staging.entries()?);
+    let platform_files = |target: &Target| bundle.as_ref().map(|bundle| bundle.entries(target)).unwrap_or_default();
     let packager = Packager { name, version, targets: &targets, files: &entries };
-    let terraform = packager.terraform(&arguments.out.join("terraform"), arguments.sign.as_deref())?;
+    let terraform =
+        packager.terraform_with(&arguments.out.join("terraform"), arguments.sign.as_deref(), &platform_files)?;
     let mut made = terraform.clone();
     let pages = Documentation::new(typed::type_prefix(&opened.package)?, Arc::clone(&schema)).generate().pages;
     documentation::write(&arguments.out, &pages)?;
@@ -152,12 +182,22 @@ async fn build(arguments: Arguments) -> Result<String, BuildError> {
         let package = release.pulumi_package(&schema).map_err(BuildError::Pulumi)?;
         // Unlike Terraform, Pulumi installs version 0.0.0.
         let packager = Packager { version: &opened.package.version, ..packager };
-        made.extend(packager.pulumi(&arguments.out.join("pulumi"), Some(&package.schema.to_value()))?);
+        let schema = package.schema.to_value();
+        made.extend(packager.pulumi_with(&arguments.out.join("pulumi"), Some(&schema), &platform_files)?);
     }
     for mirror in &mirrors {
         made.extend(copy_archives(&terraform, mirror)?);
     }
     Ok(report(&opened, &made, &arguments))
+}
+
+/// The platforms to build for.
+fn targets(arguments: &Arguments) -> Result<Vec<Target>, BuildError> {
+    if !arguments.binary.is_empty() {
+        return Ok(arguments.binary.clone());
+    }
+    let Platform { system, architecture } = Platform::current();
+    Ok(vec![Target { system, architecture, program: std::env::current_exe().map_err(BuildError::CurrentExe)? }])
 }
 
 async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -> Result<Opened, BuildError> {

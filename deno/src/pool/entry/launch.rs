@@ -1,17 +1,21 @@
 //! Starts a script's process with the transport that the script needs.
 
 use super::Entry;
-use crate::command::Mode;
+use crate::command::{Mode, with_flags};
 use crate::error::ScriptErrorKind;
 use crate::http::Transport;
 use crate::imports::script_arguments;
+use crate::install::cache_folder;
 use crate::log::{LogLevel, LogSink};
 use crate::pool::PoolOptions;
 use crate::process::{Activity, Launch, Process};
+use crate::release::ReleaseFolder;
 use crate::script_log::ScriptLog;
 use denobridge_core::call::ProgressSink;
 use denobridge_download::progress;
-use std::path::PathBuf;
+use std::ffi::OsString;
+use std::io;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
 /// Logs the progress of Deno's download for the script that waits for it.
@@ -74,24 +78,31 @@ impl Entry {
         activity: &Arc<Activity>,
     ) -> Result<Launch, ScriptErrorKind> {
         let program = self.program(log).await?;
-        let arguments = script_arguments(
-            mode,
-            &self.location,
-            &self.configuration,
-            &self.spec.permissions,
-            &self.working_directory,
-        )
-        .map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
+        let command_line = self.command_line(mode, &program).await;
+        let (arguments, environment) =
+            command_line.map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
         Ok(Launch {
             program,
             arguments,
             working_directory: self.working_directory.clone(),
             permissions: self.spec.permissions.clone(),
             inherited: self.spec.inherited.clone(),
-            environment: self.spec.environment.clone(),
+            environment: [environment, &self.spec.environment].concat(),
             configuration: Arc::clone(&self.pool.options.configuration),
             activity: Arc::clone(activity),
         })
+    }
+
+    /// Deno's arguments, and the environment variables that they need.
+    async fn command_line(&self, mode: Mode, deno: &Path) -> io::Result<(Vec<OsString>, &[(OsString, OsString)])> {
+        let Self { location, configuration, working_directory: directory, spec, .. } = self;
+        let Some(release) = location.file().and_then(ReleaseFolder::containing) else {
+            return Ok((script_arguments(mode, location, configuration, &spec.permissions, directory)?, &[]));
+        };
+        let prepare = || release.prepare(deno, configuration, std::slice::from_ref(location), cache_folder());
+        let prepared = self.release.get_or_try_init(prepare).await?;
+        let flags = [spec.permissions.flags(directory), prepared.flags.clone()].concat();
+        Ok((with_flags(mode, location, &prepared.configuration, flags), &prepared.environment))
     }
 
     /// The Deno to start, which may have to be downloaded first.

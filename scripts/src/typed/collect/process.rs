@@ -20,8 +20,9 @@ use super::fingerprint::Graph;
 use super::{CollectError, Collector, LIMIT_VARIABLE, Outcome};
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::error::{Exit, Output};
-use denobridge_deno::imports::Imports;
+use denobridge_deno::imports::{Imports, Project};
 use denobridge_deno::permission::{DEFAULT_IMPORT_HOSTS, Denied};
+use denobridge_deno::release::{Prepared, ReleaseFolder};
 use denobridge_deno::stderr::{Lines, Tail};
 use denobridge_process::children::{self, Spawned};
 
@@ -93,10 +94,24 @@ impl Collector {
             };
             outcomes.extend(match asked {
                 Ok(asked) => asked,
-                Err(lost) => lost.told(deno, round, self.options.limit).await?,
+                Err(lost) => lost
+                    .told(deno, round, self.options.limit)
+                    .await
+                    .inspect_err(|_| warn_about_encoding(call, graph, round))?,
             });
         }
         Ok(outcomes)
+    }
+}
+
+/// Explains Deno's "Unexpected token on line 1 column 1" for a file that looks valid in an editor.
+fn warn_about_encoding(call: &Call, graph: &Graph<'_>, round: &Round) {
+    if let Some(file) = Project::find(graph.configuration, Some(&round.folder)).config_with_byte_order_mark() {
+        let message = format!(
+            "Deno cannot read {} because it starts with a byte order mark\nhint: save the file as UTF-8 without one",
+            file.display()
+        );
+        call.log(LogLevel::Warn, "collect", &message);
     }
 }
 
@@ -106,6 +121,8 @@ struct Running {
     reports: Reports<ChildStdout>,
     tail: Arc<Tail>,
     reading: JoinHandle<()>,
+    /// Keeps the temporary files of a release.
+    _release: Option<Prepared>,
 }
 
 /// Why a collector process stopped early.
@@ -139,11 +156,21 @@ impl Running {
         let not_started =
             |error: std::io::Error| CollectError::NotStarted { program: program.to_owned(), reason: error.to_string() };
         let locations: Vec<_> = scripts.iter().map(|script| script.location.clone()).collect();
-        let imports = Imports::new(graph.configuration, Some(&round.folder), &locations);
         let mut command = Command::new(program);
+        let release = if let Some(release) = ReleaseFolder::containing(&round.folder) {
+            let prepared = release.prepare(program, graph.configuration, &locations, options.cache.clone()).await;
+            let prepared = prepared.map_err(not_started)?;
+            command.args(arguments(&prepared.configuration, &round.import_from)).args(&prepared.flags);
+            command.envs(prepared.environment.iter().cloned());
+            Some(prepared)
+        } else {
+            let imports = Imports::new(graph.configuration, Some(&round.folder), &locations);
+            command
+                .args(arguments(graph.configuration, &round.import_from))
+                .args(imports.flags().map_err(not_started)?);
+            None
+        };
         command
-            .args(arguments(graph.configuration, &round.import_from))
-            .args(imports.flags().map_err(not_started)?)
             .arg("-")
             .current_dir(&round.folder)
             .envs([("NO_COLOR", "1"), ("DENO_NO_UPDATE_CHECK", "1")])
@@ -164,7 +191,7 @@ impl Running {
         let tail = Arc::new(Tail::default());
         let reading = tokio::spawn(keep(spawned.child.stderr.take(), Arc::clone(&tail)));
         let reports = Reports { output: stdout, mark, line: Vec::new(), rest: Vec::new() };
-        Ok(Self { spawned, reports, tail, reading })
+        Ok(Self { spawned, reports, tail, reading, _release: release })
     }
 
     /// Reads the results for `count` scripts.

@@ -1,0 +1,117 @@
+//! Generates the Deno configuration of a release, which runs without the project around the package.
+//!
+//! Deno resolves imports through import maps, workspaces, `package.json` files and `node_modules`. The release replaces them
+//! all with one import map: the project's own, corrected wherever Deno resolved an import differently.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use reqwest::Url;
+use serde_json::{Map, Value as Json, json};
+
+use super::map::{ImportMap, absolute};
+use super::node;
+use super::project::{Project, settings};
+use crate::{library, release};
+
+/// An import, as Deno resolved it in the project.
+pub struct ResolvedImport<'a> {
+    /// The configuration that applied.
+    pub project: &'a Project,
+    /// The URL of the importing module.
+    pub module: &'a str,
+    /// The specifier as written.
+    pub specifier: &'a str,
+    /// The URL of the imported module.
+    pub target: &'a str,
+    /// Whether the target is a file of a package in `node_modules`.
+    pub is_installed: bool,
+}
+
+/// Maps local modules to their locations in a release.
+pub struct Relocation {
+    release: Url,
+    /// The old and new URL of each folder.
+    folders: Vec<(String, String)>,
+}
+
+impl Relocation {
+    /// Moves the modules in `sources` and the script library into `release`. Both paths must be absolute.
+    pub fn new(sources: &Path, release: &Path) -> io::Result<Self> {
+        let url = |folder: &Path| {
+            let invalid = |()| io::Error::other(format!("{} is not an absolute path", folder.display()));
+            Url::from_directory_path(folder).map_err(invalid)
+        };
+        let release = url(release)?;
+        let library = library::cached_folder().ok().map(|folder| (folder, library::FOLDER));
+        let folders = library.into_iter().chain([(sources.to_owned(), release::SOURCES)]);
+        let folders = folders.map(|(from, to)| Ok((url(&from)?.into(), format!("{release}{to}/"))));
+        Ok(Self { folders: folders.collect::<io::Result<_>>()?, release })
+    }
+
+    /// The new path of a file, if it is in one of the moved folders.
+    pub fn file(&self, path: &Path) -> Option<PathBuf> {
+        Url::parse(&self.url(Url::from_file_path(path).ok()?.as_str())?).ok()?.to_file_path().ok()
+    }
+
+    /// The new URL of a module. Returns `None` for a local file outside the moved folders.
+    fn url(&self, url: &str) -> Option<String> {
+        if !url.starts_with("file:") {
+            return Some(url.to_owned());
+        }
+        // Deno and the `url` crate escape different characters, so compare the canonical forms.
+        let parsed = Url::parse(url).ok()?;
+        let mut canonical = Url::from_file_path(parsed.to_file_path().ok()?).ok()?;
+        if parsed.path().ends_with('/') {
+            canonical.path_segments_mut().ok()?.pop_if_empty().push("");
+        }
+        canonical.set_query(parsed.query());
+        canonical.set_fragment(parsed.fragment());
+        self.folders.iter().find_map(|(from, to)| Some(format!("{to}{}", canonical.as_str().strip_prefix(from)?)))
+    }
+
+    /// The `deno.json` with which all `imports` resolve as they did in `project`.
+    pub fn config<'a>(&self, project: &Project, imports: impl Iterator<Item = ResolvedImport<'a>>) -> Json {
+        let mut map = project.map.as_ref().cloned().unwrap_or_default().convert(|url| self.url(url));
+        map.redirect(|target| Some(format!("{}{}/{}", self.release, library::FOLDER, library::module_of(target)?)));
+        for import in imports {
+            self.correct(&mut map, &import);
+        }
+        let relative = |url: &str| url.strip_prefix(self.release.as_str()).map(|path| format!("./{path}"));
+        let mut config = json!(map.convert(|url| Some(relative(url).unwrap_or_else(|| url.to_owned()))));
+        let (root, own) = (settings(project.root_config.as_deref()), settings(project.config.as_deref()));
+        let options = [&root, &own].into_iter().filter_map(|config| config["compilerOptions"].as_object()).flatten();
+        // `types` lists declaration files, which only the type checker reads.
+        let options: Map<_, _> =
+            options.filter(|(name, _)| *name != "types").map(|(name, value)| (name.clone(), value.clone())).collect();
+        if !options.is_empty() {
+            config["compilerOptions"] = options.into();
+        }
+        if let Some(features) = root.get("unstable").or(own.get("unstable")) {
+            config["unstable"] = features.clone();
+        }
+        // An empty workspace keeps Deno from searching the consumer's folders for another one.
+        config["workspace"] = json!([]);
+        config["nodeModulesDir"] = "none".into();
+        config
+    }
+
+    /// Adds an entry for `import` unless `map` already resolves it to its target.
+    fn correct(&self, map: &mut ImportMap, import: &ResolvedImport<'_>) {
+        let module = self.url(import.module).and_then(|module| Url::parse(&module).ok());
+        let target = if import.is_installed { pinned(import) } else { self.url(import.target) };
+        if let (Some(module), Some(target)) = (module, target)
+            && map.resolve(import.specifier, &module) != target
+        {
+            map.insert_scoped(&module, &absolute(import.specifier, &module), target);
+        }
+    }
+}
+
+/// The `npm:` specifier for an import from `node_modules`, with the installed version.
+fn pinned(import: &ResolvedImport<'_>) -> Option<String> {
+    let module = Url::parse(import.module).ok()?;
+    let mapped = import.project.map.as_ref().ok().map(|map| map.resolve(import.specifier, &module));
+    let specifier = mapped.as_deref().unwrap_or(import.specifier);
+    node::pinned(&module, specifier.strip_prefix("npm:").unwrap_or(specifier).trim_start_matches('/'))
+}

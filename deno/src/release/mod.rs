@@ -1,0 +1,116 @@
+//! The folder of scripts in a release, which `denobridge build` writes and Deno must never change.
+//!
+//! ```text
+//! NAME.denobridge.json         the sidecar file, which identifies the folder as a release
+//! NAME.denobridge/
+//!   denobridge-release.json    the descriptor
+//!   deno.json, deno.lock       generated from the package's configuration
+//!   src/, denobridge-sdk/      the local modules and the script library
+//!   licenses/
+//!   runtime/deno               standalone only: Deno
+//!   runtime/cache/             standalone only: the dependencies, in the format of Deno's cache
+//! ```
+//!
+//! A release of denobridge 0.1.0 has no descriptor, and contains the package's own configuration.
+
+mod prepare;
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use serde::{Deserialize, Serialize};
+
+pub use prepare::Prepared;
+
+/// The file with the [`Descriptor`].
+pub const DESCRIPTOR: &str = "denobridge-release.json";
+/// The Deno configuration.
+pub const CONFIG: &str = "deno.json";
+/// The lock file.
+pub const LOCK: &str = "deno.lock";
+/// The folder of the package's local modules.
+pub const SOURCES: &str = "src";
+/// The bundled Deno, without the `.exe` suffix.
+pub const BUNDLED_DENO: &str = "runtime/deno";
+/// The bundled dependencies.
+pub const BUNDLED_CACHE: &str = "runtime/cache";
+/// Deno's cache has a folder for each npm registry. All bundled packages are stored under this one.
+pub const NPM_REGISTRY_HOST: &str = "registry.npmjs.org";
+
+/// Describes how to run the scripts of a release.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Descriptor {
+    /// Present if the release includes Deno and all dependencies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub standalone: Option<Standalone>,
+}
+
+/// The bundled runtime of a standalone release.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Standalone {
+    /// The version of the bundled Deno.
+    pub deno_version: String,
+    /// The registry under whose URL the JSR packages are cached.
+    pub jsr_url: String,
+}
+
+/// An installed release.
+#[derive(Clone, Debug)]
+pub struct ReleaseFolder {
+    root: PathBuf,
+}
+
+impl ReleaseFolder {
+    /// The release that contains `path`, if any.
+    pub fn containing(path: &Path) -> Option<Self> {
+        let is_release = |folder: &&Path| {
+            folder.extension().is_some_and(|extension| extension == "denobridge")
+                && folder.with_extension("denobridge.json").is_file()
+        };
+        path.ancestors().find(is_release).map(|root| Self { root: root.to_owned() })
+    }
+
+    /// The bundled Deno and its version, if the release is standalone.
+    pub fn bundled_deno(&self) -> Option<(PathBuf, semver::Version)> {
+        // Starting a script reports an invalid descriptor.
+        let version = self.descriptor().ok()??.standalone?.deno_version.parse().ok()?;
+        Some((self.root.join(BUNDLED_DENO).with_extension(std::env::consts::EXE_EXTENSION), version))
+    }
+
+    fn descriptor(&self) -> io::Result<Option<Descriptor>> {
+        let path = self.root.join(DESCRIPTOR);
+        match fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?)) {
+            Ok(descriptor) => Ok(Some(descriptor)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(damaged(&path, &error)),
+        }
+    }
+}
+
+fn damaged(path: &Path, error: &io::Error) -> io::Error {
+    io::Error::other(format!("failed to read {}: {error}\nhint: install the provider again", path.display()))
+}
+
+/// Creates a temporary folder that other users cannot access.
+pub fn private_folder() -> io::Result<tempfile::TempDir> {
+    let mut builder = tempfile::Builder::new();
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+    builder.prefix("denobridge-").tempdir()
+}
+
+/// The files in `folder` and its subfolders, as sorted relative paths. A missing folder has none.
+pub fn files_in(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    let mut pending = Vec::from_iter(folder.is_dir().then(PathBuf::new));
+    while let Some(subfolder) = pending.pop() {
+        for entry in fs::read_dir(folder.join(&subfolder))? {
+            let entry = entry?;
+            let list = if entry.file_type()?.is_dir() { &mut pending } else { &mut files };
+            list.push(subfolder.join(entry.file_name()));
+        }
+    }
+    files.sort();
+    Ok(files)
+}

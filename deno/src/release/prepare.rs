@@ -1,0 +1,166 @@
+//! Redirects everything that Deno writes away from the release folder.
+//!
+//! Terraform rejects a provider whose files have changed, and the folder may be read-only. Deno therefore gets copies of
+//! the lock file and the bundled dependencies, in the user's cache or else in a temporary folder.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::{env, fs, io};
+
+use denobridge_process::files::{copy_atomically, write_if_changed};
+use sha2::{Digest as _, Sha256};
+use tempfile::TempDir;
+
+use super::{BUNDLED_CACHE, CONFIG, LOCK, NPM_REGISTRY_HOST, ReleaseFolder, Standalone, damaged, files_in};
+use crate::command::{ConfigurationFile, Location};
+use crate::imports::Imports;
+use crate::install::CACHE_VARIABLE;
+
+/// Overrides the registry in the release's `.npmrc`.
+const NPM_REGISTRY_VARIABLE: &str = "NPM_CONFIG_REGISTRY";
+
+/// The replacement for an unusable cache, which all scripts share. The lock also keeps them from copying the same files.
+static TEMPORARY: Mutex<Weak<TempDir>> = Mutex::new(Weak::new());
+
+/// The settings with which Deno runs the scripts of a release. Must outlive the Deno processes.
+#[derive(Debug)]
+pub struct Prepared {
+    /// Replaces the requested configuration.
+    pub configuration: ConfigurationFile,
+    /// Replaces [`Imports::flags`].
+    pub flags: Vec<OsString>,
+    /// Additional environment variables.
+    pub environment: Vec<(OsString, OsString)>,
+    temporary: Option<Arc<TempDir>>,
+}
+
+impl ReleaseFolder {
+    /// Prepares to run `scripts` with the executable `deno`. `cache` is the user's cache folder.
+    pub async fn prepare(
+        self,
+        deno: &Path,
+        configuration: &ConfigurationFile,
+        scripts: &[Location],
+        cache: Option<PathBuf>,
+    ) -> io::Result<Prepared> {
+        let (deno, configuration, scripts) = (deno.to_owned(), configuration.clone(), scripts.to_vec());
+        tokio::task::spawn_blocking(move || self.prepare_blocking(&deno, &configuration, &scripts, cache)).await?
+    }
+
+    fn prepare_blocking(
+        &self,
+        deno: &Path,
+        configuration: &ConfigurationFile,
+        scripts: &[Location],
+        cache: Option<PathBuf>,
+    ) -> io::Result<Prepared> {
+        let mut prepared = Prepared {
+            configuration: ConfigurationFile::File(self.root.join(CONFIG)),
+            flags: vec!["--node-modules-dir=none".into(), "--vendor=false".into()],
+            environment: Vec::new(),
+            temporary: None,
+        };
+        let descriptor = self.descriptor()?;
+        let lock = if descriptor.is_some() {
+            // Deno verifies the locked dependencies, and may add those that a script imports by a computed name.
+            prepared.flags.push("--frozen=false".into());
+            Some(self.root.join(LOCK))
+        } else {
+            prepared.configuration = self.own_configuration(configuration, scripts);
+            let imports = Imports::new(&prepared.configuration, None, scripts);
+            prepared.flags.extend(imports.import_map_flags()?);
+            imports.project().active_lock_file().filter(|lock| lock.starts_with(&self.root))
+        };
+        let Some(lock) = lock else {
+            prepared.flags.push("--no-lock".into());
+            return Ok(prepared);
+        };
+        let lock = fs::read(&lock).map_err(|error| damaged(&lock, &error))?;
+        let standalone = descriptor.and_then(|descriptor| descriptor.standalone);
+        let name = copy_name(&lock, deno, standalone.as_ref());
+        let copy;
+        (copy, prepared.temporary) = self.writable_copy(cache, &name, &lock)?;
+        let mut lock_flag = OsString::from("--lock=");
+        lock_flag.push(copy.join(LOCK));
+        prepared.flags.push(lock_flag);
+        if let Some(standalone) = standalone {
+            prepared.flags.push("--cached-only".into());
+            prepared.environment = offline_environment(copy, standalone);
+        }
+        Ok(prepared)
+    }
+
+    /// The configuration of a release without a descriptor. Discovery must not reach the consumer's project.
+    fn own_configuration(&self, requested: &ConfigurationFile, scripts: &[Location]) -> ConfigurationFile {
+        if *requested != ConfigurationFile::Discovered {
+            return requested.clone();
+        }
+        let found = scripts.first().and_then(Location::file).and_then(Path::parent).and_then(ConfigurationFile::search);
+        found.filter(|file| file.starts_with(&self.root)).map_or(ConfigurationFile::Off, ConfigurationFile::File)
+    }
+
+    fn writable_copy(
+        &self,
+        cache: Option<PathBuf>,
+        name: &str,
+        lock: &[u8],
+    ) -> io::Result<(PathBuf, Option<Arc<TempDir>>)> {
+        let mut shared = TEMPORARY.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(copy) = cache.map(|cache| cache.join("releases").join(name))
+            && self.copy_to(&copy, lock).is_ok()
+        {
+            return Ok((copy, None));
+        }
+        let failed = |error: io::Error| {
+            io::Error::other(format!(
+                "failed to copy the dependencies in {} to the cache or a temporary folder: {error}\n\
+                 hint: set {CACHE_VARIABLE} to a writable folder",
+                self.root.display()
+            ))
+        };
+        let temporary = shared.upgrade().map_or_else(|| super::private_folder().map(Arc::new), Ok).map_err(failed)?;
+        *shared = Arc::downgrade(&temporary);
+        let copy = temporary.path().join(name);
+        self.copy_to(&copy, lock).map_err(failed)?;
+        Ok((copy, Some(temporary)))
+    }
+
+    /// Copies the missing files, each atomically, so that concurrent providers and a partly deleted cache are harmless.
+    fn copy_to(&self, copy: &Path, lock: &[u8]) -> io::Result<()> {
+        let size = |path: &Path| path.metadata().ok().map(|metadata| metadata.len());
+        // Deno adds the URLs of the machine's npm registry to the copy, and rejects them once the registry changes.
+        write_if_changed(&copy.join(LOCK), lock)?;
+        let bundled = self.root.join(BUNDLED_CACHE);
+        for file in files_in(&bundled)? {
+            let (from, to) = (bundled.join(&file), copy.join(&file));
+            if size(&from) != size(&to) {
+                fs::create_dir_all(to.parent().unwrap_or(copy))?;
+                copy_atomically(&from, &to)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Names the copy by its content, so that all installations of a release share it.
+fn copy_name(lock: &[u8], deno: &Path, standalone: Option<&Standalone>) -> String {
+    // Deno versions differ in their lock file format. The size distinguishes them without running them.
+    let deno_size = deno.metadata().map_or(0, |metadata| metadata.len());
+    let runtime = standalone.map(|standalone| (&standalone.deno_version, &standalone.jsr_url));
+    let context = format!("{} {} {deno_size} {runtime:?}", env::consts::OS, env::consts::ARCH);
+    hex::encode(&Sha256::new().chain_update(context).chain_update(lock).finalize()[..16])
+}
+
+/// Makes Deno find the bundled dependencies, whichever registries the machine is configured for.
+fn offline_environment(copy: PathBuf, standalone: Standalone) -> Vec<(OsString, OsString)> {
+    let mut environment = vec![
+        ("DENO_DIR".into(), copy.into()),
+        ("JSR_URL".into(), standalone.jsr_url.into()),
+        ("DENO_NO_UPDATE_CHECK".into(), "1".into()),
+    ];
+    if env::var_os(NPM_REGISTRY_VARIABLE).is_some() {
+        environment.push((NPM_REGISTRY_VARIABLE.into(), format!("https://{NPM_REGISTRY_HOST}/").into()));
+    }
+    environment
+}

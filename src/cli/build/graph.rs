@@ -1,0 +1,218 @@
+//! The module graph of scripts, as `deno info` reports it.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+use denobridge_deno::imports::{Project, ResolvedImport};
+use reqwest::Url;
+use serde::Deserialize;
+use tempfile::NamedTempFile;
+use tokio::process::Command;
+
+use super::{BuildError, failed_to};
+
+/// The relevant fields of `deno info --json`.
+#[derive(Deserialize)]
+pub(super) struct Graph {
+    #[serde(default)]
+    roots: Vec<String>,
+    #[serde(default)]
+    pub modules: Vec<Module>,
+    #[serde(default)]
+    pub redirects: BTreeMap<String, String>,
+    /// The `NAME@VERSION` of JSR packages, by requirement.
+    #[serde(default)]
+    pub packages: BTreeMap<String, String>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Module {
+    /// `external` for a file in `node_modules`, and for a file that is imported as text or bytes.
+    #[serde(default)]
+    kind: String,
+    pub specifier: String,
+    /// The package's key in the lock file.
+    pub npm_package: Option<String>,
+    error: Option<String>,
+    #[serde(default)]
+    dependencies: Vec<Dependency>,
+}
+
+/// A code or type-only import.
+#[derive(Deserialize)]
+struct Dependency {
+    specifier: String,
+    code: Option<Resolved>,
+    r#type: Option<Resolved>,
+}
+
+#[derive(Deserialize)]
+struct Resolved {
+    /// Missing if the import cannot be resolved.
+    specifier: Option<String>,
+}
+
+impl Module {
+    fn is_installed(&self) -> bool {
+        self.kind == "external" && self.specifier.contains("/node_modules/")
+    }
+}
+
+impl Dependency {
+    /// The imported code, followed by the imported types.
+    fn targets(&self) -> impl Iterator<Item = &str> {
+        [&self.code, &self.r#type].into_iter().flatten().filter_map(|resolved| resolved.specifier.as_deref())
+    }
+}
+
+impl Graph {
+    /// Runs the `deno info` command `info` once for all scripts. One run per script would be dominated by startup time.
+    pub async fn resolve(mut info: Command, scripts: &[PathBuf]) -> Result<Self, BuildError> {
+        const TASK: &str = "resolve the scripts' imports with `deno info`";
+        let entry_point = entry_point(scripts)?;
+        let json = output(info.arg("--json").arg(entry_point.path())).await.map_err(failed_to(TASK))?;
+        let mut graph: Self = serde_json::from_slice(&json).map_err(failed_to(TASK))?;
+        graph.modules.retain(|module| !graph.roots.contains(&module.specifier));
+        let Some((module, reason)) = graph.modules.iter().find_map(|module| Some((module, module.error.clone()?)))
+        else {
+            return Ok(graph);
+        };
+        let script = scripts.iter().find(|script| graph.loads(script, &module.specifier));
+        let script = script.map_or_else(|| "a script".to_owned(), |script| script.display().to_string());
+        Err(BuildError::MissingModule { script, module: module.specifier.clone(), reason })
+    }
+
+    /// The local modules, except those of packages in `node_modules`.
+    pub fn files(&self) -> impl Iterator<Item = PathBuf> {
+        let urls = self.modules.iter().filter(|module| !module.is_installed());
+        let urls = urls.filter_map(|module| Url::parse(&module.specifier).ok());
+        urls.filter(|url| url.scheme() == "file").filter_map(|url| url.to_file_path().ok())
+    }
+
+    /// Every import that Deno resolved with the configuration of `project`.
+    pub fn imports<'a>(&'a self, project: &'a Project) -> Vec<ResolvedImport<'a>> {
+        let installed = self.modules.iter().filter(|module| module.is_installed());
+        let installed: BTreeSet<&str> = installed.map(|module| module.specifier.as_str()).collect();
+        let mut imports = Vec::new();
+        for Module { specifier: module, dependencies, .. } in &self.modules {
+            for dependency @ Dependency { specifier, .. } in dependencies {
+                imports.extend(dependency.targets().next().map(|target| ResolvedImport {
+                    project,
+                    module,
+                    specifier,
+                    target,
+                    is_installed: installed.contains(target),
+                }));
+            }
+        }
+        imports
+    }
+
+    /// Whether `script` imports `module`, directly or transitively.
+    fn loads(&self, script: &Path, module: &str) -> bool {
+        let modules: HashMap<&str, &Module> = self.modules.iter().map(|one| (one.specifier.as_str(), one)).collect();
+        let Ok(script) = Url::from_file_path(script) else { return false };
+        let (mut seen, mut left) = (BTreeSet::new(), vec![script.as_str()]);
+        while let Some(specifier) = left.pop() {
+            if specifier == module {
+                return true;
+            }
+            let known = modules.get(specifier).filter(|_| seen.insert(specifier));
+            left.extend(known.into_iter().flat_map(|known| &known.dependencies).flat_map(Dependency::targets));
+        }
+        false
+    }
+}
+
+/// A Deno subcommand that runs in `folder`, from which Deno discovers its configuration.
+pub(super) fn command(deno: &Path, subcommand: &str, folder: &Path) -> Command {
+    let mut command = Command::new(deno);
+    command.args([subcommand, "--quiet"]).current_dir(folder).stdin(Stdio::null()).kill_on_drop(true);
+    // Deno's errors are shown to users, and `RUST_BACKTRACE` is not meant for Deno.
+    command.envs([("NO_COLOR", "1"), ("DENO_NO_UPDATE_CHECK", "1"), ("RUST_BACKTRACE", "0")]);
+    command
+}
+
+/// Runs a command and returns its stdout. The error is its stderr.
+pub(super) async fn output(command: &mut Command) -> Result<Vec<u8>, String> {
+    let output = command.output().await.map_err(|error| error.to_string())?;
+    if output.status.success() {
+        Ok(output.stdout)
+    } else {
+        Err(String::from_utf8_lossy(&output.stderr).trim().to_owned())
+    }
+}
+
+/// A temporary module that only imports `scripts`.
+pub(super) fn entry_point(scripts: &[PathBuf]) -> Result<NamedTempFile, BuildError> {
+    let urls = scripts.iter().filter_map(|script| Url::from_file_path(script).ok());
+    let imports: Vec<String> = urls.map(|url| format!("import {:?};", url.as_str())).collect();
+    let file = tempfile::Builder::new().suffix(".ts").tempfile();
+    let file = file.and_then(|mut file| file.write_all(imports.join("\n").as_bytes()).map(|()| file));
+    file.map_err(failed_to("create a temporary file"))
+}
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use super::*;
+    use denobridge_test_support as testing;
+
+    /// A folder with files in it, and a Deno whose starts are counted.
+    fn bench(files: &[(&str, &str)]) -> (tempfile::TempDir, PathBuf) {
+        let place = tempfile::tempdir().unwrap();
+        let deno = place.path().join("counted-deno");
+        let starts = place.path().join("starts");
+        let counted =
+            format!("#!/bin/sh\necho \"$*\" >> '{}'\nexec '{}' \"$@\"\n", starts.display(), testing::deno().display());
+        denobridge_registry_testing::write_executable(&deno, counted).unwrap();
+        for (name, text) in files {
+            let path = place.path().join(name);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, text).unwrap();
+        }
+        (place, deno)
+    }
+
+    /// What two scripts of the package `infra` load.
+    async fn modules_of(place: &Path, deno: &Path, scripts: [&str; 2]) -> Result<BTreeSet<PathBuf>, BuildError> {
+        let scripts = scripts.map(|script| place.join(script));
+        Ok(Graph::resolve(command(deno, "info", &place.join("infra")), &scripts).await?.files().collect())
+    }
+
+    #[tokio::test]
+    async fn deno_is_asked_once_for_all_scripts() {
+        let (place, deno) = bench(&[
+            ("infra/deno.json", r#"{"imports": {"shared/": "../shared/"}}"#),
+            ("infra/one.ts", "import 'shared/both.ts';"),
+            ("infra/deep er/two.ts", "import 'shared/both.ts'; import '../own.ts';"),
+            ("infra/own.ts", ""),
+            ("shared/both.ts", "export * from './more.ts';"),
+            ("shared/more.ts", "export {};"),
+            ("shared/unused.ts", ""),
+        ]);
+        let place = place.path().canonicalize().unwrap();
+        let files = modules_of(&place, &deno, ["infra/one.ts", "infra/deep er/two.ts"]).await.unwrap();
+        let names: Vec<_> = files.iter().map(|file| file.strip_prefix(&place).unwrap().to_str().unwrap()).collect();
+        let expected = ["infra/deep er/two.ts", "infra/one.ts", "infra/own.ts", "shared/both.ts", "shared/more.ts"];
+        assert_eq!(names, expected);
+        assert_eq!(std::fs::read_to_string(place.join("starts")).unwrap().lines().count(), 1);
+    }
+
+    #[tokio::test]
+    async fn what_is_missing_is_told_with_the_script_that_leads_there() {
+        let (place, deno) = bench(&[
+            ("infra/good.ts", "import './shared.ts';"),
+            ("infra/bad.ts", "import './shared.ts'; import './between.ts';"),
+            ("infra/shared.ts", "import './between_not.ts';"),
+            ("infra/between_not.ts", ""),
+            ("infra/between.ts", "await import('./gone.ts');"),
+        ]);
+        let place = place.path().canonicalize().unwrap();
+        let error = modules_of(&place, &deno, ["infra/good.ts", "infra/bad.ts"]).await.unwrap_err().to_string();
+        assert!(error.contains("gone.ts, imported by ") && error.contains("bad.ts: "), "{error}");
+    }
+}

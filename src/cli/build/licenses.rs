@@ -1,0 +1,129 @@
+//! Collects the licenses of the software in a release.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use denobridge_core::url::redact_url;
+use denobridge_deno::release::BUNDLED_CACHE;
+use denobridge_download::{Access, Downloader, Limits};
+use denobridge_process::user_file;
+use reqwest::Url;
+use serde_json::Value as Json;
+
+use super::lock::{self, Lock};
+use super::staging::{Staging, copy, reading, slashed};
+use super::standalone::NpmPackage;
+use super::{BuildError, failed_to};
+
+/// The largest JSR file to download. The metadata of a large package has a few megabytes.
+const MAX_BYTES: u64 = 64 << 20;
+
+/// Adds the licenses of denobridge and of the package in `folder`.
+pub(super) fn add_own(staging: &Staging, folder: &Path) -> Result<(), BuildError> {
+    staging.write("licenses/denobridge/LICENSE-APACHE", include_str!("../../../LICENSE-APACHE"))?;
+    staging.write("licenses/denobridge/LICENSE-MIT", include_str!("../../../LICENSE-MIT"))?;
+    for entry in fs::read_dir(folder).map_err(reading(folder))?.flatten() {
+        if is_license(&entry.file_name().to_string_lossy()) && entry.path().is_file() {
+            copy(&entry.path(), &staging.root.join("licenses/package").join(entry.file_name()))?;
+        }
+    }
+    Ok(())
+}
+
+/// Adds the licenses of Deno and the JSR packages, and returns the index of the bundled software without its npm packages.
+pub(super) async fn add_bundled(
+    staging: &Staging,
+    deno_version: &str,
+    lock: &Lock,
+    jsr: &Url,
+) -> Result<String, BuildError> {
+    staging.write("licenses/deno/LICENSE", include_str!("standalone/deno-license.txt"))?;
+    let mut lines = vec![
+        "This release includes the following third-party software. Paths are relative to the parent of this folder.\n"
+            .to_owned(),
+        format!("Deno {deno_version}: MIT; licenses/deno; https://github.com/denoland/deno/tree/v{deno_version}"),
+    ];
+    for id in lock.jsr.keys() {
+        let license = add_jsr(staging, id, jsr).await?;
+        lines.push(format!("jsr:{id}: {license}"));
+    }
+    lines.extend(lock.remote.keys().map(|url| format!("{}: see the notices in the module", redact_url(url))));
+    Ok(lines.join("\n") + "\n")
+}
+
+/// Completes the index for one platform. Each npm package is bundled whole, with its license files.
+pub(super) fn index(common: &str, packages: &[NpmPackage]) -> String {
+    let line = |NpmPackage { folder, manifest }: &NpmPackage| {
+        let field = |name: &str| manifest[name].as_str().unwrap_or_default();
+        let (name, version, license) = (field("name"), field("version"), declared_license(manifest));
+        format!("npm:{name}@{version}: {license}; {BUNDLED_CACHE}/{}\n", slashed(folder))
+    };
+    [common.to_owned()].into_iter().chain(packages.iter().map(line)).collect()
+}
+
+/// Downloads the license files of a JSR package, which Deno does not cache, and describes its license.
+async fn add_jsr(staging: &Staging, id: &str, jsr: &Url) -> Result<String, BuildError> {
+    let name = lock::name(id);
+    let base = format!("{name}/{}", id[name.len()..].trim_start_matches('@'));
+    let task = format!("download the license of jsr:{id}");
+    let client = Downloader::system().map_err(failed_to(&task))?;
+    let fetch = async |suffix: &str| {
+        let url = jsr.join(&format!("{base}{suffix}")).map_err(failed_to(&task))?;
+        let limits = Limits { max_bytes: Some(MAX_BYTES), ..Limits::default() };
+        client.read(&url, &Access::default(), limits).await.map(|document| document.body).map_err(failed_to(&task))
+    };
+    #[derive(serde::Deserialize)]
+    struct Metadata {
+        /// The package's files, by absolute path.
+        manifest: BTreeMap<String, Json>,
+    }
+    let Metadata { manifest } = serde_json::from_slice(&fetch("_meta.json").await?).map_err(failed_to(&task))?;
+    let mut description = None;
+    for path in manifest.keys().filter(|path| path.strip_prefix('/').is_some_and(is_license)) {
+        staging.write(&format!("licenses/jsr/{id}{path}"), fetch(path).await?)?;
+        description = Some(format!("licenses/jsr/{id}"));
+    }
+    if let Some(description) = description {
+        return Ok(description);
+    }
+    // JSR accepts a `license` field in place of a license file.
+    let config = match ["/jsr.json", "/deno.json", "/deno.jsonc"].into_iter().find(|path| manifest.contains_key(*path))
+    {
+        Some(path) => {
+            serde_json::from_str(&user_file::standard_json(&String::from_utf8_lossy(&fetch(path).await?))).ok()
+        }
+        None => None,
+    };
+    Ok(format!("{}; see the notices in its modules", declared_license(&config.unwrap_or_default())))
+}
+
+fn declared_license(manifest: &Json) -> &str {
+    let license = &manifest["license"];
+    license.as_str().or(license["type"].as_str()).unwrap_or("no license declared")
+}
+
+/// Whether a file name is that of a license or notice, such as `LICENSE-MIT` or `Notice.md`, and not of a script.
+fn is_license(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    let stem = name.strip_suffix(".md").or(name.strip_suffix(".txt")).unwrap_or(&name);
+    let is_plain = stem.chars().all(|character| character.is_ascii_alphanumeric() || "-_.".contains(character));
+    let has_extension = stem.rsplit_once('.').is_some_and(|(_, end)| end.parse::<u8>().is_err());
+    let kind = stem.split(['-', '_']).next().unwrap_or(stem);
+    is_plain && !has_extension && ["license", "licence", "unlicense", "copying", "notice"].contains(&kind)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn license_files_are_distinguished_from_code_and_data() {
+        for name in ["LICENSE", "Licence.md", "LICENSE-APACHE-2.0", "NOTICE.txt"] {
+            assert!(is_license(name), "{name}");
+        }
+        for name in ["license.ts", "license-key.json", "licenses", "LICENSE-/../../x", "README.md"] {
+            assert!(!is_license(name), "{name}");
+        }
+    }
+}

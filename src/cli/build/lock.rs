@@ -1,0 +1,199 @@
+//! Derives the lock file of a release from those of the project.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::Path;
+
+use denobridge_process::user_file;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+
+use super::graph::Graph;
+
+/// The lock file format that every supported Deno reads.
+const PORTABLE_VERSION: &str = "4";
+
+/// A `deno.lock` in format 4 or 5. Fields of other formats are preserved.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Lock {
+    version: String,
+    /// Resolved versions, by requirement such as `npm:zod@4`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    specifiers: BTreeMap<String, String>,
+    /// JSR packages, by `NAME@VERSION`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub jsr: BTreeMap<String, Package>,
+    /// npm packages, by `NAME@VERSION` and the versions of their peers.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    npm: BTreeMap<String, Package>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    redirects: BTreeMap<String, String>,
+    /// Checksums, by URL.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub remote: BTreeMap<String, String>,
+    #[serde(flatten)]
+    other: Map<String, Json>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Package {
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    dependencies: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    optional_dependencies: Vec<String>,
+    #[serde(flatten)]
+    other: Map<String, Json>,
+}
+
+impl Lock {
+    /// Reads a lock file. Deno writes none if there is nothing to lock, so a missing file counts as empty.
+    pub fn read(path: &Path) -> io::Result<Self> {
+        let text = match user_file::read_text(path) {
+            Ok(text) if !text.trim().is_empty() => text,
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+            _ => format!(r#"{{"version": "{PORTABLE_VERSION}"}}"#),
+        };
+        let mut lock: Self = serde_json::from_str(&text)?;
+        // Deno omits the version of a dependency that is locked only once, which merging would make ambiguous.
+        let ids: BTreeMap<String, String> = lock.npm.keys().map(|id| (name(id).to_owned(), id.clone())).collect();
+        for package in lock.npm.values_mut() {
+            for dependency in package.dependencies.iter_mut().chain(&mut package.optional_dependencies) {
+                if let Some(id) = ids.get(dependency) {
+                    dependency.clone_from(id);
+                }
+            }
+        }
+        Ok(lock)
+    }
+
+    pub fn to_json(&self) -> String {
+        // Serializing strings and string maps cannot fail.
+        serde_json::to_string_pretty(self).unwrap_or_default() + "\n"
+    }
+
+    /// Combines the lock files of a package's projects. Earlier ones take precedence.
+    pub fn combine(locks: Vec<Self>) -> Option<Self> {
+        let mut combined = locks.into_iter().reduce(|mut earlier, mut later| {
+            if earlier.version != later.version {
+                earlier.make_portable();
+                later.make_portable();
+            }
+            later.specifiers.append(&mut earlier.specifiers);
+            later.jsr.append(&mut earlier.jsr);
+            later.npm.append(&mut earlier.npm);
+            later.redirects.append(&mut earlier.redirects);
+            later.remote.append(&mut earlier.remote);
+            later
+        })?;
+        // Deno would unlock the dependencies that the project declares and the release's configuration does not.
+        combined.other.shift_remove("workspace");
+        Some(combined)
+    }
+
+    /// Removes the entries that `graph` does not need. Deno downloads every locked npm package, even an unused test tool.
+    pub fn prune(&mut self, graph: &Graph) {
+        let mut pending: Vec<&str> = graph.modules.iter().filter_map(|module| module.npm_package.as_deref()).collect();
+        let mut used = BTreeSet::new();
+        while let Some(id) = pending.pop() {
+            if let Some(package) = self.npm.get(id).filter(|_| used.insert(id.to_owned())) {
+                // An aliased dependency has the form `ALIAS@npm:ID`.
+                let dependencies = package.dependencies.iter().chain(&package.optional_dependencies);
+                pending.extend(dependencies.map(|id| id.split_once("@npm:").map_or(id.as_str(), |(_, id)| id)));
+            }
+        }
+        self.npm.retain(|id, _| used.contains(id));
+        self.jsr.retain(|id, _| graph.packages.values().any(|used| used == id));
+        self.specifiers.retain(|specifier, version| {
+            let (registry, requirement) = specifier.split_once(':').unwrap_or_default();
+            let packages = if registry == "npm" { &self.npm } else { &self.jsr };
+            packages.contains_key(&format!("{}@{version}", name(requirement)))
+        });
+        let is_locked = |dependency: &String| {
+            let mut suffixes =
+                self.specifiers.keys().filter_map(|specifier| specifier.strip_prefix(dependency.as_str()));
+            suffixes.any(|suffix| suffix.is_empty() || suffix.starts_with('@'))
+        };
+        self.jsr.values_mut().for_each(|package| package.dependencies.retain(is_locked));
+        self.redirects.retain(|url, _| graph.redirects.contains_key(url));
+        self.remote.retain(|url, _| graph.modules.iter().any(|module| module.specifier == *url));
+    }
+
+    /// Removes the URLs of the builder's npm registry, which Deno rejects on a machine that uses another one.
+    pub fn remove_tarball_urls(&mut self) {
+        for package in self.npm.values_mut() {
+            package.other.shift_remove("tarball");
+        }
+    }
+
+    /// Converts format 5, which needs Deno 2.3, to format 4. Deno reads the removed metadata from the consumer's registry.
+    pub fn make_portable(&mut self) {
+        if self.includes_npm_metadata() {
+            PORTABLE_VERSION.clone_into(&mut self.version);
+            for package in self.npm.values_mut() {
+                package.dependencies.append(&mut package.optional_dependencies);
+                package.other.retain(|field, _| field == "integrity");
+            }
+        }
+    }
+
+    /// Whether Deno can load the npm packages without the registry's metadata.
+    pub fn includes_npm_metadata(&self) -> bool {
+        self.version == "5"
+    }
+}
+
+/// The package name in `NAME@VERSION`.
+pub(super) fn name(id: &str) -> &str {
+    id.match_indices('@').find(|(start, _)| *start > 0).map_or(id, |(end, _)| &id[..end])
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn lock(content: &Json) -> Lock {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, content.to_string()).unwrap();
+        Lock::read(file.path()).unwrap()
+    }
+
+    #[test]
+    fn a_release_locks_only_its_dependencies_in_the_oldest_format() {
+        let package = lock(&json!({
+            "version": "5",
+            "specifiers": { "npm:@a/api@1": "1.0.0", "npm:test@1": "1.0.0", "jsr:@a/b@1": "1.0.0", "jsr:@a/c@1": "1.0.0" },
+            "jsr": { "@a/b@1.0.0": { "dependencies": ["npm:@a/api", "npm:test"] }, "@a/c@1.0.0": {} },
+            "npm": {
+                "@a/api@1.0.0": {
+                    "integrity": "x",
+                    "dependencies": ["dep", "alias@npm:real@1.0.0"],
+                    "optionalDependencies": ["native"],
+                    "tarball": "https://mirror.example/api.tgz",
+                },
+                "dep@1.0.0": {}, "native@1.0.0": { "os": ["linux"] }, "real@1.0.0": {}, "test@1.0.0": {},
+            },
+            "remote": { "https://example.com/unused.ts": "y" },
+            "workspace": { "dependencies": ["npm:test@1"] },
+        }));
+        let subfolder =
+            lock(&json!({ "version": "5", "specifiers": { "npm:dep@2": "2.0.0" }, "npm": { "dep@2.0.0": {} } }));
+        let modules = ["@a/api@1.0.0", "dep@2.0.0"].map(|id| json!({ "specifier": "", "npmPackage": id }));
+        let graph = json!({ "modules": modules, "packages": { "@a/b@1": "@a/b@1.0.0" } });
+        let mut release = Lock::combine(vec![package, subfolder]).unwrap();
+        release.prune(&serde_json::from_value(graph).unwrap());
+        release.make_portable();
+        let expected = json!({
+            "version": "4",
+            "specifiers": { "jsr:@a/b@1": "1.0.0", "npm:@a/api@1": "1.0.0", "npm:dep@2": "2.0.0" },
+            "jsr": { "@a/b@1.0.0": { "dependencies": ["npm:@a/api"] } },
+            "npm": {
+                "@a/api@1.0.0": { "integrity": "x", "dependencies": ["dep@1.0.0", "alias@npm:real@1.0.0", "native@1.0.0"] },
+                "dep@1.0.0": {}, "dep@2.0.0": {}, "native@1.0.0": {}, "real@1.0.0": {},
+            },
+        });
+        assert_eq!(json!(release), expected);
+    }
+}

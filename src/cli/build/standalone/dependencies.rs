@@ -1,0 +1,181 @@
+//! Downloads a release's dependencies into an empty Deno cache, and removes everything specific to the build machine.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use denobridge_deno::release::{BUNDLED_CACHE, NPM_REGISTRY_HOST};
+use denobridge_process::user_file;
+use denobridge_release::{Content, Entry, Target, writing};
+use serde_json::{Value as Json, json};
+
+use super::super::graph::{entry_point, output};
+use super::super::staging::{Staging, list, reading, write};
+use super::super::{BuildError, failed_to};
+use super::platform;
+
+/// Precedes the response metadata that Deno appends to a cached module.
+const METADATA_PREFIX: &[u8] = b"\n// denoCacheMetadata=";
+
+/// The response headers that affect how a module loads. Others contain dates, and possibly cookies.
+const HEADERS: [&str; 3] = ["content-type", "location", "x-typescript-types"];
+
+/// The registry's metadata of an npm package, next to the folders of its versions.
+const NPM_METADATA: &str = "registry.json";
+
+/// A Deno cache with only the dependencies of the release.
+pub(super) struct Dependencies {
+    folder: PathBuf,
+    pub packages: Vec<NpmPackage>,
+}
+
+/// A bundled npm package.
+pub(in crate::cli::build) struct NpmPackage {
+    /// The package's folder in the cache.
+    pub folder: PathBuf,
+    /// The content of `package.json`.
+    pub manifest: Json,
+}
+
+impl Dependencies {
+    /// Downloads the dependencies for `target`, or for the local platform, into `folder`.
+    pub async fn download(staging: &Staging, target: Option<&Target>, folder: &Path) -> Result<Self, BuildError> {
+        let download = tempfile::tempdir_in(&staging.temporary).map_err(failed_to("create a temporary folder"))?;
+        fill_cache(staging, target, download.path()).await?;
+        let mut dependencies = Self { folder: folder.to_owned(), packages: Vec::new() };
+        let remote = download.path().join("remote");
+        for file in list(&remote)? {
+            let module = fs::read(remote.join(&file)).map_err(reading(&file))?;
+            write(&folder.join("remote").join(file), without_build_metadata(&module).unwrap_or(module))?;
+        }
+        dependencies.add_npm(&download.path().join("npm"), !staging.read_lock()?.includes_npm_metadata())?;
+        Ok(dependencies)
+    }
+
+    /// Moves the packages of all registries to the folder of the default registry.
+    fn add_npm(&mut self, npm: &Path, with_metadata: bool) -> Result<(), BuildError> {
+        let mut files = list(npm)?;
+        files.retain(|file| file.ends_with("package.json"));
+        let mut versions: Vec<&Path> = files.iter().filter_map(|file| file.parent()).collect();
+        // A package may contain further `package.json` files.
+        versions.sort();
+        versions.dedup_by(|nested, outer| nested.starts_with(outer));
+        for version in versions {
+            let from = npm.join(version);
+            let manifest = user_file::read_text(from.join("package.json")).map_err(reading(&from))?;
+            let manifest: Json = serde_json::from_str(&manifest).unwrap_or_default();
+            let folder = in_default_registry(version);
+            let to = self.folder.join(&folder);
+            fs::create_dir_all(to.parent().unwrap_or(&to))
+                .and_then(|()| fs::rename(&from, &to))
+                .map_err(writing(&to))?;
+            self.packages.push(NpmPackage { folder, manifest });
+        }
+        if with_metadata {
+            self.add_npm_metadata(npm)?;
+        }
+        Ok(())
+    }
+
+    /// Adds the registry's metadata, which Deno reads for every package in a lock file of format 4.
+    fn add_npm_metadata(&self, npm: &Path) -> Result<(), BuildError> {
+        for file in list(npm)?.iter().filter(|file| file.ends_with(NPM_METADATA)) {
+            let metadata = fs::read(npm.join(file)).and_then(|json| Ok(serde_json::from_slice(&json)?));
+            let mut metadata: Json = metadata.map_err(reading(file))?;
+            let name = metadata["name"].as_str().unwrap_or_default().to_owned();
+            let versions = metadata.get_mut("versions").and_then(Json::as_object_mut);
+            for (version, release) in versions.into_iter().flatten() {
+                // Deno rejects the URLs of another registry, even if it does not download them.
+                if let Some(url) = release.pointer_mut("/dist/tarball") {
+                    let base = name.rsplit('/').next().unwrap_or(&name);
+                    *url = format!("https://{NPM_REGISTRY_HOST}/{name}/-/{base}-{version}.tgz").into();
+                }
+            }
+            write(&self.folder.join(in_default_registry(file)), metadata.to_string())?;
+        }
+        Ok(())
+    }
+
+    /// Whether another platform may need other packages. npm selects native code through optional dependencies.
+    pub fn may_depend_on_platform(&self) -> bool {
+        let mut optional =
+            self.packages.iter().filter_map(|package| package.manifest["optionalDependencies"].as_object());
+        optional.any(|dependencies| !dependencies.is_empty())
+    }
+
+    /// The `.npmrc` that makes Deno find the packages, whichever registries the consumer's own `.npmrc` selects.
+    pub fn npmrc(&self) -> String {
+        let names = self.packages.iter().filter_map(|package| package.manifest["name"].as_str());
+        let scopes: BTreeSet<String> = names.filter_map(|name| Some(format!("{}:", name.split_once('/')?.0))).collect();
+        let line = |scope: String| format!("{scope}registry=https://{NPM_REGISTRY_HOST}/\n");
+        // Deno 2.0 rejects a scope that uses the default registry unless that registry has some setting.
+        let setting = format!("//{NPM_REGISTRY_HOST}/:email=none\n");
+        [String::new()].into_iter().chain(scopes).map(line).chain([setting]).collect()
+    }
+
+    pub fn entries(&self, staging: &Staging) -> Result<Vec<Entry>, BuildError> {
+        let entry = |file: PathBuf| {
+            let path = self.folder.join(&file);
+            staging.entry(&Path::new(BUNDLED_CACHE).join(file), Content::File(path.clone()), is_executable(&path))
+        };
+        Ok(list(&self.folder)?.into_iter().map(entry).collect())
+    }
+}
+
+async fn fill_cache(staging: &Staging, target: Option<&Target>, cache: &Path) -> Result<(), BuildError> {
+    let entry_point = entry_point(&staging.scripts())?;
+    let Some(target) = target else {
+        let result = output(staging.command("cache").env("DENO_DIR", cache).arg(entry_point.path())).await;
+        return result.map(drop).map_err(failed_to("download the dependencies"));
+    };
+    // npm uses the platform names of Node.js.
+    let system = if target.system == "windows" { "win32" } else { &target.system };
+    let architecture = if target.architecture == "amd64" { "x64" } else { &target.architecture };
+    let mut install = staging.command("install");
+    install
+        .env("DENO_DIR", cache)
+        .args(["--os", system, "--arch", architecture, "--entrypoint"])
+        .arg(entry_point.path());
+    let failed = |reason: String| {
+        let is_unsupported = reason.contains("'--os'");
+        let reason = if is_unsupported {
+            "this Deno cannot install npm packages for another platform\nhint: upgrade Deno".to_owned()
+        } else {
+            reason
+        };
+        failed_to(format!("download the dependencies for {}", platform(target)))(reason)
+    };
+    output(&mut install).await.map(drop).map_err(failed)
+}
+
+/// Maps `REGISTRY/[@SCOPE/]NAME/ENTRY` to the default registry's folder. `REGISTRY` may have several components.
+fn in_default_registry(path: &Path) -> PathBuf {
+    let parts: Vec<_> = path.iter().collect();
+    let is_scoped = parts.iter().nth_back(2).is_some_and(|part| part.to_string_lossy().starts_with('@'));
+    let name: PathBuf = parts.iter().skip(parts.len().saturating_sub(2 + usize::from(is_scoped))).collect();
+    Path::new("npm").join(NPM_REGISTRY_HOST).join(name)
+}
+
+/// A cached module with only the metadata that Deno needs, so that builds are reproducible.
+fn without_build_metadata(module: &[u8]) -> Option<Vec<u8>> {
+    let (source, trailer) = module.split_at(module.iter().rposition(|byte| *byte == b'\n')?);
+    let metadata: Json = serde_json::from_slice(trailer.strip_prefix(METADATA_PREFIX)?).ok()?;
+    let headers: Json =
+        HEADERS.into_iter().filter_map(|name| Some((name, metadata["headers"].get(name)?.clone()))).collect();
+    Some(
+        [source, METADATA_PREFIX, json!({ "headers": headers, "url": metadata["url"] }).to_string().as_bytes()]
+            .concat(),
+    )
+}
+
+#[cfg(unix)]
+fn is_executable(path: &Path) -> bool {
+    use std::os::unix::fs::PermissionsExt as _;
+    path.metadata().is_ok_and(|metadata| metadata.permissions().mode() & 0o100 != 0)
+}
+
+/// Windows does not record the mode, so any file may be a program that a package runs on another platform.
+#[cfg(not(unix))]
+fn is_executable(_: &Path) -> bool {
+    true
+}

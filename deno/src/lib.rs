@@ -35,6 +35,8 @@ pub mod permission;
 pub mod pool;
 pub mod process;
 pub mod program;
+#[doc(hidden)]
+pub mod release;
 mod script_log;
 #[doc(hidden)]
 pub mod stderr;

@@ -8,6 +8,7 @@
 //!
 //! Concurrent processes wait on the version's lock, so only the first one downloads it.
 
+mod bundle;
 mod cache;
 mod client;
 mod fetch;
@@ -21,6 +22,8 @@ use semver::Version;
 use std::io;
 use std::path::PathBuf;
 
+#[doc(hidden)]
+pub use bundle::download_for_platform;
 pub use cache::{Cache, InUse};
 pub use fetch::Installer;
 pub use platform::{CACHE_VARIABLE, cache_folder, cache_folder_of};

@@ -5,11 +5,12 @@ use std::io::{self, Cursor};
 use std::path::Path;
 
 use denobridge_download::Downloader;
-use sha2::{Digest as _, Sha256};
 
-use super::client::{save, text};
-use super::release::{Checksum, Releases, sum_in};
+use super::client::Client;
+use super::fetch::save_verified;
+use super::release::Releases;
 use super::{InstallError, Source, platform};
+use crate::limits::Limits;
 use crate::version::VersionWish;
 
 /// Downloads and verifies a release, and writes its executable to `path`. The platform has Rust's names.
@@ -21,20 +22,12 @@ pub async fn download_for_platform(
 ) -> Result<(), InstallError> {
     let target = platform::target(system, architecture);
     let target = target.ok_or_else(|| InstallError::Platform(format!("{system} on {architecture}")))?;
-    let client = Downloader::system().map_err(|reason| InstallError::Unreachable { address: "Deno".into(), reason })?;
-    let release = Releases { client: &client, source, target }.find(version).await?;
-    let expected = match release.checksum {
-        Checksum::Known(sum) => sum,
-        Checksum::File(address) => sum_in(&text(&client, &address, None).await?)
-            .ok_or_else(|| InstallError::Answer { address, reason: "expected a SHA-256 checksum".to_owned() })?,
-    };
-    let address = release.archive;
-    save(&client, &address, path).await?;
-    let archive = fs::read(path).map_err(InstallError::io(path))?;
-    let found = hex::encode(Sha256::digest(&archive));
-    if found != expected {
-        return Err(InstallError::Checksum { address, expected, found });
-    }
+    let downloader =
+        Downloader::system().map_err(|reason| InstallError::Unreachable { address: "Deno".into(), reason })?;
+    let client = Client { downloader: &downloader, timeout: Limits::default().download };
+    let release = Releases { client, source, target }.find(version).await?;
+    save_verified(client, &release, path).await?;
+    let (address, archive) = (release.archive, fs::read(path).map_err(InstallError::io(path))?);
     let unpack = || -> io::Result<u64> {
         let mut archive = zip::ZipArchive::new(Cursor::new(archive))?;
         io::copy(&mut archive.by_name(if system == "windows" { "deno.exe" } else { "deno" })?, &mut File::create(path)?)

@@ -68,30 +68,38 @@ impl Installer {
     }
 
     async fn download(&self, client: Client<'_>, release: &Release) -> Result<(), InstallError> {
-        let expected = match &release.checksum {
-            Checksum::Known(sum) => sum.clone(),
-            Checksum::File(address) => {
-                let text = progress::waiting("Downloading the checksum of Deno", client.text(address, None)).await?;
-                let reason = "expected a SHA-256 checksum".to_owned();
-                sum_in(&text).ok_or_else(|| InstallError::Answer { address: address.clone(), reason })?
-            }
-        };
         let staging = self.cache.staging()?;
         let archive = staging.path().join("archive.zip");
-        client.save(&release.archive, &archive).await?;
+        save_verified(client, release, &archive).await?;
         let unpacked = staging.path().join("unpacked");
         let (address, place) = (release.archive.clone(), self.cache.version_folder(&release.version));
         let work = move || {
-            let found = sha256(&archive).map_err(InstallError::io(&archive))?;
-            if found != expected {
-                return Err(InstallError::Checksum { address, expected, found });
-            }
             unpack(&archive, &unpacked, &address)?;
             put_in_place(&unpacked, &place)
         };
         let outcome = tokio::task::spawn_blocking(work).await;
         outcome.map_err(|error| InstallError::io(self.cache.folder())(io::Error::other(error)))?
     }
+}
+
+/// Downloads the archive of a release and verifies its checksum.
+pub(super) async fn save_verified(client: Client<'_>, release: &Release, archive: &Path) -> Result<(), InstallError> {
+    let expected = match &release.checksum {
+        Checksum::Known(sum) => sum.clone(),
+        Checksum::File(address) => {
+            let text = progress::waiting("Downloading the checksum of Deno", client.text(address, None)).await?;
+            let reason = "expected a SHA-256 checksum".to_owned();
+            sum_in(&text).ok_or_else(|| InstallError::Answer { address: address.clone(), reason })?
+        }
+    };
+    client.save(&release.archive, archive).await?;
+    let path = archive.to_owned();
+    let found = tokio::task::spawn_blocking(move || sha256(&path)).await.unwrap_or_else(|error| Err(error.into()));
+    let found = found.map_err(InstallError::io(archive))?;
+    if found != expected {
+        return Err(InstallError::Checksum { address: release.archive.clone(), expected, found });
+    }
+    Ok(())
 }
 
 fn sha256(path: &Path) -> io::Result<String> {

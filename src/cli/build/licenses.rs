@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
 use denobridge_core::url::redact_url;
 use denobridge_deno::release::BUNDLED_CACHE;
@@ -18,6 +19,9 @@ use super::{BuildError, failed_to};
 
 /// The largest JSR file to download. The metadata of a large package has a few megabytes.
 const MAX_BYTES: u64 = 64 << 20;
+
+/// How long a registry may send nothing.
+const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Adds the licenses of denobridge and of the package in `folder`.
 pub(super) fn add_own(staging: &Staging, folder: &Path) -> Result<(), BuildError> {
@@ -70,7 +74,13 @@ async fn add_jsr(staging: &Staging, id: &str, jsr: &Url) -> Result<String, Build
     let client = Downloader::system().map_err(failed_to(&task))?;
     let fetch = async |suffix: &str| {
         let url = jsr.join(&format!("{base}{suffix}")).map_err(failed_to(&task))?;
-        let limits = Limits { max_bytes: Some(MAX_BYTES), ..Limits::default() };
+        let limits = Limits {
+            max_bytes: Some(MAX_BYTES),
+            timeout: Some(STALL_TIMEOUT),
+            retries: 3,
+            first_delay: Duration::from_millis(250),
+            ..Limits::default()
+        };
         client.read(&url, &Access::default(), limits).await.map(|document| document.body).map_err(failed_to(&task))
     };
     #[derive(serde::Deserialize)]

@@ -1,11 +1,13 @@
 //! The packages that the Pulumi plugin serves.
 
 use std::fmt::Display;
+use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{OwnPackage, PackageError, PackageSource, Parameter, ServedPackage, plugin};
+use denobridge_registry::{Environment, local_candidates};
 use denobridge_scripts::scripted::PROVIDER_NAME;
 
 use crate::bridged::{AnyProvider, Bridge, Request};
@@ -27,7 +29,15 @@ impl Unparameterized {
     /// The generic package. Calls `provider` once for each provider instance.
     #[must_use]
     pub fn scripts<E: Display>(provider: impl Fn() -> Result<Arc<dyn Provider>, E> + Send + Sync + 'static) -> Self {
-        let plugin = plugin(PROVIDER_NAME, VERSION).describe(|package| describe(package, DOWNLOAD_URL));
+        Self::scripts_at(VERSION, provider)
+    }
+
+    /// The generic package of a plugin that is installed as `version`.
+    pub(crate) fn scripts_at<E: Display>(
+        version: &str,
+        provider: impl Fn() -> Result<Arc<dyn Provider>, E> + Send + Sync + 'static,
+    ) -> Self {
+        let plugin = plugin(PROVIDER_NAME, version).describe(|package| describe(package, DOWNLOAD_URL));
         Self::Scripts(Box::new(plugin.source_of_each(provider)))
     }
 }
@@ -61,7 +71,9 @@ impl Packages {
     }
 
     async fn by_words(&self, call: &Call, words: &[String]) -> Result<ServedPackage, PackageError> {
-        match (self.bridge.asked(self.scripts.is_some(), words)?, &self.scripts) {
+        let environment = Environment::of_process();
+        let words: Vec<_> = words.iter().map(|word| with_portable_separators(word, &environment)).collect();
+        match (self.bridge.asked(self.scripts.is_some(), &words)?, &self.scripts) {
             (Request::Provider(wanted), _) => self.bridge.by_arguments(call, wanted).await,
             (Request::Scripts(wanted), Some(scripts)) => scripts.by_arguments(call, &wanted).await,
             (Request::Scripts(_), None) => {
@@ -76,6 +88,15 @@ impl Packages {
             _ => self.bridge.by_parameter(call, name, value).await,
         }
     }
+}
+
+/// Converts a relative Windows path to `/` separators. `Pulumi.yaml` records arguments as they were typed, and
+/// `pulumi install` passes them to the plugin on every platform.
+fn with_portable_separators(word: &str, environment: &Environment) -> String {
+    let portable = word.replace('\\', "/");
+    let exists = |path: &str| local_candidates(path, environment).iter().any(|path| path.exists());
+    let is_relative_path = portable != word && !Path::new(&portable).has_root() && exists(&portable);
+    if is_relative_path && (cfg!(windows) || !exists(word)) { portable } else { word.to_owned() }
 }
 
 #[async_trait]

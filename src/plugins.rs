@@ -1,6 +1,6 @@
 //! Runs denobridge as a Terraform or Pulumi plugin.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -120,10 +120,15 @@ pub async fn serve_terraform() -> Result<(), PluginError> {
 /// # Errors
 /// Fails if the server cannot listen.
 pub async fn serve_terraform_debug() -> Result<(), PluginError> {
+    serve_terraform_debug_at(None).await
+}
+
+/// Like [`serve_terraform_debug`], for projects that require the provider under the address `source`.
+pub(crate) async fn serve_terraform_debug_at(source: Option<String>) -> Result<(), PluginError> {
     let runtime = Runtime::default();
     let layers = Layers::of_process(HostKind::Terraform, None)?;
     let (provider, address) = served_to_terraform(runtime.clone(), &layers).await?;
-    let served = denobridge_terraform::serve_debug(provider, ServeOptions::new(address)).await;
+    let served = denobridge_terraform::serve_debug(provider, ServeOptions::new(source.unwrap_or(address))).await;
     layers.end(ShutdownReason::Complete).await;
     runtime.shutdown().await;
     Ok(served?)
@@ -163,7 +168,7 @@ async fn serve_any(plugin: PluginIdentity, options: Options, layers: Layers) -> 
         let packages = ScriptPackages::new(plugin.clone(), Environment::of_process(), runtime.clone());
         let (runtime, layers) = (runtime.clone(), layers.clone());
         let packages = packages.within(layers.clone());
-        let unparameterized = Unparameterized::scripts(move || {
+        let unparameterized = Unparameterized::scripts_at(&plugin.version, move || {
             Ok::<_, BuildError>(layers.around_embedded(embedded(runtime.clone())?, TERRAFORM_ADDRESS))
         });
         (unparameterized, Some(packages))
@@ -222,11 +227,13 @@ async fn serve_source(
     }
 }
 
-/// The plugin version to report. Under a Go plugin name, this is the version of the installation folder, because SDKs
-/// pin the plugin version and Pulumi looks for that folder. Otherwise it is denobridge's version.
+/// The plugin version to report: that of the installation folder, or else denobridge's version.
+///
+/// Projects pin the version of the folder. Reporting another one would change their SDKs and stacks, and break them for
+/// team members who have not upgraded. The invoked path comes first, because the executable is usually a link.
 fn plugin_version(name: &str) -> String {
-    let program = std::env::current_exe().ok().filter(|_| GO_PLUGIN_NAMES.contains(&name));
-    program.as_deref().and_then(|program| installed_version(name, program)).unwrap_or_else(|| VERSION.to_owned())
+    let mut programs = std::env::args_os().next().map(PathBuf::from).into_iter().chain(std::env::current_exe().ok());
+    programs.find_map(|program| installed_version(name, &program)).unwrap_or_else(|| VERSION.to_owned())
 }
 
 /// The version in `…/resource-NAME-vVERSION/pulumi-resource-NAME`.

@@ -8,6 +8,8 @@
 //! The SDK fixes the package name and the permissions that were shown when it was generated. Schemas are reloaded on
 //! every run, so an edit that leaves the API unchanged needs no new SDK.
 
+mod location;
+
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
@@ -19,7 +21,7 @@ use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{Conventions, PackageError, PackageOptions, ServedPackage};
 use denobridge_registry::Environment;
 use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
-use denobridge_scripts::typed::location::{WantedScripts, is_local, is_url, local};
+use denobridge_scripts::typed::location::{WantedScripts, is_local, local};
 use denobridge_scripts::typed::remote::{Pin, Remote};
 use denobridge_scripts::typed::schema_warnings;
 use denobridge_scripts::typed::sdk::{self, Target, package_options};
@@ -29,7 +31,7 @@ use super::folder::{self, Host, Inventory, Manifest, Opened, Skipped, Wishes};
 use super::offer::{Changes, Offer};
 use super::parameter::{Kept, ScriptParameter};
 use super::{Collector, CollectorOptions, RecordedScripts, ScriptPackage, provider};
-use crate::bridged::{PluginIdentity, stored_path};
+use crate::bridged::PluginIdentity;
 use crate::generic_package::generic_resource;
 use crate::layers::{Layers, layered};
 
@@ -87,10 +89,10 @@ impl ScriptPackages {
         kept.target = Target::of_project(&self.environment);
         kept.offer = described.offer(kept.target)?;
         kept.pin = pin;
-        let script = match is_url(&wanted.location) {
-            true => wanted.location.clone(),
-            false => stored_path(&wanted.location, &self.environment),
-        };
+        let script = location::stored(&wanted.location, &self.environment);
+        if let Some(warning) = location::portability_warning(&wanted.location, &script) {
+            call.log(LogLevel::Warn, MODULE, &warning);
+        }
         self.served(described, &ScriptParameter { script, denobridge: kept }.write())
     }
 

@@ -5,6 +5,19 @@ use denobridge_pulumi::PackageError;
 /// The version of the plugin and of its generic package, without a `v` prefix.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
+/// Every released version, in ascending order. Pulumi projects pin a plugin version, so later releases serve them all.
+pub(crate) const RELEASES: &[&str] = &["0.1.0"];
+
+/// The hostname of providers that are installed locally. RFC 6761 reserves `.invalid`, so nobody can register this name
+/// and serve another provider under it.
+pub(crate) const LOCAL_HOST: &str = "denobridge.invalid";
+
+/// The namespace of providers on [`LOCAL_HOST`].
+pub(crate) const LOCAL_NAMESPACE: &str = "local";
+
+/// The namespace of the Go provider in the public registries.
+pub(crate) const GO_PROVIDER_NAMESPACE: &str = "brad-jones";
+
 /// The source address of the Go provider. Serving the same address keeps its configurations and states working.
 pub const TERRAFORM_ADDRESS: &str = "registry.terraform.io/brad-jones/denobridge";
 

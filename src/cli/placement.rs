@@ -1,4 +1,4 @@
-//! Installs an executable atomically, as a link or a copy. Shared by `install`, `wrap` and `dev`.
+//! Installs an executable atomically, as a link or a copy. Shared by `install`, `switch`, `wrap` and `dev`.
 
 use std::fs;
 use std::io::{self, Error, ErrorKind};
@@ -23,7 +23,7 @@ pub enum Placed {
     Linked,
     /// The file was copied.
     Copied,
-    /// The destination already resolves to the executable.
+    /// The destination already resolves to the executable, or is an identical copy.
     AlreadyThere,
 }
 
@@ -38,12 +38,13 @@ pub fn place(program: &Path, file: &Path, copy: bool) -> io::Result<Placed> {
         Err(error) if error.kind() == ErrorKind::NotFound => false,
         Err(error) => return Err(error),
     };
-    if there && same(program, file) && (!copy || !fs::symlink_metadata(file)?.is_symlink()) {
+    let copy = copy || cfg!(windows);
+    if there && if copy { is_copy(program, file) } else { same(program, file) } {
         return Ok(Placed::AlreadyThere);
     }
     let folder = file.parent().unwrap_or(Path::new("."));
     fs::create_dir_all(folder)?;
-    if copy || cfg!(windows) {
+    if copy {
         return copy_atomically(program, file).map(|()| Placed::Copied);
     }
     tempfile::Builder::new().make_in(folder, |temporary| link(program, temporary))?.persist(file)?;
@@ -53,6 +54,14 @@ pub fn place(program: &Path, file: &Path, copy: bool) -> io::Result<Placed> {
 /// Whether the file is the program itself, or a link to it.
 fn same(program: &Path, file: &Path) -> bool {
     matches!((fs::canonicalize(program), fs::canonicalize(file)), (Ok(program), Ok(file)) if program == file)
+}
+
+/// Whether the file is an identical copy of the program, and not a link.
+fn is_copy(program: &Path, file: &Path) -> bool {
+    let (Ok(original), Ok(copy)) = (fs::metadata(program), fs::symlink_metadata(file)) else { return false };
+    copy.is_file()
+        && (copy.len(), copy.permissions()) == (original.len(), original.permissions())
+        && matches!((fs::read(program), fs::read(file)), (Ok(original), Ok(copy)) if original == copy)
 }
 
 #[cfg(unix)]
@@ -82,6 +91,7 @@ mod tests {
         assert_eq!(place(&other, &file, false).unwrap(), Placed::Linked);
         assert_eq!(fs::read_to_string(&file).unwrap(), "two");
         assert_eq!(place(&program, &file, true).unwrap(), Placed::Copied);
+        assert_eq!(place(&program, &file, true).unwrap(), Placed::AlreadyThere);
         assert!(!fs::symlink_metadata(&file).unwrap().is_symlink());
         assert_eq!(fs::read_to_string(&file).unwrap(), "one");
         // The link is replaced, not what it leads to.

@@ -7,18 +7,18 @@ use denobridge_deno::version::version_of;
 use denobridge_deno::{Deno, FindError};
 use denobridge_registry::Platform;
 
-use super::probe::{Machine, output_of, version};
-use super::{Finding, Verdict};
-use crate::cli::install::Tool;
+use super::probe::{output_of, version};
+use super::{Finding, Verdict, plugins, project};
+use crate::cli::hosts::{Machine, Tool};
 use crate::identity::VERSION;
 
 /// Runs all checks in dependency order.
 pub(super) async fn all(machine: &Machine) -> Vec<Finding> {
     let found = Deno::from(machine.deno_search()).locate().await;
     let mut findings = vec![denobridge(machine), deno(machine, &found).await, deno_cache(found.ok().as_deref())];
-    findings.extend(terraform(machine, Tool::Terraform));
-    findings.extend(terraform(machine, Tool::Opentofu));
-    findings.extend(pulumi(machine));
+    for tool in [Tool::Terraform, Tool::Opentofu, Tool::Pulumi] {
+        findings.extend(host(machine, tool));
+    }
     findings
 }
 
@@ -89,114 +89,43 @@ fn writable(folder: &Path) -> std::io::Result<bool> {
     Ok(existing == folder)
 }
 
-fn terraform(machine: &Machine, tool: Tool) -> Vec<Finding> {
-    let (subject, plugin, command, newest) = match tool {
-        Tool::Opentofu => ("OpenTofu", "  plugin", "tofu", [1, 11, 0]),
-        Tool::Terraform | Tool::Pulumi => ("Terraform", "  plugin", "terraform", [1, 11, 0]),
+/// Checks a tool, its denobridge plugin and the project in the working folder.
+fn host(machine: &Machine, tool: Tool) -> Vec<Finding> {
+    let (subject, oldest) = match tool {
+        Tool::Terraform => ("Terraform", [1, 11, 0]),
+        Tool::Opentofu => ("OpenTofu", [1, 11, 0]),
+        Tool::Pulumi => ("Pulumi", [3, 200, 0]),
     };
-    let Some(path) = machine.on_path(command) else {
-        return vec![Finding::new(Verdict::Absent, subject, format!("`{command}` is not on PATH"))];
+    let Some(path) = machine.on_path(tool.command()) else {
+        return vec![Finding::new(Verdict::Absent, subject, format!("`{}` is not on PATH", tool.command()))];
     };
     let shown = path.display();
     let found = match output_of(&path, &["version"]).map(|text| version(&text)) {
-        Ok(Some(version)) => {
-            let [major, minor, patch] = version;
-            let text = format!("{major}.{minor}.{patch}, {shown}");
-            if version < newest {
-                Finding::new(Verdict::Limited, subject, text)
-                    .advise(format!("Write-only props and ephemeral resources require {subject} 1.11 or later."))
-            } else {
-                Finding::new(Verdict::Good, subject, text)
+        Ok(Some(version @ [major, minor, patch])) => {
+            let finding = |verdict| Finding::new(verdict, subject, format!("{major}.{minor}.{patch}, {shown}"));
+            match tool {
+                _ if version >= oldest => finding(Verdict::Good),
+                Tool::Pulumi => finding(Verdict::Limited).advise("denobridge is tested with Pulumi 3.200 and later."),
+                Tool::Terraform | Tool::Opentofu => finding(Verdict::Limited)
+                    .advise(format!("Write-only props and ephemeral resources require {subject} 1.11 or later.")),
             }
         }
         Ok(None) => Finding::new(Verdict::Limited, subject, format!("failed to determine the version of {shown}")),
         Err(reason) => Finding::new(Verdict::Wrong, subject, format!("{shown}: {reason}")),
     };
-    vec![found, terraform_plugin(machine, tool, plugin)]
-}
-
-fn terraform_plugin(machine: &Machine, tool: Tool, subject: &'static str) -> Finding {
-    let command = if tool == Tool::Opentofu { "opentofu" } else { "terraform" };
-    if let Some(settings) = machine.variable("TF_CLI_CONFIG_FILE") {
-        let text = std::fs::read_to_string(settings).unwrap_or_default();
-        if text.contains("dev_overrides") && text.contains("denobridge") {
-            return Finding::new(
-                Verdict::Good,
-                subject,
-                format!("dev_overrides entry in {}", Path::new(settings).display()),
-            );
-        }
-    }
-    let Ok(folder) = tool.plugin_folder(&machine.homes) else {
-        return Finding::new(Verdict::Limited, subject, "failed to determine the home folder");
-    };
-    // The layout is VERSION/PLATFORM/FILE.
-    let file = folder.join(tool.file(VERSION));
-    let Some(versions) = file.ancestors().nth(3) else {
-        return Finding::new(Verdict::Absent, subject, "not installed");
-    };
-    let placed: Vec<PathBuf> = std::fs::read_dir(versions)
-        .into_iter()
-        .flatten()
-        .flatten()
-        .map(|version| folder.join(tool.file(&version.file_name().to_string_lossy())))
-        .filter(|file| file.symlink_metadata().is_ok())
-        .collect();
-    plugin_status(machine, &placed, subject, command)
-}
-
-fn pulumi(machine: &Machine) -> Vec<Finding> {
-    let subject = "Pulumi";
-    let Some(path) = machine.on_path("pulumi") else {
-        return vec![Finding::new(Verdict::Absent, subject, "`pulumi` is not on PATH")];
-    };
-    let shown = path.display();
-    let found = match output_of(&path, &["version"]).map(|text| version(&text)) {
-        Ok(Some([major, minor, patch])) => {
-            let text = format!("{major}.{minor}.{patch}, {shown}");
-            if [major, minor] < [3, 200] {
-                Finding::new(Verdict::Limited, subject, text)
-                    .advise("denobridge is tested with Pulumi 3.200 and later.")
-            } else {
-                Finding::new(Verdict::Good, subject, text)
-            }
-        }
-        Ok(None) => Finding::new(Verdict::Limited, subject, format!("failed to determine the version of {shown}")),
-        Err(reason) => Finding::new(Verdict::Wrong, subject, format!("{shown}: {reason}")),
-    };
-    let placed = Tool::Pulumi.plugin_folder(&machine.homes).map(|folder| folder.join(Tool::Pulumi.file(VERSION)));
-    let placed: Vec<PathBuf> = placed.into_iter().filter(|file| file.symlink_metadata().is_ok()).collect();
-    vec![found, plugin_status(machine, &placed, "  plugin", "pulumi")]
-}
-
-/// Checks the installed copies of the plugin.
-fn plugin_status(machine: &Machine, placed: &[PathBuf], subject: &'static str, tool: &str) -> Finding {
-    let again = format!("Run `denobridge install {tool}`.");
-    if let Some(dangling) = placed.iter().find(|file| !file.exists()) {
-        return Finding::new(Verdict::Wrong, subject, format!("{} is a broken symbolic link", dangling.display()))
-            .advise(again);
-    }
-    let Some(file) = placed.first() else {
-        return Finding::new(Verdict::Absent, subject, "not installed").advise(again);
-    };
-    let ours = machine.program.as_deref().and_then(|program| program.canonicalize().ok());
-    if ours.is_some() && placed.iter().any(|file| file.canonicalize().ok() == ours) {
-        return Finding::new(Verdict::Good, subject, file.display().to_string());
-    }
-    Finding::new(Verdict::Limited, subject, format!("{} is a different build of denobridge", file.display()))
-        .advise(again)
+    [found, plugins::check(machine, tool)].into_iter().chain(project::check(machine, tool)).collect()
 }
 
 #[cfg(test)]
 #[cfg(unix)]
 mod tests {
-    use std::collections::BTreeMap;
     use std::os::unix::fs::symlink;
 
     use denobridge_registry_testing::write_executable;
 
     use super::*;
-    use crate::cli::install::Homes;
+    use crate::cli::hosts::terraform::{go_address, provider_folder, user_mirror};
+    use crate::cli::placement::provider_path;
 
     struct Fake {
         folder: tempfile::TempDir,
@@ -208,16 +137,8 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let home = folder.path().to_owned();
             std::fs::create_dir(home.join("bin")).unwrap();
-            std::fs::write(home.join("denobridge"), "").unwrap();
-            let machine = Machine {
-                variables: BTreeMap::from([
-                    ("PATH".to_owned(), home.join("bin").into()),
-                    ("HOME".to_owned(), home.clone().into()),
-                    ("DENOBRIDGE_CACHE".to_owned(), home.join("downloads").into()),
-                ]),
-                program: Some(home.join("denobridge")),
-                homes: Homes { home: Some(home), app_data: None, pulumi: None },
-            };
+            let mut machine = Machine::at(&home);
+            machine.variables.insert("DENOBRIDGE_CACHE".to_owned(), home.join("downloads").into());
             Self { folder, machine }
         }
 
@@ -227,7 +148,14 @@ mod tests {
         }
 
         fn place(&self, tool: Tool, version: &str, target: &str) {
-            let file = tool.plugin_folder(&self.machine.homes).unwrap().join(tool.file(version));
+            let file = if tool == Tool::Pulumi {
+                self.folder
+                    .path()
+                    .join(format!(".pulumi/plugins/resource-denobridge-v{version}/pulumi-resource-denobridge"))
+            } else {
+                let folder = provider_folder(&user_mirror(&self.machine).unwrap(), &go_address(tool));
+                provider_path(&folder, "denobridge", version)
+            };
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();
             symlink(self.folder.path().join(target), file).unwrap();
         }

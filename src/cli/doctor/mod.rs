@@ -1,14 +1,16 @@
 //! `denobridge doctor`: checks the installed tools and plugins, and suggests fixes.
 
 mod checks;
+mod plugins;
 mod probe;
+mod project;
 
 use std::fmt;
 use std::process::ExitCode;
 
 use clap::Args;
 
-use probe::Machine;
+use super::hosts::{HostError, Machine};
 
 /// Arguments of `denobridge doctor`.
 #[derive(Debug, Args)]
@@ -41,6 +43,15 @@ struct Finding {
 impl Finding {
     fn new(verdict: Verdict, subject: &'static str, found: impl Into<String>) -> Self {
         Self { verdict, subject, found: found.into(), advice: None }
+    }
+
+    /// A check that could not be completed. The error's hint becomes the advice.
+    fn failure(subject: &'static str, error: &HostError) -> Self {
+        let message = error.to_string();
+        match message.split_once("\nhint: ") {
+            Some((found, hint)) => Self::new(Verdict::Wrong, subject, found).advise(hint),
+            None => Self::new(Verdict::Wrong, subject, message),
+        }
     }
 
     fn advise(mut self, advice: impl Into<String>) -> Self {

@@ -1,8 +1,6 @@
-//! The checks' access to the system, which tests replace.
+//! Finds Deno and runs the tools' version commands.
 
-use std::collections::BTreeMap;
-use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
@@ -10,34 +8,14 @@ use std::time::Duration;
 use denobridge_deno::install::cache_folder_of;
 use denobridge_deno::{DenoSource, Search, VersionWish};
 
-use crate::cli::install::Homes;
+use crate::cli::hosts::Machine;
 
 /// The timeout for a version command. A first start on a slow disk takes seconds.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The environment that the checks inspect.
-pub(super) struct Machine {
-    /// Environment variables.
-    pub variables: BTreeMap<String, OsString>,
-    pub homes: Homes,
-    /// The denobridge executable.
-    pub program: Option<PathBuf>,
-}
-
 impl Machine {
-    /// The environment of this process.
-    pub fn this() -> Self {
-        let variables = std::env::vars_os().map(|(name, value)| (name.to_string_lossy().into_owned(), value)).collect();
-        Self { variables, homes: Homes::of_environment(), program: std::env::current_exe().ok() }
-    }
-
-    /// The value of a variable, unless it is empty.
-    pub fn variable(&self, name: &str) -> Option<&OsString> {
-        self.variables.get(name).filter(|value| !value.is_empty())
-    }
-
     /// A provider's default search for Deno, with downloads disabled.
-    pub fn deno_search(&self) -> Search {
+    pub(super) fn deno_search(&self) -> Search {
         let source = DenoSource {
             configured: None,
             variable: self.variable(denobridge_deno::find::ENVIRONMENT_VARIABLE).cloned(),
@@ -45,11 +23,6 @@ impl Machine {
         };
         let cache = cache_folder_of(std::env::consts::OS, &|name| self.variable(name).cloned());
         Search { source, version: VersionWish::Any, download: None, cache, download_limit: TIMEOUT }
-    }
-
-    /// Finds an executable on `PATH`.
-    pub fn on_path(&self, name: &str) -> Option<PathBuf> {
-        which::which_in_global(name, self.variable("PATH")).ok()?.next()
     }
 }
 

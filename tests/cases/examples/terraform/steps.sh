@@ -1,6 +1,8 @@
 # examples/dns as its README says: every kind of script that this Terraform has.
 . "$SUPPORT/dns_host.sh"
 export TF_VAR_api=http://$host TF_VAR_token="open sesame"
+sed 's|brad-jones/denobridge|denobridge.invalid/local/denobridge|' "$TF_CLI_CONFIG_FILE" > "$SANDBOX/local.tfrc"
+export TF_CLI_CONFIG_FILE=$SANDBOX/local.tfrc
 record_traffic
 # The session is opened and closed beside everything else, in no order.
 resources() { "$@" | grep -v "^ephemeral"; }

@@ -1,6 +1,6 @@
 terraform {
   required_providers {
-    denobridge = { source = "brad-jones/denobridge" }
+    denobridge = { source = "denobridge.invalid/local/denobridge" }
   }
 }
 

@@ -1,0 +1,38 @@
+//! Identifies a plugin executable without running it.
+
+use std::io::ErrorKind;
+use std::path::Path;
+
+use super::{HostError, reading};
+
+/// A string that every denobridge executable contains: the suffix of its sidecar files.
+const MARKER: &[u8] = b".denobridge.json";
+
+/// How an executable relates to the running denobridge.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::cli) enum Build {
+    /// The running executable, or a copy of it.
+    This,
+    /// Another version or build of denobridge.
+    Other,
+    /// Not denobridge.
+    Foreign,
+}
+
+impl Build {
+    /// Compares `file` with `program`. Returns `None` if the file does not exist or is a broken link.
+    pub fn of(file: &Path, program: &Path) -> Result<Option<Self>, HostError> {
+        let content = match std::fs::read(file) {
+            Ok(content) => content,
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+            Err(error) => return Err(reading(file)(error)),
+        };
+        Ok(Some(if content == std::fs::read(program).map_err(reading(program))? {
+            Self::This
+        } else if memchr::memmem::find(&content, MARKER).is_some() {
+            Self::Other
+        } else {
+            Self::Foreign
+        }))
+    }
+}

@@ -1,0 +1,130 @@
+//! Reads Terraform's dependency lock file, and replaces the checksums of one provider.
+
+use std::io::ErrorKind;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+
+use denobridge_process::{files, user_file};
+use denobridge_registry::ProviderAddress;
+use hcl_edit::Span as _;
+use hcl_edit::structure::Block;
+
+use super::{HostError, reading, writing};
+
+/// A parsed `.terraform.lock.hcl`.
+pub(in crate::cli) struct LockFile {
+    path: PathBuf,
+    text: String,
+    pub providers: Vec<Locked>,
+}
+
+/// A `provider` block.
+#[derive(Clone, Debug)]
+pub(in crate::cli) struct Locked {
+    pub address: ProviderAddress,
+    pub version: semver::Version,
+    pub hashes: Vec<String>,
+    constraints: Option<String>,
+    span: Range<usize>,
+}
+
+impl LockFile {
+    /// Reads the lock file of the project in `folder`, with the blocks of providers named `provider_type`. A missing file
+    /// is empty.
+    pub fn read(folder: &Path, provider_type: &str) -> Result<Self, HostError> {
+        let path = folder.join(".terraform.lock.hcl");
+        let text = match user_file::read_text(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
+            text => text.map_err(reading(&path))?,
+        };
+        let body = hcl_edit::parser::parse_body(&text).map_err(reading(&path))?;
+        let suffix = format!("/{provider_type}");
+        let blocks = body.get_blocks("provider").filter_map(|block| Some((block.labels.first()?.as_str(), block)));
+        let providers = blocks.filter(|(address, _)| address.ends_with(&suffix)).map(|(address, block)| {
+            Locked::of(address, block).ok_or_else(|| reading(&path)(format!("the block for {address} is invalid")))
+        });
+        let providers = providers.collect::<Result<_, _>>()?;
+        Ok(Self { path, text, providers })
+    }
+
+    /// Replaces the checksums of a provider atomically. The rest of the file is unchanged.
+    pub fn set_hashes(mut self, address: &ProviderAddress, hashes: &[String]) -> Result<(), HostError> {
+        let outdated = self.providers.iter().find(|locked| locked.address == *address && locked.hashes != hashes);
+        let Some(locked) = outdated else { return Ok(()) };
+        let newline = if self.text.contains("\r\n") { "\r\n" } else { "\n" };
+        self.text.replace_range(locked.span.clone(), &locked.lines(hashes).join(newline));
+        // Projects can share a lock file through a link, which a rename would replace.
+        let target = self.path.canonicalize().map_err(writing(&self.path))?;
+        files::write_if_changed(&target, self.text.as_bytes()).map(drop).map_err(writing(&self.path))
+    }
+}
+
+impl Locked {
+    fn of(address: &str, block: &Block) -> Option<Self> {
+        let value = |name| block.body.get_attribute(name).map(|attribute| &attribute.value);
+        let hashes = match value("hashes") {
+            Some(list) => {
+                list.as_array()?.iter().map(|hash| hash.as_str().map(str::to_owned)).collect::<Option<_>>()?
+            }
+            None => Vec::new(),
+        };
+        Some(Self {
+            address: ProviderAddress::parse(address).ok()?,
+            version: value("version")?.as_str()?.parse().ok()?,
+            hashes,
+            constraints: value("constraints").and_then(|text| text.as_str()).map(str::to_owned),
+            span: block.span()?,
+        })
+    }
+
+    /// The block in Terraform's format, so that `terraform init` leaves it unchanged.
+    fn lines(&self, hashes: &[String]) -> Vec<String> {
+        let mut lines = vec![format!("provider \"{}\" {{", self.address)];
+        match &self.constraints {
+            Some(constraints) => {
+                lines.extend([
+                    format!("  version     = \"{}\"", self.version),
+                    format!("  constraints = {constraints:?}"),
+                ]);
+            }
+            None => lines.push(format!("  version = \"{}\"", self.version)),
+        }
+        if !hashes.is_empty() {
+            lines.push("  hashes = [".to_owned());
+            lines.extend(hashes.iter().map(|hash| format!("    {hash:?},")));
+            lines.push("  ]".to_owned());
+        }
+        lines.push("}".to_owned());
+        lines
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TEXT: &str = "# A comment.\n\nprovider \"a.example/b/denobridge\" {\n  version     = \"0.4.1\"\n  constraints = \
+                        \"~> 0.4\"\n  hashes = [\n    \"zh:old\",\n  ]\n}\n\nprovider \"a.example/b/c\" { version = \"1.0.0\" }\n";
+
+    #[test]
+    fn only_the_checksums_change() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join(".terraform.lock.hcl");
+        for text in [TEXT.to_owned(), TEXT.replace('\n', "\r\n")] {
+            std::fs::write(&path, &text).unwrap();
+            let file = LockFile::read(folder.path(), "denobridge").unwrap();
+            let address = file.providers[0].address.clone();
+            file.set_hashes(&address, &["h1:new".to_owned()]).unwrap();
+            assert_eq!(std::fs::read_to_string(&path).unwrap(), text.replace("zh:old", "h1:new"));
+        }
+    }
+
+    #[test]
+    fn invalid_files_are_rejected() {
+        let folder = tempfile::tempdir().unwrap();
+        for text in [format!("<<<<<<< HEAD\n{TEXT}"), TEXT.replace("0.4.1", "../..")] {
+            std::fs::write(folder.path().join(".terraform.lock.hcl"), text).unwrap();
+            assert!(LockFile::read(folder.path(), "denobridge").is_err());
+        }
+    }
+}

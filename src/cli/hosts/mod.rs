@@ -1,0 +1,99 @@
+//! How Terraform, OpenTofu and Pulumi select a plugin executable. Shared by `install`, `switch` and `doctor`.
+
+mod build;
+pub(super) mod lock_file;
+mod machine;
+pub(super) mod pulumi;
+pub(super) mod pulumi_project;
+mod selection;
+pub(super) mod terraform;
+
+use std::fmt::Display;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use clap::ValueEnum;
+use denobridge_registry::ConfigurationError;
+use thiserror::Error;
+
+pub(super) use build::Build;
+pub(super) use machine::Machine;
+pub(super) use selection::{Outcome, Selection};
+
+/// A tool that loads denobridge as a plugin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum Tool {
+    Terraform,
+    Opentofu,
+    Pulumi,
+}
+
+impl Tool {
+    /// The tool's name on denobridge's command line.
+    pub fn argument(self) -> &'static str {
+        if self == Self::Opentofu { "opentofu" } else { self.command() }
+    }
+
+    /// The name of the tool's executable.
+    pub fn command(self) -> &'static str {
+        match self {
+            Self::Terraform => "terraform",
+            Self::Opentofu => "tofu",
+            Self::Pulumi => "pulumi",
+        }
+    }
+}
+
+/// A failure to read or change a tool's files.
+#[derive(Debug, Error)]
+pub(super) enum HostError {
+    #[error("failed to determine the plugin folder: the home folder is unknown\nhint: set {0}")]
+    NoHome(&'static str),
+    #[error("failed to locate the denobridge executable")]
+    NoProgram,
+    #[error("failed to read {}: {reason}", path.display())]
+    Read { path: PathBuf, reason: String },
+    #[error("failed to write {}: {reason}", path.display())]
+    Write { path: PathBuf, reason: io::Error },
+    #[error(
+        "`pulumi install` skips the other denobridge packages in {}, because one package is named `denobridge`\n\
+         hint: under `packages`, rename the key `denobridge` to `denobridge-generic`; programs are not affected",
+        .0.display()
+    )]
+    HiddenPackages(PathBuf),
+    #[error(transparent)]
+    Configuration(#[from] ConfigurationError),
+}
+
+/// Converts a failure to read or parse `path`.
+pub(super) fn reading<E: Display>(path: &Path) -> impl Fn(E) -> HostError {
+    move |reason| HostError::Read { path: path.to_owned(), reason: reason.to_string() }
+}
+
+/// Converts a failure to change `path`.
+pub(super) fn writing(path: &Path) -> impl Fn(io::Error) -> HostError {
+    move |reason| HostError::Write { path: path.to_owned(), reason }
+}
+
+/// The sorted entries of a folder. A missing or unreadable folder has none.
+pub(super) fn entries(folder: &Path) -> Vec<PathBuf> {
+    let mut paths: Vec<_> = folder.read_dir().into_iter().flatten().flatten().map(|entry| entry.path()).collect();
+    paths.sort();
+    paths
+}
+
+/// The last component of a path, or an empty string if that is not valid Unicode.
+pub(super) fn file_name(path: &Path) -> &str {
+    path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
+}
+
+/// Removes a file, link or folder if it exists. Links are not followed.
+pub(super) fn remove(path: &Path) -> Result<(), HostError> {
+    let removed = match path.symlink_metadata() {
+        Ok(metadata) if metadata.is_file() => std::fs::remove_file(path),
+        Ok(_) => std::fs::remove_dir_all(path),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        Err(error) => Err(error),
+    };
+    removed.map_err(writing(path))
+}

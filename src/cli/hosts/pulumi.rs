@@ -1,0 +1,125 @@
+//! Resolves a resource plugin as Pulumi does.
+//!
+//! Pulumi prefers `PULUMI_DEBUG_PROVIDERS`, then `plugins` in the project file, then `PATH`. Otherwise it requires a
+//! plugin folder with exactly the requested version, and downloads the plugin if that folder is missing.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use semver::Version;
+
+use super::pulumi_project::Project;
+use super::{HostError, Machine, Outcome, Selection, entries, file_name, remove};
+
+/// The folder of installed plugins. Pulumi prefers the user database to `HOME`.
+pub(in crate::cli) fn plugins_folder(machine: &Machine) -> Result<PathBuf, HostError> {
+    let default = || Some(machine.account_home.clone().or_else(|| machine.folder("HOME"))?.join(".pulumi"));
+    Ok(machine.folder("PULUMI_HOME").or_else(default).ok_or(HostError::NoHome("PULUMI_HOME"))?.join("plugins"))
+}
+
+/// The versions of a plugin that have a folder in `plugins`.
+pub(in crate::cli) fn versions_in(plugins: &Path, name: &str) -> BTreeSet<Version> {
+    let prefix = format!("resource-{name}-v");
+    let folders = entries(plugins).into_iter().filter(|folder| folder.is_dir());
+    folders.filter_map(|folder| file_name(&folder).strip_prefix(&prefix)?.parse().ok()).collect()
+}
+
+/// One version of a plugin in a plugins folder.
+pub(in crate::cli) struct Plugin<'a> {
+    pub plugins: &'a Path,
+    pub name: &'a str,
+    pub version: &'a Version,
+}
+
+impl Plugin<'_> {
+    pub fn folder(&self) -> PathBuf {
+        self.plugins.join(format!("resource-{}-v{}", self.name, self.version))
+    }
+
+    pub fn executable(&self) -> PathBuf {
+        executable_in(&self.folder(), self.name)
+    }
+
+    /// The marker of an unfinished installation. While the marker exists, Pulumi ignores the folder.
+    fn partial_marker(&self) -> PathBuf {
+        self.plugins.join(format!("resource-{}-v{}.partial", self.name, self.version))
+    }
+
+    /// Removes an installation that Pulumi did not finish.
+    pub fn discard_if_partial(&self) -> Result<(), HostError> {
+        if self.partial_marker().exists() {
+            remove(&self.folder())?;
+        }
+        remove(&self.partial_marker())
+    }
+
+    /// Removes the schemas that Pulumi cached for this version. Pulumi does not notice that the executable changed.
+    pub fn clear_schema_cache(&self) -> Result<(), HostError> {
+        let prefix = format!("{}-{}", self.name, self.version);
+        let is_stale =
+            |file: &PathBuf| file_name(file).strip_prefix(&prefix).is_some_and(|rest| rest.starts_with(['-', '.']));
+        entries(&self.plugins.with_file_name("schemas")).into_iter().filter(is_stale).try_for_each(|file| remove(&file))
+    }
+}
+
+/// The executable of the plugin `name` in `folder`.
+pub(in crate::cli) fn executable_in(folder: &Path, name: &str) -> PathBuf {
+    folder.join(format!("pulumi-resource-{name}{}", std::env::consts::EXE_SUFFIX))
+}
+
+/// Resolves a plugin. Without a version, Pulumi selects the latest installed one.
+pub(in crate::cli) fn select(
+    machine: &Machine,
+    project: Option<&Project>,
+    name: &str,
+    version: Option<&Version>,
+) -> Result<Selection, HostError> {
+    let (outcome, overridden_by) = if is_attached(machine, name) {
+        (Outcome::Attaches, Some("PULUMI_DEBUG_PROVIDERS".to_owned()))
+    } else if let Some((project, folder)) = project.and_then(|one| Some((one, one.plugin_folder(name, version)?))) {
+        let setting = format!("`plugins` in {}", project.file.display());
+        (Outcome::of(Some(executable_in(&folder, name)), machine)?, Some(setting))
+    } else if let Some(file) = on_path(machine, name) {
+        (Outcome::of(Some(file), machine)?, Some("PATH".to_owned()))
+    } else {
+        (Outcome::of(installed(&plugins_folder(machine)?, name, version), machine)?, None)
+    };
+    let plugin = version.map_or_else(|| name.to_owned(), |version| format!("{name} {version}"));
+    Ok(Selection { plugin, outcome, overridden_by })
+}
+
+fn is_attached(machine: &Machine, name: &str) -> bool {
+    let value = machine.variable("PULUMI_DEBUG_PROVIDERS").map(|value| value.to_string_lossy()).unwrap_or_default();
+    value.split(',').any(|entry| entry.split(':').next() == Some(name))
+}
+
+fn on_path(machine: &Machine, name: &str) -> Option<PathBuf> {
+    let ignored = machine.variable("PULUMI_IGNORE_AMBIENT_PLUGINS");
+    let is_ignored = ignored.is_some_and(|value| value == "1" || value.eq_ignore_ascii_case("true"));
+    machine.on_path(&format!("pulumi-resource-{name}")).filter(|_| !is_ignored)
+}
+
+fn installed(plugins: &Path, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
+    let versions = versions_in(plugins, name);
+    let matching = versions.iter().filter(|version| wanted.is_none_or(|wanted| wanted == *version));
+    let complete =
+        matching.map(|version| Plugin { plugins, name, version }).filter(|one| !one.partial_marker().exists());
+    complete.max_by_key(|plugin| (plugin.version.pre.is_empty(), plugin.version)).map(|plugin| plugin.executable())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_home_folder_comes_from_pulumi_home_then_the_user_database_then_home() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = |name: &str| folder.path().join(name);
+        let mut machine = Machine { account_home: None, ..Machine::at(folder.path()) };
+        assert_eq!(plugins_folder(&machine).unwrap(), path(".pulumi/plugins"));
+        machine.account_home = Some(path("account"));
+        assert_eq!(plugins_folder(&machine).unwrap(), path("account/.pulumi/plugins"));
+        machine.variables.insert("PULUMI_HOME".to_owned(), "relative".into());
+        assert_eq!(plugins_folder(&machine).unwrap(), path("relative/plugins"));
+    }
+}

@@ -1,0 +1,197 @@
+//! Finds the plugin versions that a Pulumi project requires, without running its program or contacting a backend.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use denobridge_process::user_file;
+use denobridge_scripts::scripted::PROVIDER_NAME;
+use semver::Version;
+use serde_json::Value as Json;
+use serde_yaml_ng::Value as Yaml;
+
+use super::{HostError, Machine, entries, file_name, reading};
+use crate::plugins::GO_PLUGIN_NAMES;
+
+const PROJECT_FILES: [&str; 3] = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"];
+
+/// The search depth for SDKs. It reaches packages in a Python virtual environment and in pnpm's store.
+const SDK_DEPTH: usize = 6;
+
+/// A plugin that denobridge can serve, and its version if one is specified.
+pub(in crate::cli) type Requirement = (&'static str, Option<Version>);
+
+/// A Pulumi project.
+pub(in crate::cli) struct Project {
+    pub file: PathBuf,
+    folder: PathBuf,
+    document: Yaml,
+}
+
+impl Project {
+    /// Finds the project that contains the working folder.
+    pub fn find(machine: &Machine) -> Result<Option<Self>, HostError> {
+        let found = machine.working_folder.ancestors().find_map(|folder| Some((folder, project_file(folder)?)));
+        let Some((folder, file)) = found else { return Ok(None) };
+        let text = user_file::read_text(&file).map_err(reading(&file))?;
+        let document = serde_yaml_ng::from_str(&text).map_err(reading(&file))?;
+        Ok(Some(Self { file, folder: folder.to_owned(), document }))
+    }
+
+    /// The folder that `plugins.providers` specifies for a plugin.
+    pub fn plugin_folder(&self, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
+        let provider = self.document["plugins"]["providers"].as_sequence()?.iter().find(|provider| {
+            let version = provider["version"].as_str().and_then(parse_version);
+            provider["name"].as_str() == Some(name)
+                && version.as_ref().zip(wanted).is_none_or(|(one, other)| one == other)
+        })?;
+        Some(self.folder.join(provider["path"].as_str()?))
+    }
+
+    /// Detects a `packages` entry named `denobridge` next to packages that denobridge serves. `pulumi install` substitutes
+    /// that entry for every `source: denobridge`, and so generates none of their SDKs.
+    pub fn check_package_names(&self) -> Result<(), HostError> {
+        let packages = &self.document["packages"];
+        let mut entries = packages.as_mapping().into_iter().flatten();
+        let is_hidden = entries.any(|(name, package)| name != PROVIDER_NAME && package["source"] == PROVIDER_NAME);
+        if is_hidden && packages.get(PROVIDER_NAME).is_some() {
+            return Err(HostError::HiddenPackages(self.file.clone()));
+        }
+        Ok(())
+    }
+
+    /// The plugins that the project file, the SDKs and the stacks in a local backend require.
+    pub fn requirements(&self, machine: &Machine) -> BTreeSet<Requirement> {
+        let packages = self.document["packages"].as_mapping().into_iter().flat_map(|packages| packages.values());
+        let mut all: BTreeSet<_> = packages.filter_map(package_requirement).collect();
+        all.extend(sdk_files(&self.folder, SDK_DEPTH).iter().filter_map(|file| sdk_requirement(file)));
+        all.extend(self.stack_files(machine).iter().flat_map(|file| stack_requirements(file)));
+        // A YAML program can use the generic package without an SDK.
+        let resources = self.document["resources"].as_mapping().into_iter().flat_map(|resources| resources.values());
+        all.extend(resources.filter_map(|resource| {
+            requirement(resource["type"].as_str()?.split(':').next()?, resource["options"]["version"].as_str())
+        }));
+        all
+    }
+
+    fn stack_files(&self, machine: &Machine) -> Vec<PathBuf> {
+        let variable = machine.variable("PULUMI_BACKEND_URL").and_then(|url| url.to_str());
+        let url = variable.or(self.document["backend"]["url"].as_str());
+        let Some(path) = url.and_then(|url| url.strip_prefix("file://")?.split('?').next()) else { return Vec::new() };
+        let backend = match path.strip_prefix('~').zip(machine.account_home.as_ref()) {
+            Some((rest, home)) => home.join(rest.trim_start_matches('/')),
+            None => self.folder.join(path),
+        };
+        let stacks = backend.join(".pulumi/stacks").join(self.document["name"].as_str().unwrap_or_default());
+        entries(&stacks).into_iter().filter(|file| file_name(file).ends_with(".json")).collect()
+    }
+}
+
+fn project_file(folder: &Path) -> Option<PathBuf> {
+    PROJECT_FILES.iter().map(|name| folder.join(name)).find(|file| file.is_file())
+}
+
+fn parse_version(text: &str) -> Option<Version> {
+    text.trim_start_matches('v').parse().ok()
+}
+
+fn plugin_names() -> impl Iterator<Item = &'static str> {
+    [PROVIDER_NAME].into_iter().chain(GO_PLUGIN_NAMES)
+}
+
+fn requirement(name: &str, version: Option<&str>) -> Option<Requirement> {
+    Some((plugin_names().find(|known| *known == name)?, version.and_then(parse_version)))
+}
+
+/// Reads an entry of `packages`: `SOURCE[@VERSION]`, or a mapping. A registry source ends in the plugin name.
+fn package_requirement(package: &Yaml) -> Option<Requirement> {
+    let source = package.as_str().or(package["source"].as_str())?;
+    let (source, version) = source.split_once('@').map_or((source, None), |(source, version)| (source, Some(version)));
+    requirement(source.rsplit('/').next()?, package["version"].as_str().or(version))
+}
+
+/// The files that can declare the plugin of an SDK. Links and nested projects are skipped.
+fn sdk_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    for path in entries(folder) {
+        let name = file_name(&path);
+        if matches!(name, "package.json" | "pulumi-plugin.json") || name.ends_with(".yaml") {
+            files.push(path);
+        } else if depth > 0 && name != ".git" && path.is_dir() && !path.is_symlink() && project_file(&path).is_none() {
+            files.extend(sdk_files(&path, depth - 1));
+        }
+    }
+    files
+}
+
+fn sdk_requirement(file: &Path) -> Option<Requirement> {
+    let text = user_file::read_text(file).ok().filter(|text| plugin_names().any(|name| text.contains(name)))?;
+    if file_name(file).ends_with(".yaml") {
+        let sdk: Yaml = serde_yaml_ng::from_str(&text).ok()?;
+        sdk["packageDeclarationVersion"].as_i64()?;
+        return requirement(sdk["name"].as_str()?, sdk["version"].as_str());
+    }
+    let json: Json = serde_json::from_str(&user_file::standard_json(&text)).ok()?;
+    let plugin = if file_name(file) == "package.json" { &json["pulumi"] } else { &json };
+    requirement(plugin["name"].as_str()?, plugin["version"].as_str())
+}
+
+/// The plugins of a stack's providers, which Pulumi starts to refresh or delete existing resources.
+fn stack_requirements(file: &Path) -> Vec<Requirement> {
+    let stack: Json =
+        std::fs::read(file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+    let resources = stack["checkpoint"]["latest"]["resources"].as_array().into_iter().flatten();
+    let plugins = resources.filter_map(|resource| {
+        let (package, inputs) = (resource["type"].as_str()?.strip_prefix("pulumi:providers:")?, &resource["inputs"]);
+        match inputs["__internal"]["name"].as_str() {
+            Some(plugin) => requirement(plugin, inputs["__internal"]["version"].as_str()),
+            None => requirement(package, inputs["version"].as_str()),
+        }
+    });
+    plugins.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn requirements_come_from_the_project_file_sdks_and_local_stacks() {
+        let folder = tempfile::tempdir().unwrap();
+        let provider = r#"{"type": "pulumi:providers:a", "inputs": {"__internal": {"name": "terraform-bridge", "version": "0.0.6"}}}"#;
+        for (file, text) in [
+            (
+                "Pulumi.yaml",
+                "\u{feff}name: app\nbackend: { url: 'file://.' }\npackages:\n  a: denobridge@v0.0.1\n  b: aws@1.0.0\n  \
+                 c: { source: pulumi/pulumi/terraform-provider, version: 0.0.2 }\nresources:\n  d: { type: 'denobridge:Script' }",
+            ),
+            ("sdks/a/a-1.0.0.yaml", "packageDeclarationVersion: 1\nname: denobridge\nversion: 0.0.3"),
+            ("node_modules/@a/b/package.json", r#"{"pulumi": {"name": "terraform-provider", "version": "0.0.4"}}"#),
+            (
+                "venv/lib/python3/site-packages/a/pulumi-plugin.json",
+                r#"{"name": "terraform-provider", "version": "0.0.5"}"#,
+            ),
+            (
+                ".pulumi/stacks/app/dev.json",
+                &format!(r#"{{"checkpoint": {{"latest": {{"resources": [{provider}]}}}}}}"#),
+            ),
+            ("nested/Pulumi.yaml", "name: nested"),
+            ("nested/pulumi-plugin.json", r#"{"name": "denobridge", "version": "9.0.0"}"#),
+        ] {
+            denobridge_process::files::write_if_changed(&folder.path().join(file), text.as_bytes()).unwrap();
+        }
+        let machine = Machine { working_folder: folder.path().join("sdks"), ..Machine::at(folder.path()) };
+        let found = Project::find(&machine).unwrap().unwrap().requirements(&machine);
+        let found: Vec<_> =
+            found.iter().map(|(name, version)| (*name, version.as_ref().map(|one| one.patch))).collect();
+        let expected = [
+            ("denobridge", None),
+            ("denobridge", Some(1)),
+            ("denobridge", Some(3)),
+            ("terraform-bridge", Some(6)),
+            ("terraform-provider", Some(2)),
+            ("terraform-provider", Some(4)),
+            ("terraform-provider", Some(5)),
+        ];
+        assert_eq!(found, expected);
+    }
+}

@@ -1,0 +1,191 @@
+//! Resolves the denobridge provider of a Terraform or OpenTofu project.
+//!
+//! The tools prefer `TF_REATTACH_PROVIDERS`, then `dev_overrides`. Otherwise they run the locked version from the data
+//! folder, if it matches the lock file. Mirrors and the plugin cache matter only to `init`.
+
+use std::path::{Path, PathBuf};
+
+use denobridge_process::user_file;
+use denobridge_registry::{EXECUTABLE_PREFIX, PackageHash, Platform, ProviderAddress, ProviderSearch, Sum};
+use denobridge_scripts::scripted::PROVIDER_NAME;
+
+use super::lock_file::{LockFile, Locked};
+use super::{HostError, Machine, Outcome, Selection, Tool, entries, file_name, reading};
+use crate::cli::placement::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
+use crate::identity::{GO_PROVIDER_NAMESPACE, LOCAL_HOST, LOCAL_NAMESPACE};
+
+/// The address that only a local installation can provide.
+pub(in crate::cli) fn local_address() -> ProviderAddress {
+    address(LOCAL_HOST, LOCAL_NAMESPACE)
+}
+
+/// The Go provider's address in the tool's default registry.
+pub(in crate::cli) fn go_address(tool: Tool) -> ProviderAddress {
+    address(if tool == Tool::Opentofu { OPENTOFU_REGISTRY } else { TERRAFORM_REGISTRY }, GO_PROVIDER_NAMESPACE)
+}
+
+fn address(hostname: &str, namespace: &str) -> ProviderAddress {
+    ProviderAddress {
+        hostname: hostname.to_owned(),
+        namespace: namespace.to_owned(),
+        provider_type: PROVIDER_NAME.to_owned(),
+    }
+}
+
+/// The folder of a provider's versions in a mirror or in the data folder.
+pub(in crate::cli) fn provider_folder(root: &Path, address: &ProviderAddress) -> PathBuf {
+    root.join(&address.hostname).join(&address.namespace).join(&address.provider_type)
+}
+
+/// The folder of the locked package for this platform.
+pub(in crate::cli) fn package_folder(root: &Path, locked: &Locked) -> PathBuf {
+    provider_folder(root, &locked.address).join(locked.version.to_string()).join(Platform::current().to_string())
+}
+
+/// The user's implied local mirror, which both tools search.
+pub(in crate::cli) fn user_mirror(machine: &Machine) -> Result<PathBuf, HostError> {
+    let folder = match cfg!(windows) {
+        true => machine.folder("APPDATA").ok_or(HostError::NoHome("APPDATA"))?.join("terraform.d"),
+        false => {
+            let home = machine.folder("HOME").or_else(|| machine.account_home.clone());
+            home.ok_or(HostError::NoHome("HOME"))?.join(".terraform.d")
+        }
+    };
+    Ok(folder.join("plugins"))
+}
+
+/// Reads the tool's CLI configuration.
+pub(in crate::cli) fn search(machine: &Machine, tool: Tool) -> Result<ProviderSearch, HostError> {
+    let read = if tool == Tool::Opentofu { ProviderSearch::of_opentofu } else { ProviderSearch::of_terraform };
+    Ok(read(&machine.environment())?)
+}
+
+/// The fix for a `provider_installation` block that hides the user's mirror, or `None` if the tool searches the mirror.
+pub(in crate::cli) fn hidden_mirror_advice(search: &ProviderSearch, mirror: &Path) -> Option<String> {
+    let file = search.installation_file().filter(|_| !search.searches(mirror, &local_address()))?;
+    Some(format!(
+        "The provider_installation block in {file} does not search this folder. Add the following method to the block, \
+         and add the same pattern to `exclude` in its other methods:\n  \
+         filesystem_mirror {{\n    path    = {:?}\n    include = [\"{LOCAL_HOST}/*/*\"]\n  }}",
+        mirror.display().to_string()
+    ))
+}
+
+/// The file that the tools start from a package folder.
+pub(in crate::cli) fn executable_in(folder: &Path) -> Option<PathBuf> {
+    let prefix = format!("{EXECUTABLE_PREFIX}{PROVIDER_NAME}");
+    entries(folder).into_iter().find(|file| {
+        let suffix = file_name(file).strip_prefix(&prefix);
+        suffix.is_some_and(|suffix| suffix.is_empty() || suffix.starts_with(['_', '.'])) && !file.is_dir()
+    })
+}
+
+/// The `h1:` checksum of an unpacked package.
+pub(in crate::cli) fn package_hash(folder: &Path) -> Result<String, HostError> {
+    let mut sums = Vec::new();
+    let mut open = vec![(folder.to_owned(), String::new())];
+    while let Some((folder, prefix)) = open.pop() {
+        for path in entries(&folder) {
+            let name = format!("{prefix}{}", file_name(&path));
+            if path.is_dir() && !path.is_symlink() {
+                open.push((path, name + "/"));
+            } else {
+                sums.push((name, Sum::of(&std::fs::read(&path).map_err(reading(&path))?)));
+            }
+        }
+    }
+    Ok(PackageHash::of_files(sums.iter().map(|(name, sum)| (name.as_str(), *sum))).to_string())
+}
+
+/// The project in the working folder.
+pub(in crate::cli) struct Project<'a> {
+    machine: &'a Machine,
+    tool: Tool,
+    pub search: ProviderSearch,
+    /// The text of the root module, in lowercase.
+    configuration: String,
+}
+
+impl<'a> Project<'a> {
+    /// Reads the root module and the CLI configuration.
+    pub fn open(machine: &'a Machine, tool: Tool) -> Result<Self, HostError> {
+        let is_configuration = |file: &PathBuf| {
+            let name = file_name(file).trim_end_matches(".json");
+            name.ends_with(".tf") || (tool == Tool::Opentofu && name.ends_with(".tofu"))
+        };
+        let files = entries(&machine.working_folder).into_iter().filter(is_configuration);
+        let configuration = files.filter_map(|file| user_file::read_text(file).ok()).collect::<String>().to_lowercase();
+        Ok(Self { machine, tool, search: search(machine, tool)?, configuration })
+    }
+
+    /// The folder that `init` fills, usually `.terraform`.
+    pub fn data_folder(&self) -> PathBuf {
+        self.machine.folder("TF_DATA_DIR").unwrap_or_else(|| self.machine.working_folder.join(".terraform"))
+    }
+
+    /// Reads the lock file.
+    pub fn lock_file(&self) -> Result<LockFile, HostError> {
+        LockFile::read(&self.machine.working_folder, PROVIDER_NAME)
+    }
+
+    /// The locked denobridge providers. An entry from the other tool's registry applies only if the configuration
+    /// specifies that hostname.
+    pub fn locked(&self) -> Result<Vec<Locked>, HostError> {
+        let other = if self.tool == Tool::Opentofu { TERRAFORM_REGISTRY } else { OPENTOFU_REGISTRY };
+        let mut providers = self.lock_file()?.providers;
+        providers.retain(|locked| locked.address.hostname != other || self.mentions(&locked.address.to_string()));
+        Ok(providers)
+    }
+
+    fn mentions(&self, source: &str) -> bool {
+        self.configuration.contains(&format!("\"{source}\""))
+    }
+
+    /// Resolves the locked providers, and those that the root module requires but the lock file does not list yet.
+    pub fn selections(&self) -> Result<Vec<Selection>, HostError> {
+        let locked = self.locked()?;
+        let go = go_address(self.tool);
+        let short = self.mentions(&format!("{}/{}", go.namespace, go.provider_type)).then_some(go);
+        let full = [local_address(), go_address(Tool::Terraform), go_address(Tool::Opentofu)];
+        let full = full.into_iter().filter(|address| self.mentions(&address.to_string()));
+        let mut addresses: Vec<_> =
+            locked.iter().map(|locked| locked.address.clone()).chain(short).chain(full).collect();
+        addresses.sort();
+        addresses.dedup();
+        addresses
+            .iter()
+            .map(|address| self.select(address, locked.iter().find(|one| one.address == *address)))
+            .collect()
+    }
+
+    /// Resolves one provider.
+    pub fn select(&self, address: &ProviderAddress, locked: Option<&Locked>) -> Result<Selection, HostError> {
+        let plugin = locked.map_or_else(|| address.to_string(), |locked| format!("{address} {}", locked.version));
+        let (outcome, overridden_by) = if self.is_attached(address) {
+            (Outcome::Attaches, Some("TF_REATTACH_PROVIDERS".to_owned()))
+        } else if let Some(folder) = self.search.dev_override(address) {
+            let setting = format!("dev_overrides in {}", self.search.installation_file().unwrap_or_default());
+            (Outcome::of(executable_in(folder), self.machine)?, Some(setting))
+        } else {
+            (locked.map_or(Ok(Outcome::NotInstalled), |locked| self.installed(locked))?, None)
+        };
+        Ok(Selection { plugin, outcome, overridden_by })
+    }
+
+    fn is_attached(&self, address: &ProviderAddress) -> bool {
+        let value = self.machine.variable("TF_REATTACH_PROVIDERS").map(|value| value.to_string_lossy().to_lowercase());
+        let sources = [address.to_string(), format!("{}/{}", address.namespace, address.provider_type)];
+        value.is_some_and(|value| sources.iter().any(|source| value.contains(&format!("\"{source}\""))))
+    }
+
+    fn installed(&self, locked: &Locked) -> Result<Outcome, HostError> {
+        let package = package_folder(&self.data_folder().join("providers"), locked);
+        let outcome = Outcome::of(executable_in(&package), self.machine)?;
+        let is_checked = outcome != Outcome::NotInstalled && !locked.hashes.is_empty();
+        Ok(if is_checked && !locked.hashes.contains(&package_hash(&package)?) {
+            Outcome::ChecksumMismatch
+        } else {
+            outcome
+        })
+    }
+}

@@ -1,0 +1,98 @@
+//! `denobridge switch`: replaces the Go provider or the Go bridge with denobridge, and restores it.
+//!
+//! Every step is atomic and idempotent, so running the command again completes an interrupted switch or undo.
+
+mod pulumi;
+mod slot;
+mod terraform;
+#[cfg(all(test, unix))]
+mod tests;
+
+use std::fs::File;
+use std::path::Path;
+use std::process::ExitCode;
+
+use clap::Args;
+use semver::Version;
+use thiserror::Error;
+
+use super::hosts::{HostError, Machine, Selection, Tool};
+use super::install::parse_version;
+use super::tell;
+
+/// Arguments of `denobridge switch`.
+#[derive(Debug, Args)]
+pub struct Arguments {
+    /// The tool that runs the project in the current folder.
+    tool: Tool,
+    /// Restore the plugin that denobridge replaced.
+    #[arg(long)]
+    undo: bool,
+    /// Also install denobridge as this version of the Go bridge. Can be repeated. Pulumi only.
+    #[arg(long, value_name = "VERSION", value_parser = parse_version, conflicts_with = "undo")]
+    as_version: Vec<Version>,
+}
+
+/// An error from `denobridge switch`.
+#[derive(Debug, Error)]
+enum SwitchError {
+    #[error(transparent)]
+    Host(#[from] HostError),
+    #[error("--as-version applies only to Pulumi\nhint: omit the option; the lock file determines the version")]
+    VersionFromLockFile,
+    #[error(
+        "found no denobridge provider for {command} in .terraform.lock.hcl\nhint: run this command in the folder of an \
+         initialized project. For a new project, run `denobridge install {argument}`",
+        command = .0.command(),
+        argument = .0.argument()
+    )]
+    NotLocked(Tool),
+    #[error(
+        "found no installed or required version of the Go bridge\nhint: run this command in the project folder, or \
+         specify the plugin version with --as-version"
+    )]
+    NoGoBridge,
+    #[error("cannot switch, because {selection}\nhint: remove the plugin from {setting}, then run this command again")]
+    Overridden { selection: Box<Selection>, setting: String },
+    #[error("the switch did not take effect: {0}\nhint: run `denobridge doctor`")]
+    Unverified(Box<Selection>),
+    #[error("cannot undo, because denobridge has no backup: {selection}\nhint: {hint}")]
+    NoBackup { selection: Box<Selection>, hint: String },
+}
+
+/// Switches the project and prints the executables that it now runs. Exits with 1 on failure.
+pub fn run(arguments: &Arguments) -> ExitCode {
+    tell(switch(arguments, &Machine::this()))
+}
+
+fn switch(Arguments { tool, undo, as_version }: &Arguments, machine: &Machine) -> Result<String, SwitchError> {
+    match (tool, undo) {
+        (Tool::Pulumi, false) => pulumi::switch(machine, as_version),
+        (Tool::Pulumi, true) => pulumi::undo(machine),
+        _ if !as_version.is_empty() => Err(SwitchError::VersionFromLockFile),
+        (_, false) => terraform::switch(machine, *tool),
+        (_, true) => terraform::undo(machine, *tool),
+    }
+}
+
+/// Fails if a setting makes the tool bypass its installed plugins for something other than denobridge.
+fn reject_override(selection: Selection) -> Result<(), SwitchError> {
+    match selection.overridden_by.clone().filter(|_| !selection.is_denobridge()) {
+        Some(setting) => Err(SwitchError::Overridden { selection: Box::new(selection), setting }),
+        None => Ok(()),
+    }
+}
+
+/// Fails unless the tool runs denobridge. Returns a line for the report.
+fn verified(selection: Selection) -> Result<String, SwitchError> {
+    if selection.is_denobridge() {
+        Ok(format!("{selection}\n"))
+    } else {
+        Err(SwitchError::Unverified(Box::new(selection)))
+    }
+}
+
+/// Waits for other `switch` commands in `folder`, on systems that can lock a folder. Dropping the result unlocks it.
+fn lock(folder: &Path) -> Option<File> {
+    File::open(folder).ok().filter(|folder| folder.lock().is_ok())
+}

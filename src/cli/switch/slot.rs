@@ -1,0 +1,87 @@
+//! Swaps a plugin's folder for one that contains denobridge, and keeps the original.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::cli::hosts::{Build, HostError, file_name, remove, writing};
+use crate::cli::placement::place;
+
+/// A folder from which a tool runs a plugin.
+///
+/// The folder can be a link into a plugin cache or mirror that other projects share, so it is renamed as a whole and
+/// never written to.
+pub(super) struct Slot {
+    pub folder: PathBuf,
+    /// The location of the original. It must be on the same file system, where the tool does not look for plugins.
+    pub backup: PathBuf,
+    /// The executable that the tool currently finds in the folder.
+    pub occupant: Option<Build>,
+}
+
+impl Slot {
+    /// Installs `program` under the file name `name`.
+    pub fn occupy(&self, program: &Path, name: &str, copy: bool) -> Result<(), HostError> {
+        let staged = self.scratch("new");
+        remove(&staged)?;
+        place(program, &staged.join(name), copy).map_err(writing(&staged))?;
+        let is_original = match self.occupant {
+            Some(build) => build == Build::Foreign,
+            None => exists(&self.folder) && !exists(&self.backup),
+        };
+        if is_original {
+            // An earlier backup holds the same version, which the tool has since installed again.
+            self.discard(&self.backup)?;
+            rename(&self.folder, &self.backup)?;
+        }
+        self.discard(&self.folder)?;
+        rename(&staged, &self.folder)
+    }
+
+    /// Removes denobridge and puts the original back.
+    pub fn restore(&self) -> Result<(), HostError> {
+        if self.occupant == Some(Build::Foreign) {
+            self.discard(&self.backup)?;
+        } else {
+            self.discard(&self.folder)?;
+            if self.has_backup() {
+                rename(&self.backup, &self.folder)?;
+            }
+        }
+        remove(&self.scratch("new"))
+    }
+
+    pub fn has_backup(&self) -> bool {
+        exists(&self.backup)
+    }
+
+    /// Removes `path` atomically, so that an interruption cannot leave half a plugin.
+    fn discard(&self, path: &Path) -> Result<(), HostError> {
+        let discarded = self.scratch("old");
+        remove(&discarded)?;
+        if exists(path) {
+            rename(path, &discarded)?;
+        }
+        remove(&discarded)
+    }
+
+    fn scratch(&self, purpose: &str) -> PathBuf {
+        self.backup.with_file_name(format!("{purpose}.{}", file_name(&self.backup)))
+    }
+}
+
+/// Removes the empty folders above `path`, up to but excluding `root`.
+pub(super) fn prune(path: &Path, root: &Path) {
+    for folder in path.ancestors().skip(1).take_while(|folder| folder.starts_with(root) && *folder != root) {
+        // Removal fails for a folder that is not empty.
+        let _ = fs::remove_dir(folder);
+    }
+}
+
+/// Whether `path` exists, even as a broken link.
+fn exists(path: &Path) -> bool {
+    path.symlink_metadata().is_ok()
+}
+
+fn rename(from: &Path, to: &Path) -> Result<(), HostError> {
+    to.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::rename(from, to)).map_err(writing(to))
+}

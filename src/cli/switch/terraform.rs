@@ -1,0 +1,167 @@
+//! Switches one Terraform or OpenTofu project.
+//!
+//! denobridge takes the place of the locked version in the data folder, and its checksum replaces the Go provider's in
+//! the lock file. The tool then rejects the Go provider from any source. Shared caches and mirrors are never changed.
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use denobridge_process::{files, user_file};
+use denobridge_scripts::scripted::PROVIDER_NAME;
+
+use super::slot::{Slot, prune};
+use super::{SwitchError, lock, reject_override, verified};
+use crate::cli::hosts::lock_file::Locked;
+use crate::cli::hosts::terraform::{Project, executable_in, local_address, package_folder, package_hash};
+use crate::cli::hosts::{Build, HostError, Machine, Outcome, Tool, file_name, reading, remove, writing};
+use crate::cli::placement::provider_path;
+
+/// The folder for backups, in both the data folder and `terraform.d`.
+const BACKUPS: &str = "denobridge-switch";
+
+/// Makes the project run this build of denobridge.
+pub(super) fn switch(machine: &Machine, tool: Tool) -> Result<String, SwitchError> {
+    let _lock = lock(&machine.working_folder);
+    let project = Project::open(machine, tool)?;
+    let providers = locked(&project, tool)?;
+    for locked in &providers {
+        reject_override(project.select(&locked.address, Some(locked))?)?;
+    }
+    let mut is_durable = true;
+    for locked in &providers {
+        is_durable &= Provider { machine, project: &project, locked }.switch()?;
+    }
+    let mut report = String::new();
+    for locked in locked(&project, tool)? {
+        report += &verified(project.select(&locked.address, Some(&locked))?)?;
+    }
+    let (command, argument) = (tool.command(), tool.argument());
+    report += &format!(
+        "\nUpdated .terraform.lock.hcl. Do not commit the terraform.d folder.\nTo undo: denobridge switch {argument} --undo\n"
+    );
+    if !is_durable {
+        report += &format!(
+            "\nwarning: with a plugin cache or a provider_installation block, `{command} init` cannot reinstall this build\n\
+             hint: run this command again after `{command} init -upgrade`, or after you delete {}\n",
+            project.data_folder().display()
+        );
+    }
+    Ok(report)
+}
+
+/// Restores the checksums and packages from before the first switch.
+pub(super) fn undo(machine: &Machine, tool: Tool) -> Result<String, SwitchError> {
+    let _lock = lock(&machine.working_folder);
+    let project = Project::open(machine, tool)?;
+    let mut is_restored = false;
+    for locked in &locked(&project, tool)? {
+        is_restored |= Provider { machine, project: &project, locked }.undo()?;
+    }
+    let mut report = if is_restored { "Restored the previous provider.\n" } else { "Nothing to undo.\n" }.to_owned();
+    for locked in locked(&project, tool)? {
+        let selection = project.select(&locked.address, Some(&locked))?;
+        if !is_restored && selection.is_denobridge() {
+            let hint = format!("restore .terraform.lock.hcl from version control, then run `{} init`", tool.command());
+            return Err(SwitchError::NoBackup { selection: Box::new(selection), hint });
+        }
+        report += &format!("{selection}\n");
+        if !matches!(selection.outcome, Outcome::Runs(..)) {
+            report += &format!("hint: run `{} init`\n", tool.command());
+        }
+    }
+    Ok(report)
+}
+
+fn locked(project: &Project<'_>, tool: Tool) -> Result<Vec<Locked>, SwitchError> {
+    Some(project.locked()?).filter(|providers| !providers.is_empty()).ok_or(SwitchError::NotLocked(tool))
+}
+
+/// One entry of the lock file.
+struct Provider<'a> {
+    machine: &'a Machine,
+    project: &'a Project<'a>,
+    locked: &'a Locked,
+}
+
+impl Provider<'_> {
+    /// Returns whether `init` can reinstall denobridge, and finds no other build of the provider.
+    fn switch(&self) -> Result<bool, HostError> {
+        let Locked { address, version, hashes, .. } = self.locked;
+        let saved = self.saved_hashes();
+        if !saved.exists() {
+            files::write_if_changed(&saved, hashes.join("\n").as_bytes()).map_err(writing(&saved))?;
+        }
+        let file = provider_path(Path::new(""), PROVIDER_NAME, &version.to_string());
+        // With a link, upgrading denobridge would invalidate the checksum.
+        let occupy = |slot: &Slot| slot.occupy(self.machine.program()?, file_name(&file), true);
+        let installed = self.installed()?;
+        occupy(&installed)?;
+
+        // `init` copies packages from a mirror to the plugin cache, where denobridge would replace the Go provider for
+        // other projects.
+        let (search, is_local) = (&self.project.search, *address == local_address());
+        let is_mirrored = search.searches(&self.local_folder().join("plugins"), address)
+            && (is_local || search.plugin_cache().is_none());
+        if is_mirrored {
+            occupy(&self.mirrored()?)?;
+        }
+
+        // At the local address, the other checksums belong to the denobridge builds of other team members.
+        let mut hashes = if is_local { hashes.clone() } else { Vec::new() };
+        hashes.push(package_hash(&installed.folder)?);
+        hashes.sort();
+        hashes.dedup();
+        self.project.lock_file()?.set_hashes(address, &hashes)?;
+        Ok(is_mirrored && (is_local || search.installation_file().is_none()))
+    }
+
+    /// Returns whether there was a backup to restore.
+    fn undo(&self) -> Result<bool, HostError> {
+        let (saved, installed) = (self.saved_hashes(), self.installed()?);
+        match user_file::read_text(&saved) {
+            Ok(text) => {
+                let hashes: Vec<_> = text.lines().map(str::to_owned).collect();
+                self.project.lock_file()?.set_hashes(&self.locked.address, &hashes)?;
+            }
+            // The lock file was restored together with another data folder.
+            Err(error) if error.kind() == ErrorKind::NotFound && installed.has_backup() => {}
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
+            Err(error) => return Err(reading(&saved)(error)),
+        }
+        // The mirror comes last, because the data folder can link to it.
+        installed.restore()?;
+        let mirrored = self.mirrored()?;
+        mirrored.restore()?;
+        remove(&saved)?;
+        prune(&installed.backup, &self.project.data_folder());
+        prune(&mirrored.backup, &self.machine.working_folder);
+        prune(&mirrored.folder, &self.machine.working_folder);
+        Ok(true)
+    }
+
+    fn local_folder(&self) -> PathBuf {
+        self.machine.working_folder.join("terraform.d")
+    }
+
+    /// The original checksums, one per line. They are outside the data folder, which users often delete.
+    fn saved_hashes(&self) -> PathBuf {
+        package_folder(&self.local_folder().join(BACKUPS), self.locked).with_file_name("hashes.txt")
+    }
+
+    /// The package that the tool runs.
+    fn installed(&self) -> Result<Slot, HostError> {
+        self.slot(&self.project.data_folder(), "providers")
+    }
+
+    /// The package in the project's implied local mirror, which stops `init` from querying the registry.
+    fn mirrored(&self) -> Result<Slot, HostError> {
+        self.slot(&self.local_folder(), "plugins")
+    }
+
+    fn slot(&self, root: &Path, packages: &str) -> Result<Slot, HostError> {
+        let folder = package_folder(&root.join(packages), self.locked);
+        let program = self.machine.program()?;
+        let occupant = executable_in(&folder).map_or(Ok(None), |file| Build::of(&file, program))?;
+        Ok(Slot { folder, backup: package_folder(&root.join(BACKUPS), self.locked), occupant })
+    }
+}

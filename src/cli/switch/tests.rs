@@ -1,0 +1,153 @@
+//! Tests interruptions and overrides on fake executables. The cases in `tests/cases/install` run the real tools.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::PathBuf;
+
+use denobridge_registry::Platform;
+use denobridge_test_support::write_executable;
+
+use super::*;
+use crate::cli::hosts::entries;
+use crate::cli::hosts::terraform::package_hash;
+
+const ADDRESS: &str = "registry.terraform.io/brad-jones/denobridge";
+const GO_BRIDGE: &str = ".pulumi/plugins/resource-terraform-provider-v0.9.0";
+
+/// A home folder that is also a project, with the Go provider and the Go bridge installed.
+struct Home {
+    folder: tempfile::TempDir,
+    machine: Machine,
+}
+
+impl Home {
+    fn new() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let home = Self { machine: Machine::at(folder.path()), folder };
+        let package = package(".terraform/providers");
+        home.write(&format!("{package}/terraform-provider-denobridge_v0.4.1"), "Go provider");
+        home.write(&format!("{package}/LICENSE"), "license");
+        let hash = package_hash(&home.path(&package)).unwrap();
+        let block = format!("  version = \"0.4.1\"\n  hashes = [\n    \"{hash}\",\n    \"zh:00\",\n  ]\n");
+        home.write(".terraform.lock.hcl", &format!("provider \"{ADDRESS}\" {{\n{block}}}\n"));
+        home.write(&format!("{GO_BRIDGE}/pulumi-resource-terraform-provider"), "Go bridge");
+        home
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        fs::create_dir_all(self.path(name).parent().unwrap()).unwrap();
+        write_executable(&self.path(name), text).unwrap();
+    }
+
+    fn run(&self, tool: Tool, undo: bool) -> Result<String, String> {
+        switch(&Arguments { tool, undo, as_version: Vec::new() }, &self.machine).map_err(|error| error.to_string())
+    }
+
+    /// Every file with its content, and every folder.
+    fn snapshot(&self) -> BTreeMap<PathBuf, Option<String>> {
+        let (mut all, mut open) = (BTreeMap::new(), entries(self.folder.path()));
+        while let Some(path) = open.pop() {
+            open.extend(entries(&path));
+            all.insert(path.clone(), fs::read_to_string(path).ok());
+        }
+        all
+    }
+}
+
+fn package(root: &str) -> String {
+    format!("{root}/{ADDRESS}/0.4.1/{}", Platform::current())
+}
+
+#[test]
+fn undo_restores_every_file_after_repeated_switches_and_upgrades() {
+    for tool in [Tool::Terraform, Tool::Pulumi] {
+        let home = Home::new();
+        home.write(&format!("{}/terraform-provider-denobridge", package("terraform.d/plugins")), "vendored");
+        home.write("denobridge", "first .denobridge.json");
+        let before = home.snapshot();
+        for build in ["second", "second", "first"] {
+            home.write("denobridge", &format!("{build} .denobridge.json"));
+            assert!(home.run(tool, false).unwrap().contains("runs this denobridge"));
+        }
+        assert!(home.run(tool, true).unwrap().contains("does not run denobridge"));
+        assert_eq!(home.snapshot(), before);
+        assert!(home.run(tool, true).unwrap().starts_with("Nothing to undo."));
+    }
+}
+
+#[test]
+fn an_interruption_between_the_renames_can_be_completed_or_undone() {
+    for (tool, installed) in [(Tool::Terraform, package(".terraform/providers")), (Tool::Pulumi, GO_BRIDGE.to_owned())]
+    {
+        for completes in [true, false] {
+            let home = Home::new();
+            let before = home.snapshot();
+            home.run(tool, false).unwrap();
+            fs::remove_dir_all(home.path(&installed)).unwrap();
+            if completes {
+                assert!(home.run(tool, false).unwrap().contains("runs this denobridge"));
+            }
+            home.run(tool, true).unwrap();
+            assert_eq!(home.snapshot(), before);
+        }
+    }
+}
+
+#[test]
+fn an_override_is_rejected_before_anything_changes() {
+    let overrides = |source: &str| format!("provider_installation {{\ndev_overrides {{\n\"{source}\" = \"go\"\n}}\n}}");
+    let plugins = "plugins:\n  providers:\n    - { name: terraform-provider, path: go }";
+    for (tool, name, value, setting) in [
+        (Tool::Terraform, ".terraformrc", overrides("brad-jones/denobridge"), "dev_overrides"),
+        (Tool::Terraform, ".terraform.d/a.tfrc", overrides(ADDRESS), "dev_overrides"),
+        (Tool::Terraform, "TF_REATTACH_PROVIDERS", format!("{{\"{ADDRESS}\": {{}}}}"), "TF_REATTACH_PROVIDERS"),
+        (Tool::Pulumi, "bin/pulumi-resource-terraform-provider", "Go bridge".to_owned(), "PATH"),
+        (Tool::Pulumi, "Pulumi.yaml", plugins.to_owned(), "`plugins`"),
+        (Tool::Pulumi, "PULUMI_DEBUG_PROVIDERS", "a:1,terraform-provider:2".to_owned(), "PULUMI_DEBUG_PROVIDERS"),
+    ] {
+        let mut home = Home::new();
+        // Terraform ignores this file.
+        home.write(".tofurc", "");
+        home.write("go/terraform-provider-denobridge", "Go provider");
+        home.write("go/pulumi-resource-terraform-provider", "Go bridge");
+        if name == setting {
+            home.machine.variables.insert(name.to_owned(), value.into());
+        } else {
+            home.write(name, &value);
+        }
+        let before = home.snapshot();
+        let error = home.run(tool, false).unwrap_err();
+        assert!(error.contains(&format!("hint: remove the plugin from {setting}")), "{error}");
+        assert_eq!(home.snapshot(), before);
+    }
+}
+
+#[test]
+fn a_lock_entry_from_the_other_registry_applies_only_if_the_configuration_specifies_it() {
+    let home = Home::new();
+    assert!(home.run(Tool::Opentofu, false).unwrap_err().starts_with("found no denobridge provider for tofu"));
+    home.write("main.tf", &format!("source = \"{ADDRESS}\""));
+    assert!(home.run(Tool::Opentofu, false).unwrap().contains("runs this denobridge"));
+}
+
+#[test]
+fn undo_fails_without_a_backup() {
+    let home = Home::new();
+    home.run(Tool::Terraform, false).unwrap();
+    for root in [".terraform", "terraform.d"] {
+        fs::remove_dir_all(home.path(root).join("denobridge-switch")).unwrap();
+    }
+    assert!(home.run(Tool::Terraform, true).unwrap_err().contains("no backup"));
+}
+
+#[test]
+fn an_unfinished_pulumi_download_is_replaced() {
+    let home = Home::new();
+    home.write(&format!("{GO_BRIDGE}.partial"), "");
+    assert!(home.run(Tool::Pulumi, false).unwrap().contains("runs this denobridge"));
+    assert!(home.run(Tool::Pulumi, true).unwrap().contains("is not installed"));
+}

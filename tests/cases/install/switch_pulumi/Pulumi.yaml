@@ -1,0 +1,5 @@
+name: switched
+runtime: yaml
+resources:
+  now:
+    type: time:Static

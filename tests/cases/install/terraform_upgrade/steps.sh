@@ -1,0 +1,31 @@
+# shellcheck shell=bash
+# Projects survive an upgrade of denobridge, and move to the new build without manual changes to the lock file.
+# shellcheck source=tests/support/installed.sh
+. "$SUPPORT/installed.sh"
+# Trailing bytes change the checksum, but not the behavior.
+rebuild() { { cat "$program" && echo "$1"; } > "$SANDBOX/build" && chmod +x "$SANDBOX/build" && mv "$SANDBOX/build" "$SANDBOX/bin/denobridge"; }
+unchanged() { quiet terraform plan -detailed-exitcode; }
+
+rebuild first
+quiet denobridge install terraform --as-version 0.0.1
+quiet terraform init
+quiet terraform apply -auto-approve
+
+step "a new version leaves the project on the locked one"
+rebuild second
+quiet denobridge install terraform
+unchanged
+doctor_about Terraform project
+
+step "init -upgrade selects the new version"
+quiet terraform init -upgrade
+doctor_about Terraform project
+
+step "another build of the same version"
+rebuild third
+quiet denobridge install terraform
+doctor_about Terraform project
+quiet denobridge switch terraform
+doctor_about Terraform project
+unchanged
+echo "checksums: $(grep -c h1: .terraform.lock.hcl)"

@@ -9,6 +9,7 @@ mod helper;
 mod installation;
 mod locate;
 mod oci;
+mod provider_search;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -22,6 +23,7 @@ pub(crate) use credentials::{Token, Tokens, token_variable};
 pub(crate) use installation::{DevOverrides, Installation, Method, Place};
 pub(crate) use locate::implied_mirrors;
 pub(crate) use oci::{OciCredentials, OciLogin, Repository};
+pub use provider_search::ProviderSearch;
 
 use crate::address::normal_hostname;
 use crate::environment::Environment;

@@ -28,7 +28,7 @@ mod version;
 
 pub use address::ProviderAddress;
 pub use cache::CACHE_VARIABLE;
-pub use cli_config::ConfigurationError;
+pub use cli_config::{ConfigurationError, ProviderSearch};
 pub use constraint::VersionConstraint;
 pub use environment::Environment;
 pub use error::InstallError;

@@ -6,6 +6,7 @@ mod check;
 mod completions;
 mod contract;
 mod doctor;
+mod hosts;
 mod install;
 mod integrations;
 mod local;
@@ -16,6 +17,7 @@ mod reference;
 mod replay;
 mod run;
 mod serve;
+mod switch;
 mod try_script;
 mod wrap;
 
@@ -49,6 +51,10 @@ enum Command {
     Dev(build::dev::Arguments),
     /// Install denobridge as a Terraform, OpenTofu or Pulumi plugin.
     Install(install::Arguments),
+    /// Replace the Go provider or Pulumi's Go bridge with denobridge, or undo the replacement.
+    ///
+    /// For Terraform and OpenTofu, this also updates a project and its lock file from another denobridge build.
+    Switch(switch::Arguments),
     /// Check the installed tools and plugins for problems.
     Doctor(doctor::Arguments),
     /// Locate or clean the cache.
@@ -95,6 +101,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Build(arguments) => block_on(build::run(*arguments)),
         Command::Dev(arguments) => block_on(build::dev::run(arguments)),
         Command::Install(arguments) => install::run(&arguments),
+        Command::Switch(arguments) => switch::run(&arguments),
         Command::Doctor(arguments) => block_on(doctor::run(&arguments)),
         Command::Cache(arguments) => cache::run(&arguments),
         Command::Contract(arguments) => contract::run(&arguments),

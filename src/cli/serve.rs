@@ -12,9 +12,12 @@ pub struct Arguments {
     /// Print a TF_REATTACH_PROVIDERS value and serve Terraform commands that use it, until interrupted.
     #[arg(long, required = true)]
     debug: bool,
+    /// The provider's full source address. Defaults to registry.terraform.io/brad-jones/denobridge for the generic provider.
+    #[arg(long, value_name = "ADDRESS")]
+    address: Option<String>,
 }
 
 /// Serves until interrupted.
-pub async fn run(Arguments { debug: _ }: Arguments) -> ExitCode {
-    super::tell(plugins::serve_terraform_debug().await.map(|()| String::new()))
+pub async fn run(Arguments { debug: _, address }: Arguments) -> ExitCode {
+    super::tell(plugins::serve_terraform_debug_at(address).await.map(|()| String::new()))
 }

@@ -48,7 +48,7 @@ impl<'a> Identity<'a> {
         let private_host = host.filter(|host| !PUBLIC_HOSTS.contains(host));
         let publisher = match (private_host, namespace) {
             _ if name == EMBEDDED => None,
-            (_, None) | (None, Some(PLACEHOLDER_NAMESPACE)) => None,
+            (_, None) | (None | Some("denobridge.invalid"), Some(PLACEHOLDER_NAMESPACE)) => None,
             // OpenTofu publishes its builds of HashiCorp's providers under both namespaces.
             (None, Some("opentofu")) => Some((PUBLIC_HOSTS[0], "hashicorp")),
             (host, Some(namespace)) => Some((host.unwrap_or(PUBLIC_HOSTS[0]), namespace)),

@@ -13,7 +13,6 @@ use super::mirror::{Address, installable_version, reject_conflicts};
 use super::{BuildError, Console, PackageArguments, open, schema};
 use crate::cli::placement::{place, provider_path};
 use crate::cli::tell;
-use crate::identity::{LOCAL_HOST, LOCAL_NAMESPACE};
 use crate::sidecar::Sidecar;
 use crate::typed::folder::Skipped;
 use crate::typed::{Collector, CollectorOptions, LivePackage, told_permissions};
@@ -39,10 +38,7 @@ async fn install(Arguments { package, mirror }: &Arguments) -> Result<String, Bu
     schema(&call, &opened).await?;
     let (name, version) = (&opened.package.name, installable_version(&opened.package.version));
     let address = Address::parse(package.address.as_deref(), name)?;
-    let mut folders = address.folders(mirror);
-    if package.address.is_none() {
-        folders.push(mirror.join(LOCAL_HOST).join(LOCAL_NAMESPACE).join(name));
-    }
+    let folders = address.folders(mirror);
     let platform = Platform::current().to_string();
     let archive = format!("terraform-provider-{name}_{version}_{platform}.zip");
     reject_conflicts(folders.iter().map(|folder| folder.join(&archive)))?;
@@ -71,7 +67,7 @@ async fn install(Arguments { package, mirror }: &Arguments) -> Result<String, Bu
          terraform {{\n    required_providers {{\n      {name} = {{ source = \"{source}\" }}\n    }}\n  }}\n\n\
          Next, run `terraform init` or `tofu init`. If .terraform.lock.hcl already lists {source}, delete that entry first.\n\
          {permissions}",
-        source = address.source,
+        source = address.recommended(),
         mirror = mirror.display(),
         path = package.path.display(),
     ))

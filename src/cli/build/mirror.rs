@@ -9,18 +9,20 @@ use semver::Version;
 
 use super::BuildError;
 use crate::cli::placement::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
+use crate::identity::{LOCAL_HOST, LOCAL_NAMESPACE};
 use crate::typed::Release;
 
 /// A provider's source address, as a configuration spells it.
 pub(super) struct Address {
-    pub source: String,
+    source: String,
     has_host: bool,
+    is_default: bool,
 }
 
 impl Address {
     /// Validates the value of `--address` for the package `name`.
     pub fn parse(given: Option<&str>, name: &str) -> Result<Self, BuildError> {
-        let source = given.map_or_else(|| format!("local/{name}"), str::to_owned);
+        let source = given.map_or_else(|| format!("{LOCAL_NAMESPACE}/{name}"), str::to_owned);
         let invalid = |problem: String| BuildError::Argument { option: "address", given: source.clone(), problem };
         let parts: Vec<&str> = source.split('/').collect();
         if parts.iter().any(|part| matches!(*part, "" | "." | "..")) || !(2..=3).contains(&parts.len()) {
@@ -29,7 +31,7 @@ impl Address {
         if parts.last() != Some(&name) {
             return Err(invalid(format!("the address must end with the package name, {name}")));
         }
-        Ok(Self { has_host: parts.len() == 3, source })
+        Ok(Self { has_host: parts.len() == 3, is_default: given.is_none(), source })
     }
 
     /// The address with Terraform's default host.
@@ -37,10 +39,16 @@ impl Address {
         if self.has_host { self.source.clone() } else { format!("{TERRAFORM_REGISTRY}/{}", self.source) }
     }
 
+    /// The address to use in a configuration. Anyone could register the default namespace in a public registry.
+    pub fn recommended(&self) -> String {
+        if self.is_default { format!("{LOCAL_HOST}/{}", self.source) } else { self.source.clone() }
+    }
+
     /// The provider's folders in `mirror`. Terraform and OpenTofu have different default hosts.
     pub fn folders(&self, mirror: &Path) -> Vec<PathBuf> {
         let opentofu = (!self.has_host).then(|| mirror.join(OPENTOFU_REGISTRY).join(&self.source));
-        [mirror.join(self.qualified())].into_iter().chain(opentofu).collect()
+        let local = self.is_default.then(|| mirror.join(self.recommended()));
+        [mirror.join(self.qualified())].into_iter().chain(opentofu).chain(local).collect()
     }
 }
 
@@ -90,7 +98,8 @@ mod tests {
     fn only_an_address_without_a_host_is_mirrored_for_both_registries() {
         let folders = |given| Address::parse(given, "infra").map(|address| address.folders(Path::new("m")));
         let both = ["m/registry.terraform.io/local/infra", "m/registry.opentofu.org/local/infra"];
-        assert_eq!(folders(None).unwrap(), both.map(PathBuf::from));
+        assert_eq!(folders(Some("local/infra")).unwrap(), both.map(PathBuf::from));
+        assert_eq!(folders(None).unwrap(), [both[0], both[1], "m/denobridge.invalid/local/infra"].map(PathBuf::from));
         assert_eq!(folders(Some("example.com/acme/infra")).unwrap(), [Path::new("m/example.com/acme/infra")]);
         for invalid in ["infra", "acme/other", "../../infra", "/acme/infra"] {
             assert!(folders(Some(invalid)).is_err(), "{invalid}");

@@ -51,7 +51,8 @@ struct PackageArguments {
     /// Override the version in denobridge.json.
     #[arg(long, value_name = "VERSION")]
     version: Option<String>,
-    /// The provider's source address: [HOSTNAME/]NAMESPACE/NAME. Defaults to local/NAME.
+    /// The provider's source address: [HOSTNAME/]NAMESPACE/NAME. Defaults to denobridge.invalid/local/NAME, and to local/NAME for
+    /// existing configurations.
     #[arg(long, value_name = "ADDRESS")]
     address: Option<String>,
     /// Request a permission in addition to those in denobridge.json. May be repeated.

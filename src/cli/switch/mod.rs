@@ -5,7 +5,8 @@
 mod pulumi;
 mod slot;
 mod terraform;
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 mod tests;
 
 use std::fs::File;

@@ -365,6 +365,8 @@ impl Harness {
             .env("PULUMI_CONFIG_PASSPHRASE", "correct horse battery staple")
             .env("PULUMI_SKIP_UPDATE_CHECK", "1")
             .env("PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION", "1")
+            // `pulumi install` ignores the variable above.
+            .env("PULUMI_PLUGIN_DOWNLOAD_URL_OVERRIDES", ".*=disabled://plugins")
             .env("PULUMI_DISABLE_REGISTRY_RESOLVE", "1");
         if mode == Mode::Reencoded {
             command.env("DENOBRIDGE_REENCODE", "1");

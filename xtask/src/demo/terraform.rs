@@ -25,7 +25,8 @@ impl<'stage> Terraform<'stage> {
     pub fn prepare(stage: Stage<'stage>, terraform: &Path) -> Result<Self> {
         let provider_folder = stage.path("provider");
         place_binary(&stage.binary, &provider_folder, "terraform-provider-denobridge")?;
-        stage.write("terraform.rc", &cli_configuration(&[("brad-jones/denobridge", &provider_folder)]))?;
+        stage
+            .write("terraform.rc", &cli_configuration(&[("denobridge.invalid/local/denobridge", &provider_folder)]))?;
         Ok(Self { stage, terraform: terraform.to_path_buf() })
     }
 
@@ -50,7 +51,7 @@ impl<'stage> Terraform<'stage> {
         let text = format!(
             r#"terraform {{
   required_providers {{
-    denobridge = {{ source = "brad-jones/denobridge" }}
+    denobridge = {{ source = "denobridge.invalid/local/denobridge" }}
   }}
 }}
 

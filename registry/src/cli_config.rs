@@ -57,8 +57,8 @@ pub(crate) struct CliConfiguration {
     pub(crate) dev_overrides: DevOverrides,
     /// Terraform's plugin cache, which denobridge never writes.
     pub(crate) plugin_cache: Option<PathBuf>,
-    /// Registry URLs that override service discovery, by host.
-    pub(crate) registries: BTreeMap<String, String>,
+    /// Registry URLs that override service discovery, by host. A `host` block without a URL disables the host's registry.
+    pub(crate) registries: BTreeMap<String, Option<String>>,
     tokens: Tokens,
     /// Supplies tokens for hosts without configured credentials.
     helper: Option<Helper>,
@@ -148,11 +148,11 @@ impl CliConfiguration {
     fn add_hosts(&mut self, body: &Body) -> Result<(), String> {
         for (host, block) in body.labelled("host") {
             let host = normal_hostname(host).map_err(|reason| format!("invalid `host` block: {reason}"))?;
+            let mut registry = None;
             for services in block.blocks("services") {
-                if let Some(registry) = services.text(crate::source::PROVIDERS_SERVICE)? {
-                    self.registries.insert(host.clone(), registry.to_owned());
-                }
+                registry = services.text(crate::source::PROVIDERS_SERVICE)?.map(str::to_owned).or(registry);
             }
+            self.registries.insert(host, registry);
         }
         Ok(())
     }
@@ -198,6 +198,7 @@ mod tests {
                 ".terraformrc",
                 "plugin_cache_dir = \"$HOME/cache\"\n\
                  host \"A.example\" { services { \"providers.v1\" = \"https://b.example/v1/\" } }\n\
+                 host \"off.example\" { services = {} }\n\
                  registry_protocols { request_timeout_seconds = 3 }\n\
                  credentials_helper \"vault\" {}",
             ),
@@ -207,7 +208,8 @@ mod tests {
         ];
         let configuration = load(&files, &[]).unwrap();
         assert!(configuration.plugin_cache.unwrap().ends_with("cache"));
-        assert_eq!(configuration.registries["a.example"], "https://b.example/v1/");
+        assert_eq!(configuration.registries["a.example"].as_deref(), Some("https://b.example/v1/"));
+        assert_eq!(configuration.registries["off.example"], None);
         assert_eq!(configuration.limits.request_timeout, Duration::from_secs(3));
         assert_eq!(configuration.installation.unwrap().methods.len(), 1);
         assert!(configuration.tokens.of_host("a.example").is_some());

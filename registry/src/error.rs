@@ -51,7 +51,7 @@ pub enum InstallError {
     NoRegistry {
         /// The host.
         host: String,
-        /// The service discovery URL.
+        /// The service discovery URL, or the setting that overrides it.
         place: String,
     },
     /// No source has the provider.

@@ -37,6 +37,8 @@ pub(super) async fn discover(
     let token = configuration.token_of(host).await?;
     access.grant(&asked, token.as_ref());
     if let Some(configured) = configuration.registries.get(host) {
+        let place = "its `host` block in the CLI configuration".to_owned();
+        let configured = configured.as_ref().ok_or(InstallError::NoRegistry { host: host.to_owned(), place })?;
         let url = service_url(&asked, configured)?;
         access.grant(&url, token.as_ref());
         return Ok(Service { url, access });

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use denobridge_process::user_file;
 use reqwest::Url;
 
 use super::map::ImportMap;
@@ -84,7 +85,9 @@ impl Scan {
 fn read_code(module: &Url) -> Option<String> {
     let source = std::fs::read(module.to_file_path().ok().filter(|path| path.is_file())?).ok()?;
     let is_code = |line: &&str| !["//", "* "].iter().any(|marker| line.trim_start().starts_with(marker));
-    Some(String::from_utf8_lossy(&source).split_inclusive('\n').filter(is_code).collect())
+    // Deno also accepts UTF-16, and replaces invalid UTF-8.
+    let source = user_file::decode(source.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&source).into_owned());
+    Some(source.split_inclusive('\n').filter(is_code).collect())
 }
 
 /// The string literals that follow `from`, `import` or `import(`, and any other that names the library.

@@ -41,6 +41,13 @@ fn every_spelling_resolves_without_a_configuration() {
 }
 
 #[test]
+fn a_utf16_script_resolves_the_library() {
+    // ASCII text with a zero byte after each character is UTF-16.
+    let script: String = "import '@denobridge/script-sdk';".chars().flat_map(|character| [character, '\0']).collect();
+    assert!(!flags(&[(SCRIPT, &script)]).unwrap().is_empty());
+}
+
+#[test]
 fn modules_that_cannot_be_scanned_resolve_the_library() {
     assert_runs(&[(SCRIPT, "import 'data:text/javascript,import%22jsr:@denobridge/script-sdk@^0.1%22';")]);
 }

@@ -176,7 +176,7 @@ impl<'a> Signer<'a> {
     fn sign(&self, checksums: &Path) -> Result<PathBuf, Error> {
         let failed = |reason: String| Error::Sign(self.command.to_owned(), reason);
         let status = Command::new(&self.program).args(&self.arguments).arg(checksums).status();
-        let status = status.map_err(|error| failed(error.to_string()))?;
+        let status = status.map_err(|error| failed(format!("failed to run {}: {error}", self.program)))?;
         if !status.success() {
             return Err(failed(status.to_string()));
         }

@@ -29,6 +29,7 @@ use denobridge_core::provider::schema_of;
 use denobridge_core::schema::ProviderSchema;
 use denobridge_deno::FindError;
 use denobridge_framework::documentation::{self, Documentation};
+use denobridge_process::files::without_dots;
 use denobridge_registry::Platform;
 use denobridge_release::{Content, Entry, Packager, Target, UNSIGNED_NOTICE, require_empty};
 use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
@@ -137,11 +138,24 @@ fn failed_to<E: ToString>(task: impl Into<String>) -> impl FnOnce(E) -> BuildErr
 
 /// Builds the release and lists the generated files.
 pub async fn run(arguments: Arguments) -> ExitCode {
-    tell(build(arguments).await)
+    tell(build_or_clean_up(&arguments).await)
 }
 
-async fn build(arguments: Arguments) -> Result<String, BuildError> {
+/// Removes the partial output of a failed build, which could be published by mistake and would block the next build.
+async fn build_or_clean_up(arguments: &Arguments) -> Result<String, BuildError> {
     require_empty(&arguments.out)?;
+    let out = without_dots(&std::path::absolute(&arguments.out).map_err(failed_to("resolve --out"))?);
+    let mut created = Vec::from(["terraform", "docs", "pulumi"].map(|folder| out.join(folder)));
+    created.retain(|folder| !folder.exists());
+    build(arguments).await.inspect_err(|_| {
+        for folder in created {
+            // The build's own error matters more.
+            let _ = std::fs::remove_dir_all(folder);
+        }
+    })
+}
+
+async fn build(arguments: &Arguments) -> Result<String, BuildError> {
     let call = Call::new().with_log(Arc::new(Console));
     let options = CollectorOptions::from_environment()?;
     let opened = open(&call, &arguments.package, Collector::new(options.clone())).await?;
@@ -150,7 +164,7 @@ async fn build(arguments: Arguments) -> Result<String, BuildError> {
     let address = Address::parse(arguments.package.address.as_deref(), name)?;
     let mirrors = arguments.mirror.as_deref().map(|mirror| address.folders(mirror)).unwrap_or_default();
     reject_conflicts(mirrors.iter().map(|folder| folder.join(version)))?;
-    let targets = targets(&arguments)?;
+    let targets = targets(arguments)?;
 
     let deno = options.deno.locate().await?;
     let staging = Staging::create(&opened.package, &folder::root(&arguments.package.path), &deno).await?;
@@ -189,7 +203,7 @@ async fn build(arguments: Arguments) -> Result<String, BuildError> {
     for mirror in &mirrors {
         made.extend(copy_archives(&terraform, mirror)?);
     }
-    Ok(report(&opened, &made, &arguments))
+    Ok(report(&opened, &made, arguments))
 }
 
 /// The platforms to build for.

@@ -19,6 +19,9 @@ put demo/package.json '{ "dependencies": { "tiny": "1.0.0" }, "devDependencies":
 put demo/denobridge.json '{ "scripts": ["thing.ts"], /* Comment. */ }'
 data_source demo/thing.ts 'import tiny from "tiny"; import lib from "lib";' '[tiny, lib].join()'
 put "my tools/sign" 'printf "%s\n" "$''1" > signer && touch "$''2.sig"'
+if build ./demo --sign missing-signer > failure 2>&1; then fail "the build succeeded without a signer"; fi
+grep -o 'failed to run missing-signer' failure
+same "$(find dist -type f)" ""
 quiet build ./demo --sign 'sh "my tools/sign" "Release Team"'
 cat signer
 quiet terraform init

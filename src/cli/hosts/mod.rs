@@ -24,6 +24,7 @@ pub(super) use selection::{Outcome, Selection};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Tool {
     Terraform,
+    #[value(alias = "tofu")]
     Opentofu,
     Pulumi,
 }

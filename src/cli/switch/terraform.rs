@@ -12,7 +12,9 @@ use denobridge_scripts::scripted::PROVIDER_NAME;
 use super::slot::{Slot, prune};
 use super::{SwitchError, lock, reject_override, verified};
 use crate::cli::hosts::lock_file::Locked;
-use crate::cli::hosts::terraform::{Project, executable_in, local_address, package_folder, package_hash};
+use crate::cli::hosts::terraform::{
+    Project, executable_in, local_address, package_folder, package_hash, provider_folder, user_mirror,
+};
 use crate::cli::hosts::{Build, HostError, Machine, Outcome, Tool, file_name, reading, remove, writing};
 use crate::cli::placement::provider_path;
 
@@ -57,7 +59,7 @@ pub(super) fn undo(machine: &Machine, tool: Tool) -> Result<String, SwitchError>
     for locked in &locked(&project, tool)? {
         is_restored |= Provider { machine, project: &project, locked }.undo()?;
     }
-    let mut report = if is_restored { "Restored the previous provider.\n" } else { "Nothing to undo.\n" }.to_owned();
+    let mut report = if is_restored { "Undid the switch.\n" } else { "Nothing to undo.\n" }.to_owned();
     for locked in locked(&project, tool)? {
         let selection = project.select(&locked.address, Some(&locked))?;
         if !is_restored && selection.is_denobridge() {
@@ -66,10 +68,28 @@ pub(super) fn undo(machine: &Machine, tool: Tool) -> Result<String, SwitchError>
         }
         report += &format!("{selection}\n");
         if !matches!(selection.outcome, Outcome::Runs(..)) {
-            report += &format!("hint: run `{} init`\n", tool.command());
+            report += &reinstall_hints(machine, tool, &locked);
         }
     }
     Ok(report)
+}
+
+/// Explains how to install the previous provider, and what can prevent that.
+fn reinstall_hints(machine: &Machine, tool: Tool, locked: &Locked) -> String {
+    let mut hints = String::new();
+    // A registry always supplies `zh:` checksums, and `switch` removes them.
+    if !locked.hashes.iter().any(|hash| hash.starts_with("zh:")) {
+        hints +=
+            "hint: if someone else had already switched .terraform.lock.hcl, restore that file from version control\n";
+    }
+    if let Ok(mirror) = user_mirror(machine)
+        && let folder = provider_folder(&mirror, &locked.address)
+        && folder.exists()
+        && locked.address != local_address()
+    {
+        hints += &format!("hint: remove {}, which hides the provider in the registry\n", folder.display());
+    }
+    hints + &format!("hint: run `{} init`\n", tool.command())
 }
 
 fn locked(project: &Project<'_>, tool: Tool) -> Result<Vec<Locked>, SwitchError> {

@@ -135,6 +135,20 @@ fn a_lock_entry_from_the_other_registry_applies_only_if_the_configuration_specif
 }
 
 #[test]
+fn undo_in_a_clone_of_a_switched_project_names_what_blocks_the_go_provider() {
+    let home = Home::new();
+    home.run(Tool::Terraform, false).unwrap();
+    for folder in [".terraform", "terraform.d"] {
+        fs::remove_dir_all(home.path(folder)).unwrap();
+    }
+    home.write(&format!(".terraform.d/plugins/{ADDRESS}/0.1.0/file"), "");
+    home.run(Tool::Terraform, false).unwrap();
+    let report = home.run(Tool::Terraform, true).unwrap();
+    assert!(report.contains("restore that file from version control"), "{report}");
+    assert!(report.contains(&format!(".terraform.d/plugins/{ADDRESS}, which hides")), "{report}");
+}
+
+#[test]
 fn undo_fails_without_a_backup() {
     let home = Home::new();
     home.run(Tool::Terraform, false).unwrap();

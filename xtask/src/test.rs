@@ -21,6 +21,9 @@ use crate::suite::Suite;
 use crate::tools::{self, Paths, Tool};
 use crate::{checklist, differential, process, released};
 
+/// The programs that tests run and that xtask does not install.
+const SYSTEM_PROGRAMS: [&str; 4] = ["pgrep", "pkill", "ps", "strip"];
+
 /// The test that mounts a small file system, which many containers forbid.
 const FULL_DISK_TEST: &str = "faults::a_full_disk_is_told_and_leaves_nothing";
 
@@ -79,6 +82,12 @@ impl Options {
 
 /// Runs the checks, the cheapest first.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
+    for program in SYSTEM_PROGRAMS {
+        ensure!(
+            process::find_on_path(program).is_some(),
+            "`{program}` was not found on PATH\nhint: install the prerequisites in docs/contributing/testing.md"
+        );
+    }
     let mut parts = Parts::default();
     if !options.no_lint {
         parts.run("formatting, licences and links", || {

@@ -20,7 +20,7 @@ async fn a_hard_integration_without_a_usable_hook_denies_before_the_provider_is_
     for (subscribed, filter, configured, cause) in [
         (&["preApply"][..], Json::Null, None, "unknown hooks (`preApply`)"),
         (&[], Json::Null, None, "subscribes to no hooks"),
-        (&["pre-apply"], Json::Null, Some(Hook::ApplyStageComplete), "`hooks` excludes"),
+        (&["pre-apply"], Json::Null, Some(Hook::ApplyStageComplete), "`hooks` setting excludes"),
         (&["pre-plan"], json!({"types": []}), None, "filter matches nothing"),
         (&["pre-plan"], json!({"types": ["random_*"]}), None, "filter matches nothing"),
         (&["pre-apply"], json!({"actions": []}), None, "filter matches nothing"),

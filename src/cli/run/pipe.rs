@@ -7,7 +7,9 @@ use std::io;
 use std::process::Command;
 use std::sync::Arc;
 
-use denobridge_integrations::wrapper::{Source, Stream};
+use denobridge_integrations::wrapper::Source;
+#[cfg(unix)]
+use denobridge_integrations::wrapper::Stream;
 
 #[cfg(unix)]
 pub(super) use unix::Pipe;

@@ -1,6 +1,6 @@
 //! Verifies server certificates with webpki, and accepts two kinds that Go accepts but webpki rejects:
 //!
-//! - A certificate that is itself trusted, whoever signed it.
+//! - A certificate that is itself trusted, regardless of its issuer.
 //! - A certificate that is marked as a certificate authority, which is the default of `openssl req -x509`.
 //!
 //! The hostname, the validity period and the extended key usage are checked in every case.

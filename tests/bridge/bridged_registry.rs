@@ -106,6 +106,7 @@ impl Machine {
         let text = text.replace(self.folder.path().to_str().unwrap(), "[DIR]").replace(&platform(), "[PLATFORM]");
         let text = text.replace(&self.registry.host(), "[REGISTRY]");
         let filters = [
+            (include_str!("../support/timing_lines.regex"), ""),
             (r"[0-9a-f]{64}", "[SUM]"),
             (r"h1:[A-Za-z0-9+/]{43}=", "h1:[SUM]"),
             (r"\([0-9A-F]{16}\)", "([KEY])"),

@@ -41,8 +41,6 @@ pub struct Limits {
 pub struct Document<Body = Vec<u8>> {
     /// The URL after redirects.
     pub url: Url,
-    /// The `Content-Type` header, or an empty string.
-    pub content_type: String,
     /// The response headers.
     pub headers: HeaderMap,
     /// The response body.
@@ -117,10 +115,9 @@ impl Downloader {
             let mut attempt = Attempt { url: url.clone(), is_unreachable: false, challenges: Box::default() };
             let result = async {
                 let response = self.send(&mut attempt, access, limits, encoding).await?;
-                let content_type = header(&response, "content-type").unwrap_or_default().to_owned();
                 let headers = response.headers().clone();
                 let body = body::copy(response, open()?, limits, observe).await?;
-                Ok(Document { url: attempt.url.clone(), content_type, headers, body })
+                Ok(Document { url: attempt.url.clone(), headers, body })
             };
             let result = result.await;
             result.map_err(|failure| {

@@ -131,6 +131,14 @@ impl Cache {
     }
 }
 
+impl PackageHash {
+    /// Computes the `h1:` hash of an unpacked package.
+    pub fn of_folder(folder: &Path) -> Result<Self, InstallError> {
+        let empty = Record::default();
+        Ok(empty.updated(folder, &empty)?.0.hash_of_files())
+    }
+}
+
 impl Entry {
     /// The provider's folder.
     pub(crate) fn folder(&self) -> PathBuf {

@@ -49,8 +49,10 @@ impl Http {
     /// Reads a document and, like OpenTofu, requires the JSON content type. This detects captive portals.
     pub(crate) async fn json(&self, url: &Url, access: &Access) -> Result<Document, FetchError> {
         let document = self.document(url, access).await?;
-        if document.content_type.split(';').next().map(str::trim) != Some("application/json") {
-            return Err(FetchError::new(&document.url, access, Failure::NotJson(document.content_type)));
+        let content_type =
+            document.headers.get("content-type").and_then(|value| value.to_str().ok()).unwrap_or_default();
+        if content_type.split(';').next().map(str::trim) != Some("application/json") {
+            return Err(FetchError::new(&document.url, access, Failure::NotJson(content_type.to_owned())));
         }
         Ok(document)
     }

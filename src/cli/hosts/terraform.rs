@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use denobridge_process::user_file;
-use denobridge_registry::{EXECUTABLE_PREFIX, PackageHash, Platform, ProviderAddress, ProviderSearch, Sum};
+use denobridge_registry::{EXECUTABLE_PREFIX, PackageHash, Platform, ProviderAddress, ProviderSearch};
 use denobridge_scripts::scripted::PROVIDER_NAME;
 
 use super::lock_file::{LockFile, Locked};
@@ -82,19 +82,7 @@ pub(in crate::cli) fn executable_in(folder: &Path) -> Option<PathBuf> {
 
 /// The `h1:` checksum of an unpacked package.
 pub(in crate::cli) fn package_hash(folder: &Path) -> Result<String, HostError> {
-    let mut sums = Vec::new();
-    let mut open = vec![(folder.to_owned(), String::new())];
-    while let Some((folder, prefix)) = open.pop() {
-        for path in entries(&folder) {
-            let name = format!("{prefix}{}", file_name(&path));
-            if path.is_dir() && !path.is_symlink() {
-                open.push((path, name + "/"));
-            } else {
-                sums.push((name, Sum::of(&std::fs::read(&path).map_err(reading(&path))?)));
-            }
-        }
-    }
-    Ok(PackageHash::of_files(sums.iter().map(|(name, sum)| (name.as_str(), *sum))).to_string())
+    Ok(PackageHash::of_folder(folder).map_err(reading(folder))?.to_string())
 }
 
 /// The project in the working folder.

@@ -266,6 +266,12 @@ impl Harness {
         build.args(["build", "--quiet", "--workspace", "--test", "bounded"]);
         build.args(PROGRAMS.into_iter().flat_map(|program| ["--bin", program]));
         build.arg("--target-dir").arg(target).current_dir(&self.project).stdin(Stdio::null());
+        // The build script of `ring` watches these variables, so inheriting them would rebuild most of the workspace.
+        for (name, _) in env::vars_os() {
+            if ["CARGO_PKG_", "CARGO_MANIFEST_"].iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+                build.env_remove(name);
+            }
+        }
         if !cfg!(debug_assertions) {
             build.arg("--release");
         }

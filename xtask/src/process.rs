@@ -94,6 +94,12 @@ pub fn forget_variables(command: &mut Command, prefixes: &[&str]) {
     }
 }
 
+/// Removes the variables that `cargo run` set for this program. The build script of `ring` watches them, so a nested Cargo
+/// command that inherits them rebuilds most of the workspace.
+pub fn forget_package_variables(command: &mut Command) {
+    forget_variables(command, &["CARGO_PKG_", "CARGO_MANIFEST_"]);
+}
+
 fn starts_with(name: &OsStr, prefix: &str) -> bool {
     name.as_encoded_bytes().starts_with(prefix.as_bytes())
 }

@@ -81,7 +81,7 @@ impl Project {
     /// A Cargo command in the repository root. Uses the Cargo that started xtask.
     pub fn cargo(&self) -> Command {
         let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        command.current_dir(&self.root);
+        process::forget_package_variables(command.current_dir(&self.root));
         command
     }
 }

@@ -39,7 +39,7 @@ pub fn tests(project: &Project, tools: &Paths) -> Result<Command> {
 
 fn python(project: &Project, tools: &Paths) -> Result<Command> {
     let mut python = Command::new(tools.get(Tool::Python)?);
-    python.current_dir(project.path("tests/released"));
+    process::forget_package_variables(python.current_dir(project.path("tests/released")));
     python.env("DENOBRIDGE_TEST_BINARY", project.build_binary(Profile::Dev)?);
     python.env("PATH", process::path_with(&[tools.bin()])?);
     Ok(python)

@@ -6,6 +6,7 @@
 
 pub(crate) mod index;
 mod marks;
+mod names;
 pub(crate) mod rules;
 pub(crate) mod spellings;
 
@@ -17,6 +18,7 @@ use std::sync::{Arc, OnceLock};
 use serde_json::{Map, Value as Json};
 
 pub use marks::carry_marks;
+pub use names::names_a_secret;
 pub use rules::{SHORTEST, is_long};
 
 use self::index::{Index, Mode};

@@ -43,6 +43,23 @@ pub fn without_dots(path: &Path) -> PathBuf {
     plain
 }
 
+/// `path` relative to `folder`, with `/` separators and a leading dot, by which Pulumi plugins recognize paths. Returns
+/// `None` if a component is not valid Unicode.
+#[must_use]
+pub fn relative(path: &Path, folder: &Path) -> Option<String> {
+    let (path, folder) = (without_dots(path), without_dots(folder));
+    let names = |path: &Path| path.iter().map(|name| name.to_str().map(str::to_owned)).collect::<Option<Vec<_>>>();
+    let (path, folder) = (names(&path)?, names(&folder)?);
+    let shared = path.iter().zip(&folder).take_while(|(left, right)| left == right).count();
+    let up = folder.len() - shared;
+    let mut parts = vec![".."; up];
+    if up == 0 {
+        parts.push(".");
+    }
+    parts.extend(path.get(shared..)?.iter().map(String::as_str));
+    Some(parts.join("/"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
-use denobridge_process::files::without_dots;
+use denobridge_process::files::relative;
 use denobridge_pulumi::PackageError;
 use denobridge_registry::{Environment, InstallError, Installer, LocalProvider, PackageHash, Platform, Requirement};
 use denobridge_terraform::launch::Reattach;
@@ -191,22 +191,6 @@ pub(crate) fn stored_path(given: &str, environment: &Environment) -> String {
         return given.to_owned();
     }
     relative(&full, project).unwrap_or_else(|| given.to_owned())
-}
-
-/// `path` relative to `folder`, with `/` separators and a leading dot, by which the Go plugin recognizes paths. Returns
-/// `None` if a component is not valid Unicode.
-fn relative(path: &Path, folder: &Path) -> Option<String> {
-    let (path, folder) = (without_dots(path), without_dots(folder));
-    let names = |path: &Path| path.iter().map(|name| name.to_str().map(str::to_owned)).collect::<Option<Vec<_>>>();
-    let (path, folder) = (names(&path)?, names(&folder)?);
-    let shared = path.iter().zip(&folder).take_while(|(left, right)| left == right).count();
-    let up = folder.len() - shared;
-    let mut parts = vec![".."; up];
-    if up == 0 {
-        parts.push(".");
-    }
-    parts.extend(path.get(shared..)?.iter().map(String::as_str));
-    Some(parts.join("/"))
 }
 
 #[cfg(test)]

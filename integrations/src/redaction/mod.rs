@@ -14,7 +14,6 @@ mod allowed;
 mod drift;
 mod known;
 mod lookup;
-mod names;
 mod parts;
 mod paths;
 mod project;

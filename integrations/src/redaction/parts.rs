@@ -5,13 +5,12 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Number, Value, ValueKind};
 use denobridge_core::limits::MAX_DEPTH;
-use denobridge_core::mask::MASK;
+use denobridge_core::mask::{MASK, names_a_secret};
 use serde_json::{Map, Value as Json};
 
 use super::View;
 use super::allowed::Allowed;
 use super::lookup::{Lookup, unused};
-use super::names::names_a_secret;
 use super::paths::{Step, Trail};
 use super::secrets::{Reach, is_pulumi_secret, reach_of_marks};
 use crate::configuration::{Dynamic, Values};

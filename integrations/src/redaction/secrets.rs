@@ -1,10 +1,9 @@
 //! Finds the secrets in a value.
 
 use denobridge_core::cty::{Marks, Type, Value, ValueKind};
+use denobridge_core::mask::names_a_secret;
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
 use serde::{Deserialize, Serialize};
-
-use super::names::names_a_secret;
 
 /// The key that tags Pulumi's special objects. It can survive in values that passed through other tools.
 pub(super) const SIGNATURE: &str = "4dabf18193072939515e22adb298388d";

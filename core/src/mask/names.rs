@@ -15,9 +15,10 @@ const WORDS: [&[&str]; 11] = [
     &["connectionstring"],
 ];
 
-/// Whether a name contains one of [`WORDS`], singular or plural, in any case convention. Matches `db_password`,
+/// Whether a name contains a word that suggests a secret, singular or plural, in any case convention. Matches `db_password`,
 /// `clientSecret` and `API-KEYS`, but not `passwordless` or `tokenizer`.
-pub(super) fn names_a_secret(name: &str) -> bool {
+#[must_use]
+pub fn names_a_secret(name: &str) -> bool {
     let segments = segments(name);
     WORDS.iter().any(|words| segments.windows(words.len()).any(|found| is_spelled(found, words)))
 }

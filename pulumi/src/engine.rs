@@ -89,6 +89,13 @@ impl EngineLog {
         self.redactor.add(&Secrets::of(block, value));
     }
 
+    /// Registers the sensitive attributes of raw state for redaction.
+    pub(crate) fn learn_stored(&self, block: &Block, stored: &serde_json::Value) {
+        let mut secrets = Secrets::default();
+        secrets.add_stored(block, stored);
+        self.redactor.add(&secrets);
+    }
+
     /// Redacts all known secrets from the text.
     #[must_use]
     pub fn masked(&self, text: &str) -> String {

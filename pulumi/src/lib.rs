@@ -12,7 +12,7 @@
 //!
 //! - `service` handles gRPC, `lifecycle` maps each RPC to provider calls, and `engine` sends logs to the user.
 //! - `property_value` defines Pulumi values and their encoding; `translate` converts them to and from Terraform values.
-//! - `state` defines how resources are stored in Pulumi state.
+//! - `state` defines how resources are stored in Pulumi state, and [`conversion`] converts them without an engine.
 
 mod assets;
 mod configured;
@@ -39,6 +39,7 @@ mod wording;
 pub use conventions::Conventions;
 pub use denobridge_sdk_gen::{ComponentKind, PackageOptions};
 pub use invocation::{Invocation, plugin_name, started_as_plugin};
+pub use lifecycle::conversion;
 pub use package::{FormerType, PackageError, PackageSource, Parameter, ServedPackage};
 pub use plugin::{OwnPackage, Plugin, plugin};
 pub use recording::Player;

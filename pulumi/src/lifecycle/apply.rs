@@ -126,7 +126,7 @@ pub(super) fn incomplete(applied: Applied, status: &Status, inputs: &PropertyMap
 }
 
 /// Whether the configuration sets a write-only attribute.
-fn has_write_only(block: &Block, config: &Value) -> bool {
+pub(super) fn has_write_only(block: &Block, config: &Value) -> bool {
     let paths = planning::write_only_paths(block, config);
     paths.iter().any(|path| path.find(config).is_some_and(|value| !value.is_null()))
 }

@@ -8,8 +8,6 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning;
 use denobridge_core::provider::ConfigureProviderRequest;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
-use prost_types::value::Kind;
-use prost_types::{ListValue, Value as WireValue};
 use serde_json::Value as Json;
 
 use super::check::{Checked, failure, secret_inputs};
@@ -17,8 +15,7 @@ use super::detailed_diff::{Change, DetailedDiff};
 use super::{CAPABILITIES, EngineRequest, SecretInputs, python_names};
 use crate::assets;
 use crate::errors::{Failure, MissingSetting};
-use crate::property_value::{PropertyMap, PropertyValue, wire};
-use crate::proto::Struct;
+use crate::property_value::{PropertyMap, PropertyValue, json};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{CheckFailure, DiffResponse};
 use crate::translate::{TranslateError, TranslateProblem};
@@ -125,7 +122,7 @@ impl EngineRequest {
         self.settle(&answer.diagnostics)
     }
 
-    async fn provider_config(&self, given: &PropertyMap) -> Result<(Value, Vec<TranslateError>), Failure> {
+    pub(super) async fn provider_config(&self, given: &PropertyMap) -> Result<(Value, Vec<TranslateError>), Failure> {
         let mut settings = PropertyMap::new();
         let mut errors = Vec::new();
         for (name, value) in given {
@@ -265,27 +262,10 @@ fn native_form(value: &PropertyValue, shape: &Shape) -> Result<PropertyValue, &'
 }
 
 fn from_json_text(text: &str) -> Result<PropertyValue, &'static str> {
-    let json: Json = serde_json::from_str(text).map_err(|_| "expected valid JSON")?;
-    let fields = std::iter::once(("value".to_owned(), to_wire(&json))).collect();
-    let mut decoded =
-        wire::decode(Some(Struct { fields })).map_err(|_| "the JSON contains an invalid Pulumi property value")?;
+    let value: Json = serde_json::from_str(text).map_err(|_| "expected valid JSON")?;
+    let properties = std::iter::once(("value".to_owned(), value)).collect();
+    let mut decoded = json::decode(&properties).map_err(|_| "the JSON contains an invalid Pulumi property value")?;
     Ok(decoded.remove("value").unwrap_or_default())
-}
-
-fn to_wire(json: &Json) -> WireValue {
-    let kind = match json {
-        Json::Null => Kind::NullValue(0),
-        Json::Bool(value) => Kind::BoolValue(*value),
-        Json::Number(number) => {
-            number.as_f64().map_or_else(|| Kind::StringValue(number.to_string()), Kind::NumberValue)
-        }
-        Json::String(text) => Kind::StringValue(text.clone()),
-        Json::Array(items) => Kind::ListValue(ListValue { values: items.iter().map(to_wire).collect() }),
-        Json::Object(entries) => Kind::StructValue(prost_types::Struct {
-            fields: entries.iter().map(|(name, value)| (name.clone(), to_wire(value))).collect(),
-        }),
-    };
-    WireValue { kind: Some(kind) }
 }
 
 #[cfg(test)]
@@ -293,6 +273,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
+    use crate::property_value::wire;
 
     fn settings(entries: &[(&str, PropertyValue)]) -> PropertyMap {
         entries.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect()

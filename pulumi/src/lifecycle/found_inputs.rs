@@ -84,7 +84,7 @@ fn merged(input: &PropertyValue, found: PropertyValue, shape: &Shape) -> Propert
 }
 
 /// Returns the configurable attributes that have a value.
-fn derived_inputs(value: &Value, names: &ObjectNames) -> PropertyMap {
+pub(super) fn derived_inputs(value: &Value, names: &ObjectNames) -> PropertyMap {
     names.fields().filter_map(|field| Some((field.pulumi.to_string(), derived_input(field, value)?))).collect()
 }
 

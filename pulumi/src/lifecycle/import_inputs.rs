@@ -54,7 +54,29 @@ impl Trial {
 impl EngineRequest {
     /// Reduces `all` configurable values of an object to inputs that are valid and plan no change.
     pub(super) async fn minimal_inputs(&self, found: &Prior, all: &PropertyMap) -> Result<PropertyMap, Failure> {
+        let (inputs, trial) = self.search(Some(found), all, self.initial_choices(all)?).await?;
+        self.warn_of_unreadable(&inputs, &trial);
+        Ok(inputs)
+    }
+
+    /// Reduces `all` to valid inputs without planning, so the provider need not be configured. If the values are known to
+    /// be `configured`, only those that cause an error are removed.
+    pub(super) async fn valid_inputs(&self, all: &PropertyMap, configured: bool) -> Result<PropertyMap, Failure> {
         let mut choices = self.initial_choices(all)?;
+        if configured {
+            // Zero values often stand for an expression that returned null, so they are removed first.
+            choices.sort_by_key(|choice| choice.included);
+            choices.iter_mut().for_each(|choice| choice.included = true);
+        }
+        Ok(self.search(None, all, choices).await?.0)
+    }
+
+    async fn search(
+        &self,
+        found: Option<&Prior>,
+        all: &PropertyMap,
+        mut choices: Vec<Choice>,
+    ) -> Result<(PropertyMap, Trial), Failure> {
         let mut best = self.try_inputs(found, self.chosen(all, &choices), usize::MAX).await?;
         let mut trials = 0..MAX_TRIALS;
         while best.cost() != (0, 0) {
@@ -84,9 +106,7 @@ impl EngineRequest {
             let Some(index) = improvement else { break };
             choices[index].included ^= true;
         }
-        let inputs = self.chosen(all, &choices);
-        self.warn_of_unreadable(&inputs, &best);
-        Ok(inputs)
+        Ok((self.chosen(all, &choices), best))
     }
 
     fn initial_choices(&self, all: &PropertyMap) -> Result<Vec<Choice>, Failure> {
@@ -121,8 +141,13 @@ impl EngineRequest {
         filter_fields(all, self.fields(), &mut PropertyPath::root(), &mut |path, _, _| !omitted.contains(path))
     }
 
-    /// Validates a candidate, and plans it unless it has more than `max_errors` errors.
-    async fn try_inputs(&self, found: &Prior, mut inputs: PropertyMap, max_errors: usize) -> Result<Trial, Failure> {
+    /// Validates a candidate, and plans it against `found` unless it has more than `max_errors` errors.
+    async fn try_inputs(
+        &self,
+        found: Option<&Prior>,
+        mut inputs: PropertyMap,
+        max_errors: usize,
+    ) -> Result<Trial, Failure> {
         // Placeholders let the provider assess the rest. They are not part of the result.
         inputs.extend(self.missing_inputs(&inputs).into_iter().map(|name| (name, PropertyValue::Unknown)));
         let errors = match self.speculative().checked(&inputs).await {
@@ -131,6 +156,7 @@ impl EngineRequest {
             Err(Failure::Provider(_)) => Vec::new(),
             Err(failure) => return Err(failure),
         };
+        let Some(found) = found else { return Ok(Trial { errors, changes: Some(Vec::new()) }) };
         let plan = if errors.len() <= max_errors { self.trial_plan(found, inputs, &[]).await.ok() } else { None };
         let changes = plan.map(|plan| {
             let (mut changes, mut recomputed) = (Vec::new(), Vec::new());

@@ -6,6 +6,7 @@ mod autoname;
 mod changes;
 mod check;
 mod configure;
+pub mod conversion;
 mod create;
 mod delete;
 mod detailed_diff;

@@ -2,6 +2,7 @@
 //!
 //! A [`PropertyValue`] is decoded from a protobuf `Struct` according to Pulumi's conventions; see [`wire`].
 
+pub mod json;
 pub mod wire;
 
 use std::collections::BTreeMap;

@@ -32,8 +32,8 @@ pub const MAX_NESTING: usize = 60;
 /// level. Go's protobuf decoder accepts more than 3,000.
 pub const MAX_RECORD_NESTING: usize = 400;
 
-mod signature {
-    pub(super) const SECRET: &str = "1b47061264138c4ac30d75fd1eb44270";
+pub(super) mod signature {
+    pub(crate) const SECRET: &str = "1b47061264138c4ac30d75fd1eb44270";
     pub(super) const OUTPUT: &str = "d0e6a833031e9bbcd3f4e8bde6ca49a4";
     pub(super) const RESOURCE: &str = "5cf8f73096256a8f31e491e813e4eb8e";
     pub(super) const ASSET: &str = "c44067f5952c0a294b673a41bacd8c17";

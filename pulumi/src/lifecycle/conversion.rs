@@ -1,0 +1,238 @@
+//! Converts resources between Terraform state and Pulumi state, without an engine.
+//!
+//! The provider is never configured. It only validates inputs and upgrades outdated state.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use denobridge_core::Call;
+use denobridge_core::call::PulumiMethod;
+use denobridge_core::cty::{Value, json};
+use denobridge_core::provider::{RawState, UpgradeResourceStateRequest};
+use denobridge_core::schema::Block;
+use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath};
+use serde_json::Value as Json;
+use thiserror::Error;
+use tokio_util::sync::CancellationToken;
+
+use super::apply::has_write_only;
+use super::check::secret_inputs;
+use super::found_inputs::derived_inputs;
+use super::{EngineRequest, Limits, Subject, Surroundings};
+use crate::engine::EngineLog;
+use crate::errors::Failure;
+use crate::package::{LoadedPackage, ServedPackage};
+use crate::property_value::{AssetContent, PropertyMap, PropertyValue};
+use crate::state::{self, Kept, Status};
+use crate::translate::align;
+
+/// The reason why a resource cannot be converted. The message contains no secret.
+#[derive(Debug, Error)]
+#[error("{0}")]
+pub struct ConversionError(String);
+
+impl From<Failure> for ConversionError {
+    fn from(failure: Failure) -> Self {
+        Self(failure.to_string())
+    }
+}
+
+/// A resource instance as Terraform stores it.
+#[derive(Clone, Debug)]
+pub struct TerraformObject {
+    /// The attributes in the current schema, with marks on the secret ones.
+    pub value: Value,
+    /// The schema version, private data and identity.
+    pub kept: Kept,
+    /// Whether the object must be replaced.
+    pub tainted: bool,
+}
+
+/// A resource as Pulumi stores it.
+#[derive(Clone, Debug)]
+pub struct PulumiObject {
+    /// The resource's ID.
+    pub id: String,
+    /// The inputs that the program last set.
+    pub inputs: PropertyMap,
+    /// The outputs, including the metadata records.
+    pub outputs: PropertyMap,
+}
+
+/// Converts the resources and the configuration of one package.
+pub struct Converter {
+    package: Arc<LoadedPackage>,
+    surroundings: Surroundings,
+}
+
+impl Converter {
+    /// Loads the provider's schema.
+    ///
+    /// # Errors
+    /// The provider returns no schema.
+    pub async fn new(call: &Call, served: ServedPackage) -> Result<Self, ConversionError> {
+        let package = LoadedPackage::load(call, served, false).await.map_err(Failure::from)?;
+        let surroundings = Surroundings {
+            engine: EngineLog::new(None),
+            deployment: Arc::default(),
+            cancellation: CancellationToken::new(),
+            interrupt: CancellationToken::new(),
+            limits: Limits { timeout: None, grace: Duration::ZERO },
+        };
+        Ok(Self { package: Arc::new(package), surroundings })
+    }
+
+    /// The package.
+    #[must_use]
+    pub fn package(&self) -> &ServedPackage {
+        &self.package.served
+    }
+
+    /// The converter for the managed resource `name` of type `token`, or `None` if the token is an action.
+    ///
+    /// # Errors
+    /// The package has no such type.
+    pub fn resource(&self, token: &str, name: &str) -> Result<Option<ResourceConverter>, ConversionError> {
+        if self.package.component(token).map_err(Failure::from)?.is_none() {
+            return Err(ConversionError(format!("the package {} has no type {token}", self.package().name)));
+        }
+        let subject = Subject::new(String::new(), name.to_owned(), token.to_owned());
+        let (package, surroundings) = (Arc::clone(&self.package), self.surroundings.clone());
+        let request = EngineRequest::on_resource(PulumiMethod::Read, package, subject, surroundings)?.speculative();
+        Ok((request.kind() == Some(ComponentKind::Resource)).then_some(ResourceConverter(request)))
+    }
+
+    /// Converts the inputs of a provider resource to the provider's configuration.
+    ///
+    /// # Errors
+    /// An input does not match the schema.
+    pub async fn settings(&self, inputs: &PropertyMap) -> Result<Value, ConversionError> {
+        let (package, surroundings) = (Arc::clone(&self.package), self.surroundings.clone());
+        let request = EngineRequest::on_provider(PulumiMethod::CheckConfig, package, Subject::default(), surroundings);
+        let (config, errors) = request.provider_config(inputs).await?;
+        match errors.first() {
+            Some(error) => Err(ConversionError(format!("invalid provider setting `{}`: {error}", error.path()))),
+            None => Ok(config),
+        }
+    }
+}
+
+/// Converts one resource. Every method fails if the state does not match the provider's schema.
+pub struct ResourceConverter(EngineRequest);
+
+impl ResourceConverter {
+    /// The resource type's Terraform name.
+    #[must_use]
+    pub fn type_name(&self) -> &Arc<str> {
+        &self.0.type_name
+    }
+
+    /// The names of the resource's attributes.
+    #[must_use]
+    pub fn names(&self) -> &ObjectNames {
+        self.0.fields()
+    }
+
+    /// The resource's schema.
+    pub fn block(&self) -> Result<&Block, ConversionError> {
+        Ok(&self.0.schema()?.block)
+    }
+
+    /// Decodes the `attributes` of a Terraform instance. Returns them with the current schema version.
+    pub async fn decode(&self, version: i64, attributes: &Json) -> Result<(Value, i64), ConversionError> {
+        let (request, schema) = (&self.0, self.0.schema()?);
+        let ty = request.state_type(schema);
+        request.not_newer("the state", version, schema.version)?;
+        if version == schema.version
+            && let Ok(value) = json::from_json(attributes, &ty)
+        {
+            return Ok((value, version));
+        }
+        request.engine_log().learn_stored(&schema.block, attributes);
+        let raw_state = RawState { json: attributes.to_string().into(), ..RawState::default() };
+        let upgrade = UpgradeResourceStateRequest { type_name: Arc::clone(&request.type_name), version, raw_state };
+        let response = request.ask(|provider, call| provider.upgrade_resource_state(call, upgrade)).await?;
+        request.settle(&response.diagnostics)?;
+        Ok((request.decode(&response.upgraded_state, &ty)?, schema.version))
+    }
+
+    /// Encodes the attributes for Terraform state.
+    pub fn encode(&self, value: &Value) -> Result<Json, ConversionError> {
+        let encoded = json::to_json(value, &self.0.state_type(self.0.schema()?));
+        Ok(encoded.map_err(|error| Failure::State(error.into()))?)
+    }
+
+    /// Every value of a state that a program could set.
+    #[must_use]
+    pub fn settable(&self, state: &Value) -> PropertyMap {
+        derived_inputs(state, self.names())
+    }
+
+    /// Converts a Terraform instance. `configured` has the [settable](Self::settable) values that its configuration sets,
+    /// if the configuration is available. Values that the provider rejects are omitted from the inputs.
+    pub async fn to_pulumi(
+        &self,
+        object: &TerraformObject,
+        configured: Option<PropertyMap>,
+    ) -> Result<PulumiObject, ConversionError> {
+        let request = &self.0;
+        let is_configured = configured.is_some();
+        let mut inputs = configured.unwrap_or_else(|| self.settable(&object.value));
+        if request.is_bridged() {
+            inputs = request.valid_inputs(&inputs, is_configured).await?;
+        }
+        let inputs = secret_inputs(inputs, self.names());
+        let (config, _) = request.config(&inputs);
+        let value = request.with_copies_marked(object.value.clone(), &config);
+        let kept = Kept { private_is_secret: has_write_only(self.block()?, &config), ..object.kept.clone() };
+        let state::Written { mut outputs, left_out } = state::write(request.conventions(), &value, self.names(), &kept);
+        if let Some(name) = left_out.first() {
+            return Err(ConversionError(format!("`{name}` is nested too deeply for Pulumi")));
+        }
+        if object.tainted {
+            Status::Tainted.mark(&mut outputs).map_err(Failure::from)?;
+        }
+        let id = request.own_id(&value).filter(|id| !request.reveals_secret(id, &value));
+        Ok(PulumiObject { id: id.unwrap_or_else(|| request.subject.name.clone()), inputs, outputs })
+    }
+
+    /// Converts a Pulumi resource. Returns the instance and the configuration that its inputs stand for.
+    pub async fn to_terraform(
+        &self,
+        object: &PulumiObject,
+        ignored: &[PropertyPath],
+    ) -> Result<(TerraformObject, Value), ConversionError> {
+        let (request, schema) = (&self.0, self.0.schema()?);
+        let stored = state::read(request.conventions(), &object.outputs, self.names()).map_err(Failure::from)?;
+        let is_current = stored.kept.schema_version == schema.version
+            && stored.problems.is_empty()
+            && request.former_type(&object.outputs).is_none();
+        let decoded = is_current.then(|| json::decode(&stored.raw, &request.state_type(schema)).ok()).flatten();
+        let (value, kept) = match decoded {
+            Some(value) => (align::with_marks_of(&value, &stored.value), stored.kept),
+            None => {
+                request.learn(&[&object.inputs, &object.outputs]);
+                let prior = request.prior(&object.outputs).await?;
+                let identity = request.kept_identity(prior.identity.as_ref());
+                let kept = Kept { schema_version: schema.version, private: prior.private, identity, ..stored.kept };
+                (prior.value, kept)
+            }
+        };
+        let mut inputs = object.inputs.clone();
+        inputs.values_mut().for_each(forget_asset_paths);
+        let config = request.config_over(inputs, &value, &request.current_paths(ignored))?;
+        let tainted = Status::of(&object.outputs).map_err(Failure::from)? == Status::Tainted;
+        Ok((TerraformObject { value, kept, tainted }, config))
+    }
+}
+
+/// The files may have changed since the last update, so their contents must come from the state.
+fn forget_asset_paths(value: &mut PropertyValue) {
+    match value {
+        PropertyValue::Asset(asset) if matches!(asset.content, Some(AssetContent::Path(_))) => asset.content = None,
+        PropertyValue::Secret(inner) => forget_asset_paths(inner),
+        PropertyValue::Array(items) => items.iter_mut().for_each(forget_asset_paths),
+        PropertyValue::Object(entries) => entries.values_mut().for_each(forget_asset_paths),
+        _ => {}
+    }
+}

@@ -1,0 +1,92 @@
+//! Encodes property values as JSON, in the format of `pulumi stack export --show-secrets`.
+//!
+//! The format has the signatures of [`wire`], except that a secret holds its value as JSON in the string `plaintext`.
+
+use prost_types::value::Kind;
+use prost_types::{ListValue, Value as WireValue};
+use serde_json::{Map, Value as Json};
+
+use super::PropertyMap;
+use super::wire::{self, SIGNATURE_KEY, WireError, signature};
+use crate::proto::Struct;
+
+const PLAINTEXT: &str = "plaintext";
+
+/// Reads an object. A secret may also have its value in the field `value`, as in provider configuration.
+///
+/// # Errors
+/// A special object is invalid, or a secret is still encrypted.
+pub fn decode(properties: &Map<String, Json>) -> Result<PropertyMap, WireError> {
+    let fields = properties.iter().map(|(name, value)| (name.clone(), to_wire(value))).collect();
+    wire::decode(Some(Struct { fields }))
+}
+
+/// Writes an object, with its secrets in plaintext.
+#[must_use]
+pub fn encode(properties: &PropertyMap) -> Map<String, Json> {
+    wire::encode(properties).fields.into_iter().map(|(name, value)| (name, from_wire(value))).collect()
+}
+
+fn is_secret(object: &Map<String, Json>) -> bool {
+    object.get(SIGNATURE_KEY).is_some_and(|found| found == signature::SECRET)
+}
+
+fn to_wire(json: &Json) -> WireValue {
+    let kind = match json {
+        Json::Null => Kind::NullValue(0),
+        Json::Bool(value) => Kind::BoolValue(*value),
+        Json::Number(number) => {
+            number.as_f64().map_or_else(|| Kind::StringValue(number.to_string()), Kind::NumberValue)
+        }
+        Json::String(text) => Kind::StringValue(text.clone()),
+        Json::Array(items) => Kind::ListValue(ListValue { values: items.iter().map(to_wire).collect() }),
+        Json::Object(entries) => {
+            let plaintext = entries.get(PLAINTEXT).and_then(Json::as_str).filter(|_| is_secret(entries));
+            let secret = plaintext.and_then(|text| serde_json::from_str(text).ok());
+            let fields = entries.iter().map(|(name, value)| (name.clone(), to_wire(value)));
+            let fields = fields.chain(secret.map(|value| ("value".to_owned(), to_wire(&value)))).collect();
+            Kind::StructValue(prost_types::Struct { fields })
+        }
+    };
+    WireValue { kind: Some(kind) }
+}
+
+fn from_wire(value: WireValue) -> Json {
+    match value.kind {
+        None | Some(Kind::NullValue(_)) => Json::Null,
+        Some(Kind::BoolValue(value)) => value.into(),
+        // Unlike `Json::from`, this writes integers without a fraction.
+        Some(Kind::NumberValue(number)) => number.to_string().parse().map_or(Json::Null, Json::Number),
+        Some(Kind::StringValue(text)) => text.into(),
+        Some(Kind::ListValue(list)) => list.values.into_iter().map(from_wire).collect(),
+        Some(Kind::StructValue(object)) => {
+            let mut entries: Map<_, _> =
+                object.fields.into_iter().map(|(name, value)| (name, from_wire(value))).collect();
+            if is_secret(&entries)
+                && let Some(value) = entries.shift_remove("value")
+            {
+                entries.insert(PLAINTEXT.to_owned(), value.to_string().into());
+            }
+            Json::Object(entries)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn nested_secrets_round_trip_and_encrypted_ones_are_rejected() {
+        let secret = |value: Json| json!({SIGNATURE_KEY: signature::SECRET, PLAINTEXT: value.to_string()});
+        let exported = json!({"a": secret(json!({"b": [1, 0.5, secret(json!("c"))]})), PLAINTEXT: "true"});
+        let decoded = decode(exported.as_object().unwrap()).unwrap();
+        assert!(decoded["a"].is_secret() && decoded["a"].plain().contains_secret());
+        assert_eq!(Json::Object(encode(&decoded)), exported);
+
+        let encrypted = json!({"a": {SIGNATURE_KEY: signature::SECRET, "ciphertext": "v1:abc"}});
+        assert!(decode(encrypted.as_object().unwrap()).is_err());
+    }
+}

@@ -10,6 +10,7 @@ mod hosts;
 mod install;
 mod integrations;
 mod local;
+mod migrate;
 mod new;
 mod placement;
 #[cfg(test)]
@@ -55,6 +56,8 @@ enum Command {
     ///
     /// For Terraform and OpenTofu, this also updates a project and its lock file from another denobridge build.
     Switch(switch::Arguments),
+    /// Move existing resources between Terraform and Pulumi, without changing infrastructure.
+    Migrate(Box<migrate::Arguments>),
     /// Check the installed tools and plugins for problems.
     Doctor(doctor::Arguments),
     /// Locate or clean the cache.
@@ -102,6 +105,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         Command::Dev(arguments) => block_on(build::dev::run(arguments)),
         Command::Install(arguments) => install::run(&arguments),
         Command::Switch(arguments) => switch::run(&arguments),
+        Command::Migrate(arguments) => block_on(migrate::run(*arguments)),
         Command::Doctor(arguments) => block_on(doctor::run(&arguments)),
         Command::Cache(arguments) => cache::run(&arguments),
         Command::Contract(arguments) => contract::run(&arguments),

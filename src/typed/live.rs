@@ -1,6 +1,6 @@
 //! A Terraform provider that loads a package's scripts from their source folder each time it starts.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
 use denobridge_core::{Call, CallError, Diagnostic, Provider};
 use denobridge_process::files::write_atomically;
+use denobridge_registry::EXECUTABLE_PREFIX;
 use denobridge_scripts::scripted::Runtime;
 use denobridge_scripts::typed::unavailable::{guarded_provider, placeholders};
 use serde::{Deserialize, Serialize};
@@ -48,6 +49,13 @@ impl LivePackage {
     /// The live package that this process serves, if any.
     pub fn of_process() -> Result<Option<Self>, SidecarError> {
         let Some(sidecar) = Sidecar::of_process()? else { return Ok(None) };
+        Ok(sidecar.read::<SidecarContent>()?.live)
+    }
+
+    /// The live package that the provider in `folder` serves, if any.
+    pub fn in_folder(folder: &Path, name: &str) -> Result<Option<Self>, SidecarError> {
+        let executable = folder.join(format!("{EXECUTABLE_PREFIX}{name}"));
+        let Some(sidecar) = Sidecar::beside(Some(&executable), None)? else { return Ok(None) };
         Ok(sidecar.read::<SidecarContent>()?.live)
     }
 

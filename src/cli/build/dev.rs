@@ -17,19 +17,30 @@ use crate::sidecar::Sidecar;
 use crate::typed::folder::Skipped;
 use crate::typed::{Collector, CollectorOptions, LivePackage, told_permissions};
 
+const DEFAULT_MIRROR: &str = "terraform.d/plugins";
+
 /// Arguments of `denobridge dev`.
 #[derive(Debug, Args)]
 pub struct Arguments {
     #[command(flatten)]
     package: PackageArguments,
     /// The filesystem mirror to install into. Terraform and OpenTofu search the default location automatically.
-    #[arg(long, value_name = "FOLDER", default_value = "terraform.d/plugins")]
+    #[arg(long, value_name = "FOLDER", default_value = DEFAULT_MIRROR)]
     mirror: PathBuf,
 }
 
 /// Installs the provider and prints the next steps.
 pub async fn run(arguments: Arguments) -> ExitCode {
     tell(install(&arguments).await)
+}
+
+/// Installs the package at `path` into the default mirror of the project in `folder`.
+pub(in crate::cli) async fn install_for(path: &Path, folder: &Path) -> Result<(), String> {
+    let package = PackageArguments { path: path.to_owned(), version: None, address: None, allow: Vec::new() };
+    install(&Arguments { package, mirror: folder.join(DEFAULT_MIRROR) })
+        .await
+        .map(drop)
+        .map_err(|error| error.to_string())
 }
 
 async fn install(Arguments { package, mirror }: &Arguments) -> Result<String, BuildError> {

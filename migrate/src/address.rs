@@ -1,0 +1,227 @@
+//! Terraform resource addresses, and the Pulumi names that stand for them.
+
+use std::fmt::{self, Display};
+
+use denobridge_core::cty::{Path, PathStep};
+use hcl_edit::expr::{Expression, TraversalOperator};
+use serde::{Deserialize, Serialize};
+
+use crate::code::quoted;
+
+/// The key of an instance under `count` or `for_each`.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(try_from = "serde_json::Value", into = "serde_json::Value")]
+pub(crate) enum Key {
+    Index(i64),
+    Name(String),
+}
+
+impl TryFrom<serde_json::Value> for Key {
+    type Error = &'static str;
+
+    fn try_from(json: serde_json::Value) -> Result<Self, Self::Error> {
+        let name = || json.as_str().map(|name| Self::Name(name.to_owned()));
+        json.as_i64().map(Self::Index).or_else(name).ok_or("invalid instance key")
+    }
+}
+
+impl From<Key> for serde_json::Value {
+    fn from(key: Key) -> Self {
+        match key {
+            Key::Index(index) => index.into(),
+            Key::Name(name) => name.into(),
+        }
+    }
+}
+
+/// A module call or resource name, with its instance key.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Step {
+    pub name: String,
+    pub key: Option<Key>,
+}
+
+impl Step {
+    pub fn plain(name: impl Into<String>) -> Self {
+        Self { name: name.into(), key: None }
+    }
+
+    /// Without a key, a step selects all instances.
+    fn selects(&self, other: &Self) -> bool {
+        self.name == other.name && (self.key.is_none() || self.key == other.key)
+    }
+}
+
+impl Display for Step {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.key {
+            None => write!(out, "{}", self.name),
+            Some(Key::Index(index)) => write!(out, "{}[{index}]", self.name),
+            Some(Key::Name(key)) => write!(out, "{}[{}]", self.name, quoted(key)),
+        }
+    }
+}
+
+/// The path of a module instance. It is displayed with a trailing dot, as the prefix of an address.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Module(pub Vec<Step>);
+
+impl Module {
+    /// Splits an address into its module path and the remaining steps.
+    pub fn split(text: &str) -> Option<(Self, Vec<Step>)> {
+        let mut steps: Vec<Step> = Vec::new();
+        for step in parse_path(text)?.steps() {
+            let key = match step {
+                PathStep::Attribute(name) => {
+                    steps.push(Step::plain(&**name));
+                    continue;
+                }
+                PathStep::Key(key) => Key::Name(key.to_string()),
+                PathStep::Index(index) => Key::Index(*index),
+                PathStep::Element(_) => return None,
+            };
+            steps.last_mut().filter(|last| last.key.is_none())?.key = Some(key);
+        }
+        let (mut module, mut rest) = (Self::default(), steps.as_slice());
+        while let [keyword, call, after @ ..] = rest
+            && *keyword == Step::plain("module")
+        {
+            module.0.push(call.clone());
+            rest = after;
+        }
+        Some((module, rest.to_vec()))
+    }
+
+    pub fn is_root(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn without_keys(&self) -> Self {
+        Self(self.0.iter().map(|step| Step::plain(&step.name)).collect())
+    }
+
+    /// The path in the syntax of a state file, or `None` for the root module.
+    pub fn in_state(&self) -> Option<String> {
+        self.to_string().strip_suffix('.').map(str::to_owned)
+    }
+}
+
+impl Display for Module {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().try_for_each(|step| write!(out, "module.{step}."))
+    }
+}
+
+/// The address of a managed resource instance.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Address {
+    pub module: Module,
+    pub type_name: String,
+    pub resource: Step,
+}
+
+impl Address {
+    pub fn parse(text: &str) -> Option<Self> {
+        let (module, steps) = Module::split(text)?;
+        let [type_name, resource] = steps.try_into().ok()?;
+        type_name.key.is_none().then_some(Self { module, type_name: type_name.name, resource })
+    }
+
+    /// The default Pulumi name: the address without its type, which the URN already has.
+    pub fn pulumi_name(&self) -> String {
+        format!("{}{}", self.module, self.resource)
+    }
+
+    /// The inverse of [`Self::pulumi_name`].
+    pub fn from_pulumi_name(name: &str, type_name: &str) -> Option<Self> {
+        let (module, steps) = Module::split(name)?;
+        let [resource] = steps.try_into().ok()?;
+        Some(Self { module, type_name: type_name.to_owned(), resource }).filter(|it| it.pulumi_name() == name)
+    }
+
+    /// The address of all instances of the resource in this module instance.
+    pub fn resource_address(&self) -> String {
+        format!("{}{}.{}", self.module, self.type_name, self.resource.name)
+    }
+
+    /// The address without any keys, as in the `dependencies` of a state file.
+    pub fn block_address(&self) -> String {
+        format!("{}{}.{}", self.module.without_keys(), self.type_name, self.resource.name)
+    }
+}
+
+impl Display for Address {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{}{}.{}", self.module, self.type_name, self.resource)
+    }
+}
+
+/// The address of a module, a resource or an instance, as for `terraform plan -target`.
+pub(crate) struct Target {
+    module: Module,
+    resource: Option<[Step; 2]>,
+}
+
+impl Target {
+    pub fn parse(text: &str) -> Option<Self> {
+        let (module, steps) = Module::split(text)?;
+        let resource = if steps.is_empty() { None } else { Some(steps.try_into().ok()?) };
+        Some(Self { module, resource })
+    }
+
+    pub fn selects(&self, address: &Address) -> bool {
+        let (own, other) = (&self.module.0, &address.module.0);
+        let is_inside = own.len() <= other.len() && own.iter().zip(other).all(|(own, other)| own.selects(other));
+        is_inside
+            && self.resource.as_ref().is_none_or(|[type_name, resource]| {
+                own.len() == other.len() && type_name.name == address.type_name && resource.selects(&address.resource)
+            })
+    }
+}
+
+/// Parses a static HCL traversal, such as `rule[0].tags["Name"]`.
+pub(crate) fn parse_path(text: &str) -> Option<Path> {
+    let (root, operators) = match hcl_edit::parser::parse_expr(text).ok()? {
+        Expression::Traversal(traversal) => (traversal.expr, traversal.operators),
+        other => (other, Vec::new()),
+    };
+    operators.iter().try_fold(Path::root().attribute(root.as_variable()?.as_str()), |path, operator| {
+        Some(match operator.value() {
+            TraversalOperator::GetAttr(name) => path.attribute(name.as_str()),
+            TraversalOperator::LegacyIndex(index) => path.index(i64::try_from(*index.value()).ok()?),
+            TraversalOperator::Index(Expression::String(key)) => path.key(key.as_str()),
+            TraversalOperator::Index(index) => path.index(index.as_number()?.as_i64()?),
+            _ => return None,
+        })
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_survive_their_pulumi_names() {
+        for text in ["a_b.c", "a_b.module[0]", r#"module.m["x.y]"].module.n[1].a_b.c["\"$${é}\n::"]"#] {
+            let address = Address::parse(text).unwrap();
+            assert_eq!(address.to_string(), text);
+            assert_eq!(Address::from_pulumi_name(&address.pulumi_name(), "a_b"), Some(address));
+        }
+        for name in ["my bucket", "a.b", "1st", " a", "a[0][1]", "a[b]", "module.m"] {
+            assert_eq!(Address::from_pulumi_name(name, "a_b"), None, "{name}");
+        }
+    }
+
+    #[test]
+    fn a_target_selects_everything_inside_it() {
+        let address = Address::parse(r#"module.m["k"].a_b.c[1]"#).unwrap();
+        let selects = |target| Target::parse(target).unwrap().selects(&address);
+        for target in ["module.m", r#"module.m["k"]"#, "module.m.a_b.c", r#"module.m["k"].a_b.c[1]"#] {
+            assert!(selects(target), "{target}");
+        }
+        for target in ["a_b.c", r#"module.m["l"]"#, "module.mm", "module.m.a_b.c[0]", "module.m.module.n"] {
+            assert!(!selects(target), "{target}");
+        }
+        assert!(Target::parse("a_b").is_none());
+    }
+}

@@ -1,0 +1,204 @@
+//! Writes HCL syntax, which both Terraform and Pulumi's code generators read.
+
+use std::collections::HashMap;
+use std::fmt::Write as _;
+
+use denobridge_core::cty::{Path, PathStep, Value};
+use denobridge_core::mask::names_a_secret;
+use denobridge_sdk_gen::{Field, ObjectNames};
+
+/// A shorter string is too likely to equal another resource's output by chance.
+const SHORTEST_REFERENCE: usize = 5;
+
+/// A list that fits into this many characters is written on one line.
+const INLINE_WIDTH: usize = 60;
+
+pub(crate) enum Expression {
+    Code(String),
+    List(Vec<Expression>),
+    Object(Vec<(String, Expression)>),
+    Call(&'static str, Box<Expression>),
+}
+
+impl Expression {
+    pub fn code(code: impl ToString) -> Self {
+        Self::Code(code.to_string())
+    }
+
+    pub fn string(text: &str) -> Self {
+        Self::Code(quoted(text))
+    }
+
+    fn render(&self, depth: usize) -> String {
+        let lines = |lines: Vec<String>| {
+            let indent = "  ".repeat(depth);
+            lines.iter().map(|line| format!("\n{indent}  {line}")).collect::<String>() + "\n" + &indent
+        };
+        match self {
+            Self::Code(code) => code.clone(),
+            Self::Call(function, argument) => format!("{function}({})", argument.render(depth)),
+            Self::List(items) => {
+                let items: Vec<_> = items.iter().map(|item| item.render(depth + 1)).collect();
+                match items.join(", ") {
+                    inline if inline.len() <= INLINE_WIDTH && !inline.contains('\n') => format!("[{inline}]"),
+                    _ => format!("[{}]", lines(items.into_iter().map(|item| item + ",").collect())),
+                }
+            }
+            Self::Object(entries) if entries.is_empty() => "{}".to_owned(),
+            Self::Object(entries) => {
+                let entry = |(key, value): &(String, Self)| {
+                    let key = if is_identifier(key) { key.clone() } else { quoted(key) };
+                    format!("{key} = {}", value.render(depth + 1))
+                };
+                format!("{{{}}}", lines(entries.iter().map(entry).collect()))
+            }
+        }
+    }
+}
+
+/// The attributes and blocks of a file or a block.
+#[derive(Default)]
+pub(crate) struct Body(String);
+
+impl Body {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn attribute(&mut self, name: &str, value: &Expression) {
+        let _ = writeln!(self.0, "{name} = {}", value.render(0));
+    }
+
+    /// Adds a list of references or paths, unless it is empty.
+    pub fn references(&mut self, name: &str, items: impl IntoIterator<Item = impl ToString>) {
+        let items: Vec<_> = items.into_iter().map(Expression::code).collect();
+        if !items.is_empty() {
+            self.attribute(name, &Expression::List(items));
+        }
+    }
+
+    pub fn block(&mut self, kind: &str, labels: &[&str], content: &Self) {
+        let separator = if self.is_empty() { "" } else { "\n" };
+        let labels: String = labels.iter().map(|label| format!(" {}", quoted(label))).collect();
+        let lines: String = content.0.lines().map(|line| format!("  {line}").trim_end().to_owned() + "\n").collect();
+        let _ = writeln!(self.0, "{separator}{kind}{labels} {{\n{lines}}}");
+    }
+
+    pub fn append(&mut self, other: &Self) {
+        if !self.is_empty() && !other.is_empty() {
+            self.0.push('\n');
+        }
+        self.0.push_str(&other.0);
+    }
+
+    pub fn into_text(self) -> String {
+        self.0
+    }
+}
+
+/// A string literal.
+pub(crate) fn quoted(text: &str) -> String {
+    let mut literal = String::from('"');
+    for character in text.replace("${", "$${").replace("%{", "%%{").chars() {
+        match character {
+            '"' | '\\' | '\n' | '\r' | '\t' => literal.extend(character.escape_default()),
+            control if control.is_control() => literal.push_str(&format!("\\u{:04x}", u32::from(control))),
+            other => literal.push(other),
+        }
+    }
+    literal + "\""
+}
+
+pub(crate) fn is_identifier(text: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
+        && text.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+        && !matches!(text, "null" | "true" | "false" | "for")
+}
+
+/// A static traversal, such as `rule[0].tags["Name"]`.
+pub(crate) fn traversal(path: &Path) -> String {
+    let step = |step: &PathStep| match step {
+        PathStep::Attribute(name) if is_identifier(name) => format!(".{name}"),
+        PathStep::Attribute(key) | PathStep::Key(key) => format!("[{}]", quoted(key)),
+        PathStep::Index(index) => format!("[{index}]"),
+        PathStep::Element(_) => String::new(),
+    };
+    path.steps().iter().map(step).collect::<String>().trim_start_matches('.').to_owned()
+}
+
+/// Whether a provider setting may be a credential. Many providers do not declare their credentials as sensitive.
+pub(crate) fn is_credential(name: &str) -> bool {
+    names_a_secret(name) || name.ends_with("_key")
+}
+
+/// The strings in a resource's state that the code of its dependents can refer to, instead of repeating them.
+#[derive(Default)]
+pub(crate) struct Exports(HashMap<(String, bool), String>);
+
+impl Exports {
+    /// Collects the ID, the read-only attributes and the secrets. `reference` returns the code for a field.
+    pub fn of(
+        names: &ObjectNames,
+        state: &Value,
+        is_secret: impl Fn(&Field) -> bool,
+        reference: impl Fn(&Field) -> Option<String>,
+    ) -> Self {
+        let mut fields: Vec<_> = names.fields().collect();
+        // Of several fields with the same value, the last one is kept.
+        fields.sort_by_key(|field| (&*field.terraform == "id", std::cmp::Reverse(field.terraform.len())));
+        let export = |field: &Field| {
+            let text = state.attribute(&field.terraform)?.as_str().filter(|text| text.len() >= SHORTEST_REFERENCE)?;
+            let is_exported = is_secret(field) || !field.is_input() || &*field.terraform == "id";
+            is_exported.then_some(((text.to_owned(), is_secret(field)), reference(field)?))
+        };
+        Self(fields.into_iter().filter_map(export).collect())
+    }
+
+    /// The first of `dependencies` that exports `text` with the same secrecy, and the code that refers to it.
+    pub fn find<'a>(
+        mut dependencies: impl Iterator<Item = (usize, &'a Self)>,
+        text: &str,
+        is_secret: bool,
+    ) -> Option<(usize, &'a str)> {
+        let key = (text.to_owned(), is_secret);
+        dependencies.find_map(|(index, exports)| Some((index, exports.0.get(&key)?.as_str())))
+    }
+}
+
+/// The dependencies that code must list, because neither a reference nor another dependency implies them. All indexes
+/// are in dependency order.
+pub(crate) fn explicit_dependencies<'a>(
+    dependencies: &[usize],
+    referenced: &[usize],
+    dependencies_of: impl Fn(usize) -> &'a [usize],
+) -> Vec<usize> {
+    let mut implied = std::collections::HashSet::new();
+    let mut explicit = Vec::new();
+    for &dependency in dependencies.iter().rev() {
+        if !implied.contains(&dependency) {
+            implied.extend(dependencies_of(dependency).iter().copied());
+            explicit.extend(Some(dependency).filter(|it| !referenced.contains(it)));
+        }
+    }
+    explicit.reverse();
+    explicit
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn literals_parse_back_to_the_same_string() {
+        for text in ["", "a\"b\\c", "${x} %{if}", "line\r\n\t\u{7}\u{85}", "$ $$ é 😀"] {
+            let parsed = hcl_edit::parser::parse_expr(&quoted(text)).unwrap();
+            assert_eq!(parsed.as_str(), Some(text));
+        }
+    }
+
+    #[test]
+    fn implied_dependencies_are_not_listed() {
+        let all: [&[usize]; 4] = [&[], &[0], &[], &[]];
+        assert_eq!(explicit_dependencies(&[0, 1, 2, 3], &[3], |index| all[index]), [1, 2]);
+    }
+}

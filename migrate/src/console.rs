@@ -1,0 +1,54 @@
+//! Prints results to stdout and progress to stderr, and redacts secrets.
+
+use std::io::Write as _;
+use std::time::{Duration, Instant};
+
+use denobridge_core::mask::Secrets;
+
+use crate::Error;
+
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+
+pub(crate) struct Console {
+    /// Every secret that the migration has read.
+    pub secrets: Secrets,
+    last_progress: Instant,
+}
+
+impl Console {
+    pub fn new() -> Self {
+        Self { secrets: Secrets::default(), last_progress: Instant::now() }
+    }
+
+    /// Prints text that contains no values from a state. A closed pipe must not interrupt the migration.
+    pub fn print(&self, text: &str) {
+        let _ = writeln!(std::io::stdout(), "{text}");
+    }
+
+    /// Prints a titled list, unless it is empty.
+    pub fn list(&self, title: &str, items: impl IntoIterator<Item = impl AsRef<str>>) {
+        let items: String =
+            items.into_iter().map(|it| format!("\n  {}", it.as_ref().replace('\n', "\n    "))).collect();
+        if !items.is_empty() {
+            self.print(&format!("\n{title}{items}"));
+        }
+    }
+
+    /// Announces a step that may take long.
+    pub fn step(&mut self, message: &str) {
+        self.last_progress = Instant::now();
+        let _ = writeln!(std::io::stderr(), "{message}");
+    }
+
+    /// Reports the number of converted resources, at most once per interval.
+    pub fn converted(&mut self, done: usize, total: usize) {
+        if done > 0 && self.last_progress.elapsed() >= PROGRESS_INTERVAL {
+            self.step(&format!("Converted {done} of {total} resources"));
+        }
+    }
+
+    /// Redacts an error, which may quote a provider or a tool.
+    pub fn redacted(&self, error: &Error) -> Error {
+        Error::new(self.secrets.mask(&error.0))
+    }
+}

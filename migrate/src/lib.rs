@@ -1,0 +1,119 @@
+//! Moves resources between Terraform state and Pulumi stacks, without changing infrastructure.
+//!
+//! [`to_pulumi()`] and [`to_terraform()`] take the same steps:
+//!
+//! 1. Read both states through the tools' own commands (`terraform`, `pulumi`).
+//! 2. Convert each resource with [`denobridge_pulumi::conversion`], and print a `report`.
+//! 3. Generate `code` for the resources that the destination does not declare.
+//! 4. Back up the destination, check that it has not changed, and add all resources in one write.
+//! 5. Run a plan or preview, and print the commands that release the resources in the source.
+//!
+//! Steps 3 to 5 require [`Options::write`]. Each can be repeated, so an interrupted run can simply be started again.
+
+mod address;
+mod code;
+mod command;
+mod console;
+mod names;
+mod order;
+mod package;
+mod portability;
+mod pulumi;
+mod report;
+mod terraform;
+mod to_pulumi;
+mod to_terraform;
+mod work_folder;
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::path::{Path, PathBuf};
+
+use async_trait::async_trait;
+use denobridge_pulumi::conversion::ConversionError;
+use denobridge_pulumi::{Parameter, ServedPackage};
+use thiserror::Error;
+
+pub use terraform::Flavor;
+pub use to_pulumi::to_pulumi;
+pub use to_terraform::to_terraform;
+
+/// The name of denobridge's Pulumi plugin, and of the generic provider under both tools.
+const DENOBRIDGE: &str = "denobridge";
+
+/// The settings of a migration. All paths are absolute.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// The folder of the Terraform root module.
+    pub terraform_folder: PathBuf,
+    /// The tool that manages the Terraform state.
+    pub flavor: Flavor,
+    /// The folder of the Pulumi project.
+    pub pulumi_folder: PathBuf,
+    /// The Pulumi stack. Defaults to the selected one.
+    pub stack: Option<String>,
+    /// Limits the migration to these source resources.
+    pub targets: Vec<String>,
+    /// A JSON file that maps Terraform addresses to Pulumi names or URNs.
+    pub names: Option<PathBuf>,
+    /// Arguments for `pulumi package add denobridge` that replace the detected ones, by package name.
+    pub packages: BTreeMap<String, Vec<String>>,
+    /// Whether to change the destination.
+    pub write: bool,
+    /// Whether to write even if some resources cannot move.
+    pub partial: bool,
+    /// Whether to run plans and previews.
+    pub verify: bool,
+}
+
+/// The services of the denobridge executable that a migration needs.
+#[async_trait]
+pub trait Host: Sync {
+    /// Loads a package as the Pulumi plugin would if it ran in `folder`.
+    async fn load(&self, parameter: Parameter, folder: &Path) -> Result<ServedPackage>;
+
+    /// The arguments for `pulumi package add denobridge` that select the provider which the Terraform project in `folder`
+    /// has locked for `address`. Returns `None` if the lock file does not list the provider.
+    fn locked_package(&self, folder: &Path, address: &str) -> Result<Option<Vec<String>>>;
+
+    /// Fails if the denobridge plugin for Pulumi is not installed.
+    fn require_plugin(&self) -> Result<()>;
+
+    /// Installs a script package as a provider for the Terraform project in `folder`.
+    async fn install_scripts(&self, scripts: &Path, folder: &Path) -> Result<()>;
+}
+
+/// A failed migration, or the reason why one resource cannot move.
+#[derive(Clone, Debug, Error, PartialEq, Eq)]
+#[error("{0}")]
+pub struct Error(String);
+
+/// The result of a migration step.
+pub type Result<T> = std::result::Result<T, Error>;
+
+impl Error {
+    /// Creates an error with this message.
+    pub fn new(message: impl Display) -> Self {
+        Self(message.to_string())
+    }
+
+    fn io<E: Display>(action: &str, path: &Path) -> impl Fn(E) -> Self {
+        move |reason| Self(format!("failed to {action} {}: {reason}", path.display()))
+    }
+
+    /// Omits the parser's message, which may quote a secret.
+    fn invalid_json(what: &str, error: &serde_json::Error) -> Self {
+        let problem = if error.is_eof() { "is truncated" } else { "has an unknown format" };
+        Self(format!("{what} {problem} (line {}, column {})", error.line(), error.column()))
+    }
+
+    fn hint(self, hint: impl Display) -> Self {
+        Self(format!("{self}\nhint: {hint}"))
+    }
+}
+
+impl From<ConversionError> for Error {
+    fn from(error: ConversionError) -> Self {
+        Self::new(error)
+    }
+}

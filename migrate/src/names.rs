@@ -1,0 +1,132 @@
+//! The user's name map, and the identifiers of generated code.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::path::Path;
+
+use denobridge_process::user_file;
+
+use crate::address::Address;
+use crate::{Error, Result};
+
+/// Pairs Terraform addresses with Pulumi names or URNs. One file serves both directions.
+#[derive(Default)]
+pub(crate) struct NameMap {
+    to_pulumi: HashMap<Address, String>,
+    /// Resources of different types can share a Pulumi name.
+    to_terraform: HashMap<(String, String), Address>,
+}
+
+impl NameMap {
+    pub fn read(path: Option<&Path>) -> Result<Self> {
+        let Some(path) = path else { return Ok(Self::default()) };
+        let text = user_file::read_json(path).map_err(Error::io("read", path))?;
+        let entries: BTreeMap<String, String> = serde_json::from_str(&text).map_err(|error| {
+            Error::io("read", path)(error).hint(r#"expected an object such as {"aws_vpc.main": "network"}"#)
+        })?;
+        let mut map = Self::default();
+        for (text, name) in entries {
+            let invalid = |problem: &str| Error::io("read", path)(format!("{text} {problem}"));
+            let address = Address::parse(&text).ok_or_else(|| invalid("is not the address of a resource instance"))?;
+            if name.is_empty() {
+                return Err(invalid("has an empty name"));
+            }
+            if let Some(other) = map.to_terraform.insert((address.type_name.clone(), name.clone()), address.clone()) {
+                return Err(invalid(&format!("has the same name as {other}")));
+            }
+            map.to_pulumi.insert(address, name);
+        }
+        Ok(map)
+    }
+
+    pub fn pulumi_name(&self, address: &Address) -> Option<&String> {
+        self.to_pulumi.get(address)
+    }
+
+    pub fn address(&self, type_name: &str, urn: &str, name: &str) -> Option<&Address> {
+        [urn, name].into_iter().find_map(|key| self.to_terraform.get(&(type_name.to_owned(), key.to_owned())))
+    }
+
+    /// A note for each entry that is not among `used`. Such an entry may be a typo.
+    pub fn unused<'a>(&self, used: impl IntoIterator<Item = &'a Address>) -> Vec<String> {
+        let used: HashSet<_> = used.into_iter().collect();
+        let unused = self.to_pulumi.keys().filter(|address| !used.contains(address));
+        unused.map(|address| format!("the name map's entry for {address} matches no selected resource")).collect()
+    }
+}
+
+/// Hands out unique identifiers.
+#[derive(Default)]
+pub(crate) struct Identifiers {
+    /// The next suffix to try for each identifier that is taken.
+    taken: HashMap<String, usize>,
+}
+
+impl Identifiers {
+    pub fn reserve(&mut self, identifier: impl Into<String>) {
+        self.taken.entry(identifier.into()).or_insert(2);
+    }
+
+    /// Returns `wanted`, with a numeric suffix if it is taken.
+    pub fn unique(&mut self, wanted: &str) -> String {
+        let mut identifier = wanted.to_owned();
+        while self.taken.contains_key(&identifier) {
+            let suffix = self.taken.entry(wanted.to_owned()).or_default();
+            identifier = format!("{wanted}_{suffix}");
+            *suffix += 1;
+        }
+        self.reserve(&identifier);
+        identifier
+    }
+}
+
+fn words(text: &str) -> Vec<&str> {
+    let mut words: Vec<_> = text.split(|it: char| !it.is_ascii_alphanumeric()).filter(|it| !it.is_empty()).collect();
+    if words.len() > 1 {
+        words.retain(|word| *word != "module");
+    }
+    if words.first().is_none_or(|word| word.starts_with(|first: char| first.is_ascii_digit())) {
+        words.insert(0, "item");
+    }
+    words
+}
+
+/// An identifier for Terraform: `net_subnet_0` for `module.net.subnet[0]`.
+pub(crate) fn snake_case(text: &str) -> String {
+    words(text).join("_")
+}
+
+/// An identifier for Pulumi programs: `netSubnet0` for `module.net.subnet[0]`.
+pub(crate) fn camel_case(text: &str) -> String {
+    let word = |(position, word): (usize, &str)| {
+        let (first, rest) = word.split_at(1);
+        (if position == 0 { first.to_ascii_lowercase() } else { first.to_ascii_uppercase() }) + rest
+    };
+    words(text).into_iter().enumerate().map(word).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn identifiers_are_valid_and_unique() {
+        assert_eq!(["module.net.a[0]", "1 b", "é"].map(snake_case), ["net_a_0", "item_1_b", "item"]);
+        assert_eq!(["module.net.a[0]", "My-vpc"].map(camel_case), ["netA0", "myVpc"]);
+        let mut identifiers = Identifiers::default();
+        assert_eq!(["a_2", "a", "a", "a"].map(|name| identifiers.unique(name)), ["a_2", "a", "a_3", "a_4"]);
+    }
+
+    #[test]
+    fn invalid_name_maps_are_rejected() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for (text, expected) in [
+            ("[]", "expected an object"),
+            (r#"{"vpc": "a"}"#, "vpc is not the address"),
+            (r#"{"t.a": "x", "t.b": "x"}"#, "t.b has the same name as t.a"),
+        ] {
+            std::fs::write(&file, text).unwrap();
+            let error = NameMap::read(Some(file.path())).err().unwrap().to_string();
+            assert!(error.contains(expected), "{error}");
+        }
+    }
+}

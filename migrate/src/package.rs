@@ -1,0 +1,87 @@
+//! The Pulumi packages that convert resources, and the parameters that select them.
+
+use std::path::Path;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use denobridge_core::Call;
+use denobridge_pulumi::conversion::Converter;
+use denobridge_pulumi::{Parameter, ServedPackage};
+use serde_json::Value as Json;
+
+use crate::{DENOBRIDGE, Error, Host, Result};
+
+/// The plugins whose state denobridge can read: its own, and the Go bridge under both of its names.
+pub(crate) const PLUGINS: [&str; 3] = [DENOBRIDGE, "terraform-provider", "terraform-bridge"];
+
+/// Loads a package. Until `folder` exists, there is nothing in it for the plugin to find.
+pub(crate) async fn load(host: &dyn Host, parameter: Parameter, folder: &Path) -> Result<Converter> {
+    let existing = folder.ancestors().find(|folder| folder.is_dir()).unwrap_or(folder);
+    Ok(Converter::new(&Call::new(), host.load(parameter, existing).await?).await?)
+}
+
+/// The parameter that SDKs and stacks store to identify a package.
+#[derive(Clone)]
+pub(crate) struct StoredParameter(Json);
+
+/// The fields that can hold a path.
+const LOCATIONS: [&str; 2] = ["/script", "/local/path"];
+
+impl StoredParameter {
+    pub fn decode(base64: &str) -> Option<Self> {
+        serde_json::from_slice(&STANDARD.decode(base64).ok()?).ok().map(Self)
+    }
+
+    pub fn bytes(&self) -> Vec<u8> {
+        self.0.to_string().into_bytes()
+    }
+
+    pub fn encode(&self) -> String {
+        STANDARD.encode(self.bytes())
+    }
+
+    /// The source address of a provider from a registry.
+    pub fn provider_address(&self) -> Option<&str> {
+        self.0["remote"]["url"].as_str()
+    }
+
+    /// The path or URL of a script package.
+    pub fn scripts(&self) -> Option<&str> {
+        self.0["script"].as_str()
+    }
+
+    /// The same package at another path.
+    pub fn located_at(mut self, path: &str) -> Self {
+        for pointer in LOCATIONS {
+            if let Some(location) = self.0.pointer_mut(pointer) {
+                *location = path.into();
+            }
+        }
+        self
+    }
+}
+
+/// The plugin that serves a package, as the package's schema declares it.
+pub(crate) struct Plugin {
+    pub name: String,
+    pub version: String,
+    /// `None` for the generic package.
+    pub parameter: Option<StoredParameter>,
+}
+
+impl Plugin {
+    /// Generates the whole schema, which takes seconds for a large provider.
+    pub fn of(package: &ServedPackage) -> Result<Self> {
+        #[derive(serde::Deserialize)]
+        struct Schema {
+            #[serde(default)]
+            parameterization: Json,
+        }
+        let schema = package.package.schema.generate().map_err(Error::new)?;
+        let Schema { parameterization } = serde_json::from_str(&schema).map_err(Error::new)?;
+        let base =
+            |field: &str, default: &str| parameterization["baseProvider"][field].as_str().unwrap_or(default).to_owned();
+        let parameter = parameterization["parameter"].as_str().and_then(StoredParameter::decode);
+        Ok(Self { name: base("name", &package.name), version: base("version", &package.version), parameter })
+    }
+}

@@ -1,0 +1,127 @@
+//! The format of `pulumi stack export`. Existing entries are never re-encoded.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+
+use crate::{Error, Result};
+
+pub(crate) const STACK_TYPE: &str = "pulumi:pulumi:Stack";
+pub(crate) const PROVIDER_PREFIX: &str = "pulumi:providers:";
+
+/// A stack's state.
+pub(crate) struct Deployment {
+    document: Json,
+    pub resources: Vec<Entry>,
+    pub pending_operations: Vec<PendingOperation>,
+}
+
+/// A resource in a stack's state.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct Entry {
+    pub urn: String,
+    pub custom: bool,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub id: String,
+    #[serde(rename = "type")]
+    pub token: String,
+    pub inputs: Map<String, Json>,
+    pub outputs: Map<String, Json>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub parent: String,
+    /// The provider's URN and ID, separated by `::`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub provider: String,
+    pub dependencies: Vec<String>,
+    pub protect: bool,
+    pub ignore_changes: Vec<String>,
+    #[serde(skip_serializing)]
+    pub retain_on_delete: bool,
+    #[serde(skip_serializing)]
+    pub external: bool,
+    #[serde(skip_serializing)]
+    pub delete: bool,
+    #[serde(skip_serializing)]
+    pub pending_replacement: bool,
+    #[serde(skip_serializing)]
+    pub taint: bool,
+    #[serde(flatten, skip_serializing)]
+    pub other: Map<String, Json>,
+}
+
+/// An operation that was interrupted before Pulumi learned its result.
+#[derive(Deserialize)]
+pub(crate) struct PendingOperation {
+    #[serde(rename = "type")]
+    pub action: String,
+    pub resource: Entry,
+}
+
+impl Deployment {
+    pub fn parse(text: &str) -> Result<Self> {
+        let invalid = |error| Error::invalid_json("the Pulumi state", &error);
+        let document: Json = serde_json::from_str(text).map_err(invalid)?;
+        let version = document["version"].as_u64().unwrap_or_default();
+        if !(3..=4).contains(&version) {
+            return Err(Error::new(format!("the Pulumi state has version {version}, but only 3 and 4 are supported")));
+        }
+        let resources = Option::deserialize(&document["deployment"]["resources"]).map_err(invalid)?;
+        let pending = Option::deserialize(&document["deployment"]["pending_operations"]).map_err(invalid)?;
+        Ok(Self { resources: resources.unwrap_or_default(), pending_operations: pending.unwrap_or_default(), document })
+    }
+
+    /// Whether both have the same resources and pending operations.
+    pub fn is_same(&self, other: &Self) -> bool {
+        let same = |field| self.document["deployment"][field] == other.document["deployment"][field];
+        ["resources", "pending_operations"].into_iter().all(same)
+    }
+
+    pub fn has_secrets_provider(&self) -> bool {
+        !self.document["deployment"]["secrets_providers"].is_null()
+    }
+
+    /// Appends entries to the document.
+    pub fn add(&mut self, entries: Vec<Entry>) -> Result<()> {
+        let resources = &mut self.document["deployment"]["resources"];
+        let mut all = if let Json::Array(existing) = resources.take() { existing } else { Vec::new() };
+        for entry in entries {
+            all.push(serde_json::to_value(entry).map_err(Error::new)?);
+        }
+        *resources = all.into();
+        Ok(())
+    }
+
+    pub fn to_json(&self) -> String {
+        self.document.to_string()
+    }
+}
+
+impl Entry {
+    pub fn name(&self) -> &str {
+        name_in(&self.urn)
+    }
+
+    /// The value of `provider` in the resources that this provider manages.
+    pub fn reference(&self) -> String {
+        format!("{}::{}", self.urn, self.id)
+    }
+
+    pub fn provider_urn(&self) -> &str {
+        self.provider.rsplit_once("::").map_or("", |(urn, _)| urn)
+    }
+
+    /// The package, if this is a provider.
+    pub fn provided_package(&self) -> Option<&str> {
+        self.token.strip_prefix(PROVIDER_PREFIX)
+    }
+}
+
+/// The name in `urn:pulumi:STACK::PROJECT::TYPES::NAME`. A name is returned unchanged.
+pub(crate) fn name_in(urn: &str) -> &str {
+    urn.strip_prefix("urn:pulumi:").and_then(|rest| rest.splitn(4, "::").nth(3)).unwrap_or(urn)
+}
+
+/// Whether a provider's name is one that the engine generates.
+pub(crate) fn is_default_provider(name: &str) -> bool {
+    name == "default" || name.starts_with("default_")
+}

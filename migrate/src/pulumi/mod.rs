@@ -1,0 +1,153 @@
+//! Reads and writes a Pulumi stack.
+
+pub(crate) mod deployment;
+pub(crate) mod project;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use serde::Deserialize;
+use serde_json::Value as Json;
+
+use self::deployment::{Deployment, Entry};
+use crate::command::{Command, shell_word};
+use crate::work_folder::changed_meanwhile;
+use crate::{Error, Options, Result};
+
+/// The stack to use if none is specified or selected.
+const DEFAULT_STACK: &str = "dev";
+
+pub(crate) fn command(folder: &Path, subcommand: &str) -> Command {
+    let command = Command::new("pulumi", folder, subcommand).arguments(["--non-interactive", "--color=never"]);
+    command.variable("PULUMI_ENABLE_STREAMING_JSON_PREVIEW", "false")
+}
+
+/// A stack, which need not exist.
+pub(crate) struct Stack<'a> {
+    folder: &'a Path,
+    /// The name, which may include an organization.
+    pub name: String,
+}
+
+/// A value in a stack's configuration.
+#[derive(Deserialize)]
+pub(crate) struct Setting {
+    #[serde(default)]
+    pub value: String,
+    #[serde(default)]
+    pub secret: bool,
+}
+
+/// A step of a preview.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Step {
+    pub op: String,
+    pub urn: String,
+    /// Secrets are replaced with `[secret]`.
+    pub new_state: Option<Entry>,
+    #[serde(default)]
+    pub diff_reasons: Vec<String>,
+}
+
+impl<'a> Stack<'a> {
+    pub async fn select(options: &'a Options, has_project: bool) -> Result<Self> {
+        let folder = options.pulumi_folder.as_path();
+        let mut name = options.stack.clone();
+        if name.is_none() && has_project {
+            let selected = command(folder, "stack").arguments(["--show-name"]).output().await?;
+            name = selected.succeeded.then(|| selected.stdout.trim().to_owned());
+        }
+        Ok(Self { folder, name: name.unwrap_or_else(|| DEFAULT_STACK.to_owned()) })
+    }
+
+    fn command(&self, subcommand: &str) -> Command {
+        command(self.folder, subcommand).arguments(["--stack", &self.name])
+    }
+
+    /// The start of a command for the user to run.
+    pub fn command_line(&self, subcommand: &str) -> String {
+        let (folder, name) = (shell_word(&self.folder.to_string_lossy()), shell_word(&self.name));
+        format!("pulumi -C {folder} -s {name} {subcommand}")
+    }
+
+    /// The name in URNs.
+    pub fn short_name(&self) -> &str {
+        self.name.rsplit('/').next().unwrap_or(&self.name)
+    }
+
+    /// The state with its secrets in plaintext, or `None` if the stack does not exist.
+    pub async fn export(&self) -> Result<Option<Deployment>> {
+        let output = self.command("stack export").arguments(["--show-secrets"]).output().await?;
+        match output.succeeded {
+            true => Deployment::parse(&output.stdout).map(Some),
+            false if output.stderr.contains("no stack named") => Ok(None),
+            false => Err(output.failure("")),
+        }
+    }
+
+    /// The state as it is stored.
+    pub async fn export_encrypted(&self) -> Result<String> {
+        self.command("stack export").run().await
+    }
+
+    /// Replaces the state. Pulumi checks its integrity and encrypts its secrets.
+    pub async fn import(&self, deployment: &Deployment) -> Result<()> {
+        self.command("stack import").input(deployment.to_json()).run().await.map(drop)
+    }
+
+    /// Returns a state that names its secrets provider, which an import needs to encrypt secrets. A new stack in Pulumi
+    /// Cloud names none until its first operation, and refreshing a stack without resources calls no provider.
+    pub async fn with_secrets_provider(&self, mut deployment: Deployment) -> Result<Deployment> {
+        if !deployment.has_secrets_provider() && deployment.resources.is_empty() {
+            self.command("refresh").arguments(["--yes", "--skip-preview"]).run().await?;
+            deployment = self.export().await?.filter(|it| it.resources.is_empty()).ok_or_else(changed_meanwhile)?;
+        }
+        if deployment.has_secrets_provider() {
+            return Ok(deployment);
+        }
+        Err(Error::new("the stack's state has no secrets provider").hint("run `pulumi stack change-secrets-provider`"))
+    }
+
+    pub async fn create(&self) -> Result<()> {
+        self.command("stack init").run().await.map(drop)
+    }
+
+    /// The configuration, by `NAMESPACE:KEY`.
+    pub async fn configuration(&self) -> Result<BTreeMap<String, Setting>> {
+        let json = self.command("config").arguments(["--json", "--show-secrets"]).run().await?;
+        serde_json::from_str(&json).map_err(|error| Error::invalid_json("the stack's configuration", &error))
+    }
+
+    pub async fn configure(&self, key: &str, Setting { value, secret }: &Setting) -> Result<()> {
+        let set = self.command("config set").arguments([if *secret { "--secret" } else { "--plaintext" }, key]);
+        // Pulumi removes one trailing newline.
+        set.input(format!("{value}\n")).run().await.map(drop)
+    }
+
+    /// Runs a preview. The steps include unchanged resources.
+    pub async fn preview(&self) -> Result<Vec<Step>> {
+        #[derive(Default, Deserialize)]
+        #[serde(default)]
+        struct Preview {
+            steps: Vec<Step>,
+            diagnostics: Vec<Json>,
+        }
+        let output = self.command("preview").arguments(["--json", "--show-sames"]).output().await?;
+        match serde_json::from_str::<Preview>(&output.stdout) {
+            Ok(preview) if output.succeeded => Ok(preview.steps),
+            Err(error) if output.succeeded => Err(Error::invalid_json("the output of `pulumi preview`", &error)),
+            failed => {
+                let diagnostics = failed.unwrap_or_default().diagnostics;
+                let shown = diagnostics.iter().filter(|it| it["severity"] == "error" || it["severity"] == "info#err");
+                Err(output.failure(&shown.filter_map(|it| it["message"].as_str()).collect::<Vec<_>>().join("\n")))
+            }
+        }
+    }
+}
+
+/// An identifier for a provider resource or a state's lineage.
+pub(crate) fn random_uuid() -> String {
+    let digits = format!("{:032x}", rand::random::<u128>());
+    [0..8, 8..12, 12..16, 16..20, 20..32].map(|group| &digits[group]).join("-")
+}

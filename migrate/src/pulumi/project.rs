@@ -1,0 +1,52 @@
+//! Reads a Pulumi project file.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use denobridge_process::user_file;
+use serde::Deserialize;
+use serde_yaml_ng::Value as Yaml;
+
+use crate::package::PLUGINS;
+use crate::{Error, Result};
+
+#[derive(Deserialize)]
+pub(crate) struct Project {
+    pub name: String,
+    #[serde(default)]
+    runtime: Yaml,
+    #[serde(default)]
+    packages: BTreeMap<String, Yaml>,
+}
+
+/// An entry of `packages` that denobridge or the Go bridge serves.
+#[derive(Clone, Deserialize)]
+pub(crate) struct AddedPackage {
+    pub source: String,
+    pub version: Option<String>,
+    pub parameters: Vec<String>,
+}
+
+impl Project {
+    /// Reads the project in `folder`, if there is one.
+    pub fn read(folder: &Path) -> Result<Option<Self>> {
+        let mut files = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"].into_iter().map(|name| folder.join(name));
+        let Some(file) = files.find(|file| file.is_file()) else { return Ok(None) };
+        let text = user_file::read_text(&file).map_err(Error::io("read", &file))?;
+        serde_yaml_ng::from_str(&text).map(Some).map_err(Error::io("parse", &file))
+    }
+
+    /// The name of the runtime, such as `nodejs`.
+    pub fn runtime(&self) -> &str {
+        self.runtime.as_str().or(self.runtime["name"].as_str()).unwrap_or_default()
+    }
+
+    pub fn lists(&self, package: &str) -> bool {
+        self.packages.contains_key(package)
+    }
+
+    pub fn package(&self, name: &str) -> Option<AddedPackage> {
+        let added = AddedPackage::deserialize(self.packages.get(name)?).ok()?;
+        PLUGINS.contains(&added.source.as_str()).then_some(added)
+    }
+}

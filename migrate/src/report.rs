@@ -1,0 +1,114 @@
+//! The summary of what a migration would do, which is printed before anything is written.
+
+use std::collections::BTreeSet;
+
+use crate::console::Console;
+use crate::{Error, Options, Result};
+
+/// A resource that can move.
+pub(crate) struct Row {
+    /// The destination already has this resource, with the same state.
+    is_moved: bool,
+    source: String,
+    destination: String,
+    /// The resource's status and lifecycle options, in the destination's terms.
+    options: Vec<&'static str>,
+}
+
+impl Row {
+    /// Creates a row with the options that are paired with `true`.
+    pub fn new(
+        is_moved: bool,
+        source: impl ToString,
+        destination: impl ToString,
+        options: impl IntoIterator<Item = (bool, &'static str)>,
+    ) -> Self {
+        let options = options.into_iter().filter_map(|(is_set, option)| is_set.then_some(option)).collect();
+        Self { is_moved, source: source.to_string(), destination: destination.to_string(), options }
+    }
+}
+
+/// A resource that a plan or preview would change.
+pub(crate) struct Change {
+    pub action: String,
+    pub resource: String,
+    pub properties: Vec<String>,
+}
+
+#[derive(Default)]
+pub(crate) struct Report {
+    pub rows: Vec<Row>,
+    /// Resources that cannot move, with the reasons.
+    pub blocked: Vec<(String, Error)>,
+    /// Resources that the source does not manage.
+    pub skipped: Vec<String>,
+    /// The variables of the generated code, with descriptions.
+    pub variables: Vec<String>,
+    /// Behavior that the destination cannot reproduce, and other things to review.
+    pub warnings: BTreeSet<String>,
+}
+
+impl Report {
+    pub fn block(&mut self, resource: impl ToString, reason: Error) {
+        self.blocked.push((resource.to_string(), reason));
+    }
+
+    pub fn warn(&mut self, warning: impl Into<String>) {
+        self.warnings.insert(warning.into());
+    }
+
+    /// Prints the report, and returns whether the migration should go on to write.
+    pub fn conclude(&self, options: &Options, console: &Console) -> Result<bool> {
+        if !self.rows.is_empty() {
+            console.print(&self.table());
+        }
+        let blocked = self.blocked.iter().map(|(resource, reason)| format!("{resource}: {}", console.redacted(reason)));
+        console.list("Cannot move:", blocked);
+        console.list("Skipped:", &self.skipped);
+        console.list("Variables in generated code:", &self.variables);
+        console.list("Warnings:", &self.warnings);
+        let (moved, blocked) = (self.rows.iter().filter(|row| row.is_moved).count(), self.blocked.len());
+        console.print(&format!("\n{} to move, {moved} already moved, {blocked} cannot move.", self.rows.len() - moved));
+        if !options.write {
+            console.print("Nothing was written. Pass --write to move the resources.");
+        } else if blocked > 0 && (!options.partial || self.rows.is_empty()) {
+            let error = Error::new("nothing was written, because some resources cannot move");
+            return Err(error.hint("resolve the problems above, or pass --partial to move only the other resources"));
+        }
+        Ok(options.write && !self.rows.is_empty())
+    }
+
+    fn table(&self) -> String {
+        let cells = |row: &Row| {
+            let action = if row.is_moved { "moved" } else { "move" };
+            [action.to_owned(), row.source.clone(), row.destination.clone(), row.options.join(", ")]
+        };
+        let headings = ["ACTION", "SOURCE", "DESTINATION", "OPTIONS"].map(str::to_owned);
+        let rows: Vec<_> = [headings].into_iter().chain(self.rows.iter().map(cells)).collect();
+        let [a, b, c] = [0, 1, 2].map(|column| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0));
+        let line = |[action, source, destination, options]: &[String; 4]| {
+            format!("{action:a$}  {source:b$}  {destination:c$}  {options}").trim_end().to_owned()
+        };
+        rows.iter().map(line).collect::<Vec<_>>().join("\n")
+    }
+}
+
+/// Prints the result of the final plan or preview, which is `None` if it was skipped.
+pub(crate) fn print_changes(command: &str, changes: Option<Result<Vec<Change>>>, console: &Console) -> Result<()> {
+    let line = |Change { action, resource, properties }: &Change| match properties.as_slice() {
+        [] => format!("{action} {resource}"),
+        _ => format!("{action} {resource} ({})", console.secrets.mask(&properties.join(", "))),
+    };
+    match changes {
+        None => console.print(&format!("\nRun `{command}` to verify the migration.")),
+        Some(Ok(changes)) if changes.is_empty() => console.print(&format!("\n`{command}` shows no changes.")),
+        Some(Ok(changes)) => {
+            console
+                .list(&format!("`{command}` shows changes. Review them before you apply:"), changes.iter().map(line));
+        }
+        Some(Err(error)) => {
+            return Err(error.hint("the state was written. Fix the error, then run this command again to verify it"));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,162 @@
+//! Converts between the `sensitive_attributes` of Terraform state and marks on values.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use denobridge_core::cty::{Marks, Path, PathStep, Value, ValueKind};
+use denobridge_core::schema::{Attribute, AttributeType, Block, NestedBlock, Nesting};
+use serde_json::{Value as Json, json};
+
+use crate::code::traversal;
+
+/// Marks the value at each path.
+pub(crate) fn mark(value: Value, paths: &[Json]) -> Value {
+    paths.iter().fold(value, |value, path| mark_path(&value, path.as_array().map_or(&[], Vec::as_slice)))
+}
+
+/// A step that cannot be followed, such as one into a set, marks the whole value.
+fn mark_path(value: &Value, steps: &[Json]) -> Value {
+    if value.is_null() {
+        return value.clone();
+    }
+    let inside = |(step, rest): (&Json, &[Json])| {
+        let key = if step["type"] == "get_attr" { &step["value"] } else { &step["value"]["value"] };
+        let items = |items: &[Value]| {
+            let (mut items, index) = (items.to_vec(), usize::try_from(key.as_u64()?).ok()?);
+            items[index] = mark_path(items.get(index)?, rest);
+            Some(items)
+        };
+        let entries = |entries: &BTreeMap<Arc<str>, Value>| {
+            let (mut entries, key) = (entries.clone(), key.as_str()?);
+            // A state upgrade may have removed the attribute.
+            if let Some(entry) = entries.get_mut(key) {
+                *entry = mark_path(entry, rest);
+            }
+            Some(entries)
+        };
+        Some(match value.kind() {
+            ValueKind::List(ty, list) => Value::list(ty.clone(), items(list)?),
+            ValueKind::Tuple(tuple) => Value::tuple(items(tuple)?),
+            ValueKind::Map(ty, map) => Value::map(ty.clone(), entries(map)?),
+            ValueKind::Object(object) => Value::object(entries(object)?),
+            _ => return None,
+        })
+    };
+    match steps.split_first().and_then(inside) {
+        Some(marked) => marked.with_marks(value.marks()),
+        None => value.clone().with_marks(Marks::SECRET),
+    }
+}
+
+/// The paths that Terraform records for a resource: sensitive attributes, and the secrets of its configuration. Any other
+/// path would make the next plan show an update.
+pub(crate) fn sensitive_paths(block: &Block, state: &Value, config: &Value) -> Vec<Path> {
+    let mut found = Vec::new();
+    for value in [&state.clone().without_marks_deep(), config] {
+        in_object(&block.attributes, &block.blocks, value, &Path::root(), &mut found);
+    }
+    found.sort_by_cached_key(traversal);
+    found.dedup();
+    found
+}
+
+fn in_object(attributes: &[Attribute], blocks: &[NestedBlock], object: &Value, path: &Path, found: &mut Vec<Path>) {
+    for attribute in attributes {
+        let Some(value) = object.attribute(&attribute.name) else { continue };
+        let (value, path) = (inheriting(value, object), path.clone().attribute(Arc::clone(&attribute.name)));
+        match &attribute.ty {
+            _ if attribute.sensitive => found.push(path),
+            _ if attribute.write_only => {}
+            AttributeType::Nested(nested) if value.marks().is_empty() => {
+                in_nested(nested.nesting, &nested.attributes, &[], &value, &path, found);
+            }
+            _ => in_value(&value, path, found),
+        }
+    }
+    for nested in blocks {
+        let Some(value) = object.attribute(&nested.name) else { continue };
+        let (Block { attributes, blocks, .. }, path) =
+            (&nested.block, path.clone().attribute(Arc::clone(&nested.name)));
+        in_nested(nested.nesting, attributes, blocks, &inheriting(value, object), &path, found);
+    }
+}
+
+/// A block cannot be sensitive as a whole, so its marks apply to the attributes that it sets.
+pub(crate) fn inheriting(part: &Value, block: &Value) -> Value {
+    if part.is_null() { part.clone() } else { part.clone().with_marks(block.marks()) }
+}
+
+fn in_nested(
+    nesting: Nesting,
+    attributes: &[Attribute],
+    blocks: &[NestedBlock],
+    value: &Value,
+    path: &Path,
+    found: &mut Vec<Path>,
+) {
+    if matches!(nesting, Nesting::Single | Nesting::Group) {
+        return in_object(attributes, blocks, value, path, found);
+    }
+    let mut inside = Vec::new();
+    for (step, element) in elements(value) {
+        in_object(attributes, blocks, &inheriting(element, value), &path.clone().then(step), &mut inside);
+    }
+    // The elements of a set have no paths.
+    found.extend(if nesting == Nesting::Set && !inside.is_empty() { vec![path.clone()] } else { inside });
+}
+
+fn in_value(value: &Value, path: Path, found: &mut Vec<Path>) {
+    if is_sensitive(value) {
+        return found.push(path);
+    }
+    for (step, element) in elements(value) {
+        let step = match (value.kind(), step) {
+            (ValueKind::Object(_), PathStep::Key(name)) => PathStep::Attribute(name),
+            (_, step) => step,
+        };
+        in_value(element, path.clone().then(step), found);
+    }
+}
+
+/// Whether Terraform treats the whole value as sensitive.
+pub(crate) fn is_sensitive(value: &Value) -> bool {
+    !if matches!(value.kind(), ValueKind::Set(..)) { value.marks_deep() } else { value.marks() }.is_empty()
+}
+
+fn elements(value: &Value) -> impl Iterator<Item = (PathStep, &Value)> {
+    let items = (0..).map(PathStep::Index).zip(value.as_elements().unwrap_or_default());
+    items.chain(value.as_entries().into_iter().flatten().map(|(key, entry)| (PathStep::Key(Arc::clone(key)), entry)))
+}
+
+/// A path in the syntax of a state file.
+pub(crate) fn to_json(path: &Path) -> Json {
+    let step = |step: &PathStep| match step {
+        PathStep::Attribute(name) => Some(json!({"type": "get_attr", "value": name})),
+        PathStep::Key(key) => Some(json!({"type": "index", "value": {"value": key, "type": "string"}})),
+        PathStep::Index(index) => Some(json!({"type": "index", "value": {"value": index, "type": "number"}})),
+        PathStep::Element(_) => None,
+    };
+    path.steps().iter().map_while(step).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use denobridge_core::cty::Type;
+
+    use super::*;
+
+    #[test]
+    fn paths_survive_as_marks_and_a_set_is_marked_as_a_whole() {
+        let strings = || [Value::string("a"), Value::string("b")];
+        let value = Value::object([
+            ("list", Value::list(Type::String, strings())),
+            ("map", Value::map(Type::String, ["j", "k"].into_iter().zip(strings()))),
+            ("set", Value::set(Type::String, strings())),
+        ]);
+        let path = |name| Path::root().attribute(name);
+        let paths = [path("list").index(1), path("map").key("k"), path("set").index(0), path("removed")];
+        let mut found = Vec::new();
+        in_value(&mark(value, &paths.each_ref().map(to_json)), Path::root(), &mut found);
+        assert_eq!(found, [path("list").index(1), path("map").key("k"), path("set")]);
+    }
+}

@@ -1,0 +1,236 @@
+//! Version 4 of Terraform's state format. Unknown fields are preserved.
+
+use std::fmt::{self, Display};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use denobridge_pulumi::state::{Kept, KeptIdentity};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+
+use crate::address::{Address, Key, Module, Step};
+use crate::{Error, Result};
+
+const VERSION: u64 = 4;
+
+pub(crate) const TAINTED: &str = "tainted";
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct State {
+    version: u64,
+    pub serial: u64,
+    lineage: String,
+    pub outputs: Map<String, Json>,
+    pub resources: Vec<Resource>,
+    #[serde(flatten)]
+    other: Map<String, Json>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Resource {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    module: Option<String>,
+    mode: String,
+    #[serde(rename = "type")]
+    type_name: String,
+    name: String,
+    /// Absent if OpenTofu's `for_each` selects a provider for each instance.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub provider: Option<String>,
+    #[serde(default)]
+    pub instances: Vec<Instance>,
+    #[serde(flatten)]
+    other: Map<String, Json>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Instance {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub index_key: Option<Key>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub status: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deposed: Option<String>,
+    pub schema_version: i64,
+    /// Absent in state from Terraform 0.11 that has not been refreshed since.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attributes: Option<Json>,
+    pub sensitive_attributes: Vec<Json>,
+    pub identity_schema_version: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub identity: Option<Json>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub private: String,
+    pub dependencies: Vec<String>,
+    pub create_before_destroy: bool,
+    #[serde(flatten)]
+    pub other: Map<String, Json>,
+}
+
+impl State {
+    /// Parses the output of `terraform state pull`. Without a state, this starts a new lineage.
+    pub fn parse(text: &str) -> Result<Self> {
+        let mut state = match text.trim() {
+            "" => Self { version: VERSION, ..Self::default() },
+            text => serde_json::from_str(text).map_err(|error| Error::invalid_json("the Terraform state", &error))?,
+        };
+        if state.version != VERSION {
+            let found = state.version;
+            return Err(Error::new(format!(
+                "the Terraform state has version {found}, but only {VERSION} is supported"
+            )));
+        }
+        if state.lineage.is_empty() {
+            state.lineage = crate::pulumi::random_uuid();
+        }
+        Ok(state)
+    }
+
+    /// Every instance of a managed resource, including deposed objects.
+    pub fn instances(&self) -> Result<Vec<(Address, &Resource, &Instance)>> {
+        let mut instances = Vec::new();
+        for resource in self.resources.iter().filter(|resource| resource.is_managed()) {
+            let address = resource.address()?;
+            instances.extend(resource.instances.iter().map(|instance| {
+                let step = Step { key: instance.index_key.clone(), ..address.resource.clone() };
+                (Address { resource: step, ..address.clone() }, resource, instance)
+            }));
+        }
+        Ok(instances)
+    }
+}
+
+impl Resource {
+    /// A managed resource without instances.
+    pub fn new(address: &Address, provider: &ProviderBlock) -> Self {
+        Self {
+            module: address.module.in_state(),
+            mode: "managed".to_owned(),
+            type_name: address.type_name.clone(),
+            name: address.resource.name.clone(),
+            provider: Some(provider.to_string()),
+            ..Self::default()
+        }
+    }
+
+    pub fn is_managed(&self) -> bool {
+        self.mode == "managed"
+    }
+
+    pub fn address(&self) -> Result<Address> {
+        let module = match &self.module {
+            Some(path) => Module::split(path).ok_or_else(|| Error::new(format!("invalid module address {path}")))?.0,
+            None => Module::default(),
+        };
+        Ok(Address { module, type_name: self.type_name.clone(), resource: Step::plain(&self.name) })
+    }
+}
+
+impl Instance {
+    /// The schema version, private data and identity.
+    pub fn kept(&self) -> Result<Kept> {
+        let private = STANDARD.decode(&self.private).map_err(|_| Error::new("its private data is not base64"))?;
+        let identity =
+            self.identity.clone().map(|raw| KeptIdentity { schema_version: self.identity_schema_version, raw });
+        Ok(Kept { schema_version: self.schema_version, private: private.into(), private_is_secret: false, identity })
+    }
+
+    pub fn new(attributes: Json, kept: Kept) -> Self {
+        Self {
+            schema_version: kept.schema_version,
+            attributes: Some(attributes),
+            identity_schema_version: kept.identity.as_ref().map_or(0, |identity| identity.schema_version),
+            identity: kept.identity.map(|identity| identity.raw),
+            private: STANDARD.encode(kept.private),
+            ..Self::default()
+        }
+    }
+}
+
+/// The address of a provider configuration: `module.m.provider["HOST/NAMESPACE/TYPE"].ALIAS`.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct ProviderBlock {
+    pub module: Module,
+    pub source: String,
+    pub alias: Option<String>,
+}
+
+impl ProviderBlock {
+    pub fn parse(text: &str) -> Option<Self> {
+        let (module, steps) = Module::split(text)?;
+        let (provider, rest) = steps.split_first()?;
+        let Some(Key::Name(source)) = provider.key.clone() else { return None };
+        let alias = match rest {
+            [] => None,
+            [Step { name, key: None }] => Some(name.clone()),
+            _ => return None,
+        };
+        Some(Self { module, source, alias })
+    }
+
+    /// The name of the explicit Pulumi provider that stands for this block, or `None` for the default provider.
+    pub fn pulumi_name(&self) -> Option<String> {
+        let alias = self.alias.as_ref().map(|alias| format!(".{alias}")).unwrap_or_default();
+        let is_default = self.module.is_root() && alias.is_empty();
+        (!is_default).then(|| format!("{}{}{alias}", self.module, provider_type(&self.source)))
+    }
+
+    /// The inverse of [`Self::pulumi_name`].
+    pub fn from_pulumi_name(name: &str, source: &str) -> Option<Self> {
+        let (module, steps) = Module::split(name)?;
+        let block = Self { module, source: source.to_owned(), alias: steps.get(1).map(|step| step.name.clone()) };
+        (block.pulumi_name()? == name).then_some(block)
+    }
+}
+
+impl Display for ProviderBlock {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{}provider[\"{}\"]", self.module, self.source)?;
+        self.alias.iter().try_for_each(|alias| write!(out, ".{alias}"))
+    }
+}
+
+/// The last part of a source address.
+pub(crate) fn provider_type(source: &str) -> &str {
+    source.rsplit('/').next().unwrap_or(source)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn invalid_states_are_rejected_without_quoting_them() {
+        for (text, expected) in [
+            (r#"{"version": 4, "resources": [{"mode": "hunter2"#, "is truncated"),
+            (r#"{"version": 4, "serial": "hunter2"}"#, "has an unknown format"),
+            (r#"{"version": 5}"#, "has version 5"),
+            ("{}", "has version 0"),
+        ] {
+            let error = State::parse(text).err().unwrap().to_string();
+            assert!(error.contains(expected) && !error.contains("hunter2"), "{error}");
+        }
+    }
+
+    #[test]
+    fn unknown_fields_and_exact_numbers_are_preserved() {
+        let text = r#"{"version": 4, "later": [1.10], "resources": [{"mode": "managed", "type": "t", "name": "n",
+            "instances": [{"attributes": {"n": 12345678901234567890123}, "skip_destroy": true}]}]}"#;
+        let written = serde_json::to_string(&State::parse(text).unwrap()).unwrap();
+        for part in [r#""later":[1.10]"#, "12345678901234567890123", r#""skip_destroy":true"#] {
+            assert!(written.contains(part), "{written}");
+        }
+    }
+
+    #[test]
+    fn provider_blocks_survive_their_pulumi_names() {
+        for text in [r#"provider["h/n/aws"].west"#, r#"module.m.provider["h/n/aws"]"#] {
+            let block = ProviderBlock::parse(text).unwrap();
+            let back = ProviderBlock::from_pulumi_name(&block.pulumi_name().unwrap(), "h/n/aws").unwrap();
+            assert_eq!(back.to_string(), text);
+        }
+        assert_eq!(ProviderBlock::parse(r#"provider["h/n/aws"].by_region["eu"]"#), None);
+    }
+}

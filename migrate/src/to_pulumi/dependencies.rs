@@ -1,0 +1,127 @@
+//! Resolves dependencies. Terraform records them between blocks, and Pulumi between instances.
+
+use std::collections::{BTreeSet, HashMap};
+
+use denobridge_core::cty::Value;
+
+use crate::address::{Address, Key};
+
+/// Two blocks with more pairs of instances than this are not linked pairwise, because the state would grow quadratically.
+const MAX_PAIRS: usize = 10_000;
+
+/// A resource instance with the block addresses that it depends on.
+pub(super) struct Node<'a> {
+    pub address: &'a Address,
+    pub state: &'a Value,
+    pub recorded: &'a [String],
+}
+
+/// The instances of a block.
+#[derive(Default)]
+struct Group<'a> {
+    all: Vec<usize>,
+    by_id: HashMap<&'a str, Vec<usize>>,
+    by_key: HashMap<&'a Option<Key>, Vec<usize>>,
+}
+
+/// Returns the indexes that each node depends on. Adds a warning for each dependency that is lost or narrowed.
+pub(super) fn resolve(nodes: &[Node<'_>], warnings: &mut BTreeSet<String>) -> Vec<Vec<usize>> {
+    // Each instance is listed under its block, and under its resource in one module instance.
+    let mut groups = HashMap::<String, Group<'_>>::new();
+    for (index, Node { address, state, .. }) in nodes.iter().enumerate() {
+        for key in BTreeSet::from([address.block_address(), address.resource_address()]) {
+            let group = groups.entry(key).or_default();
+            group.all.push(index);
+            group.by_key.entry(&address.resource.key).or_default().push(index);
+            if let Some(id) = state.attribute("id").and_then(Value::as_str) {
+                group.by_id.entry(id).or_default().push(index);
+            }
+        }
+    }
+    let mut resolve_node = |node: &Node<'_>| {
+        let (block, module) = (node.address.block_address(), &node.address.module);
+        let mut found = BTreeSet::new();
+        for recorded in node.recorded.iter().filter(|recorded| **recorded != block) {
+            let sibling =
+                recorded.strip_prefix(&module.without_keys().to_string()).map(|rest| format!("{module}{rest}"));
+            let Some(group) = sibling.and_then(|it| groups.get(&it)).or(groups.get(recorded)) else {
+                // A data source is followed by its type and name. Its own dependencies are recorded too.
+                if recorded.rsplit('.').nth(2) != Some("data") || recorded.rsplit('.').nth(3) == Some("module") {
+                    warnings.insert(format!("{block} depends on {recorded}, which is not part of this migration"));
+                }
+                continue;
+            };
+            let is_large = group.all.len() > 1 && group.all.len() * groups[&block].all.len() > MAX_PAIRS;
+            let related = if is_large { group.related_to(node) } else { Vec::new() };
+            if !related.is_empty() {
+                warnings
+                    .insert(format!("each instance of {block} depends only on the related instances of {recorded}"));
+            }
+            found.extend(if related.is_empty() { &group.all } else { &related }.iter().copied());
+        }
+        found.into_iter().collect()
+    };
+    nodes.iter().map(&mut resolve_node).collect()
+}
+
+impl Group<'_> {
+    /// The instances whose ID the node contains, or else those with the same key.
+    fn related_to(&self, node: &Node<'_>) -> Vec<usize> {
+        let (mut related, mut pending) = (Vec::new(), vec![node.state]);
+        while let Some(value) = pending.pop() {
+            // Some providers give all their resources the same ID.
+            if let Some([only]) = value.as_str().and_then(|text| self.by_id.get(text)).map(Vec::as_slice) {
+                related.push(*only);
+            }
+            pending.extend(value.children());
+        }
+        if related.is_empty() {
+            self.by_key.get(&node.address.resource.key).cloned().unwrap_or_default()
+        } else {
+            related
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn resolved(instances: &[(String, &str, String)]) -> (Vec<Vec<usize>>, BTreeSet<String>) {
+        let parts = instances.iter().map(|(address, recorded, parent)| {
+            let state = Value::object([("id", Value::string(address)), ("parent", Value::string(parent))]);
+            (
+                Address::parse(address).unwrap(),
+                state,
+                recorded.split_whitespace().map(str::to_owned).collect::<Vec<_>>(),
+            )
+        });
+        let (parts, mut warnings) = (parts.collect::<Vec<_>>(), BTreeSet::new());
+        let nodes: Vec<_> = parts.iter().map(|(address, state, recorded)| Node { address, state, recorded }).collect();
+        (resolve(&nodes, &mut warnings), warnings)
+    }
+
+    #[test]
+    fn instances_depend_on_their_own_module_instance() {
+        let instances = [
+            ("module.m[0].t.a", ""),
+            ("module.m[1].t.a", ""),
+            ("module.m[1].t.b", "module.m.t.a"),
+            ("t.c", "module.m.t.a data.t.d module.data.t.gone"),
+        ];
+        let (found, warnings) = resolved(&instances.map(|(address, on)| (address.to_owned(), on, String::new())));
+        assert_eq!(found, [vec![], vec![], vec![1], vec![0, 1]]);
+        assert_eq!(
+            Vec::from_iter(warnings),
+            ["t.c depends on module.data.t.gone, which is not part of this migration"]
+        );
+    }
+
+    #[test]
+    fn large_blocks_are_linked_by_id() {
+        let parents = (0..200).map(|index| (format!("t.a[{index}]"), "", String::new()));
+        let children = (0..200).map(|index| (format!("t.b[{index}]"), "t.a", format!("t.a[{}]", 199 - index)));
+        let (found, warnings) = resolved(&parents.chain(children).collect::<Vec<_>>());
+        assert_eq!((&found[200], &found[399], warnings.len()), (&vec![199], &vec![0], 1));
+    }
+}

@@ -1,0 +1,56 @@
+//! Compares converted resources with those that the stack already has.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use denobridge_pulumi::property_value::json;
+
+use super::plan::{ByName, Resource, by_name};
+use crate::address::Address;
+use crate::pulumi::deployment::{Deployment, Entry};
+use crate::{Error, Result};
+
+/// The resources that the stack has, or will have.
+pub(super) struct Destination<'d> {
+    existing: ByName<'d>,
+    by_id: HashMap<(&'d str, &'d str), Vec<&'d Entry>>,
+    claimed: HashMap<(Arc<str>, String), Address>,
+}
+
+impl<'d> Destination<'d> {
+    pub fn new(deployment: Option<&'d Deployment>) -> Result<Self> {
+        if deployment.is_some_and(|deployment| !deployment.pending_operations.is_empty()) {
+            return Err(Error::new(
+                "the destination stack has pending operations, which writing the state would discard",
+            )
+            .hint("run `pulumi refresh` first"));
+        }
+        let entries = || deployment.into_iter().flat_map(|it| &it.resources).filter(|entry| !entry.delete);
+        let mut by_id = HashMap::<_, Vec<_>>::new();
+        for entry in entries().filter(|entry| !entry.external) {
+            by_id.entry((entry.token.as_str(), entry.id.as_str())).or_default().push(entry);
+        }
+        Ok(Self { existing: by_name(entries()), by_id, claimed: HashMap::new() })
+    }
+
+    /// Rejects a resource that would overwrite another one, or that would be managed twice.
+    pub fn admit(&mut self, resource: Resource) -> Result<Resource> {
+        let key = (Arc::clone(&resource.token), resource.destination.clone());
+        if let Some(other) = self.claimed.insert(key, resource.address.clone()) {
+            return Err(Error::new(format!("it has the same Pulumi name as {other}")).hint("change the name map"));
+        }
+        let is_same = |entry: &Entry| {
+            !entry.external && json::decode(&entry.outputs).is_ok_and(|it| it == resource.pulumi.outputs)
+        };
+        let mut same_id = self.by_id.get(&(&*resource.token, resource.pulumi.id.as_str())).into_iter().flatten();
+        match resource.find_in(&self.existing)? {
+            Some(entry) if is_same(entry) => Ok(Resource { is_moved: true, ..resource }),
+            Some(entry) => Err(Error::new(format!("the stack already has {}, with a different state", entry.urn))
+                .hint("if that is another object, choose a different name with --names")),
+            None => match same_id.find(|entry| is_same(entry)) {
+                Some(entry) => Err(Error::new(format!("the stack already manages this object as {}", entry.urn))),
+                None => Ok(resource),
+            },
+        }
+    }
+}

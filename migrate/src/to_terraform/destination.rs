@@ -1,0 +1,104 @@
+//! Chooses Terraform addresses, and compares converted resources with those that the state already has.
+
+use std::collections::HashMap;
+
+use denobridge_core::planning::same_value;
+use denobridge_pulumi::conversion::{ResourceConverter, TerraformObject};
+use serde_json::Value as Json;
+
+use crate::address::{Address, Module, Step};
+use crate::code::is_identifier;
+use crate::names::{Identifiers, NameMap, snake_case};
+use crate::pulumi::deployment::{Deployment, Entry};
+use crate::terraform::configuration::Configuration;
+use crate::terraform::state::{Instance, State};
+use crate::{Error, Result};
+
+/// The instances that the workspace has, or will have.
+pub(super) struct Destination<'a> {
+    configuration: &'a Configuration,
+    pub names: NameMap,
+    existing: HashMap<Address, &'a Instance>,
+    by_attributes: HashMap<(String, String), Address>,
+    /// The generated Terraform name of each URN. It does not depend on the targets, so that a rerun finds the resource.
+    flat_names: HashMap<&'a str, String>,
+    claimed: HashMap<Address, &'a str>,
+}
+
+impl<'a> Destination<'a> {
+    pub fn new(
+        state: &'a State,
+        deployment: &'a Deployment,
+        configuration: &'a Configuration,
+        names: NameMap,
+    ) -> Result<Self> {
+        let existing: HashMap<_, _> = state.instances()?.into_iter().map(|(address, _, it)| (address, it)).collect();
+        let identified = existing.iter().filter_map(|(address, instance)| {
+            Some(((address.type_name.clone(), instance.attributes.as_ref()?.to_string()), address.clone()))
+        });
+        let mut by_type = HashMap::<&str, Identifiers>::new();
+        let mut entries: Vec<_> = deployment.resources.iter().filter(|entry| entry.custom && !entry.delete).collect();
+        let is_valid = |name: &str| is_identifier(&name.replace('-', "_")) && !name.starts_with('-');
+        entries.sort_by_key(|entry| (!is_valid(entry.name()), &entry.urn));
+        let flat_names = entries.into_iter().map(|entry| {
+            let name = if is_valid(entry.name()) { entry.name().to_owned() } else { snake_case(entry.name()) };
+            (entry.urn.as_str(), by_type.entry(&entry.token).or_default().unique(&name))
+        });
+        Ok(Self {
+            configuration,
+            names,
+            by_attributes: identified.collect(),
+            flat_names: flat_names.collect(),
+            existing,
+            claimed: HashMap::new(),
+        })
+    }
+
+    /// Uses the name map, or the address that the name stands for if the configuration declares it, or a generated name.
+    pub fn address(&mut self, entry: &Entry, type_name: &str) -> Result<Address> {
+        let (urn, name) =
+            self.flat_names.get_key_value(entry.urn.as_str()).ok_or_else(|| Error::new("it has no name"))?;
+        let flat =
+            || Address { module: Module::default(), type_name: type_name.to_owned(), resource: Step::plain(name) };
+        let original =
+            || Address::from_pulumi_name(entry.name(), type_name).filter(|it| self.configuration.declares(it));
+        let mapped = self.names.address(type_name, &entry.urn, entry.name()).cloned();
+        let address = mapped
+            .or_else(|| original().filter(|it| !it.module.is_root() || it.resource.key.is_some()))
+            .unwrap_or_else(flat);
+        let can_generate = address.module.is_root()
+            && address.resource.key.is_none()
+            && self.configuration.resource(&address).is_none();
+        let hint = "choose its address with --names";
+        if !can_generate && !self.configuration.declares(&address) {
+            return Err(Error::new(format!("the configuration does not declare the instance {address}")).hint(hint));
+        }
+        match self.claimed.insert(address.clone(), urn) {
+            Some(other) => Err(Error::new(format!("it has the same address as {other}")).hint(hint)),
+            None => Ok(address),
+        }
+    }
+
+    /// Whether the state has this object at `address`. Fails if it has another one there, or this one elsewhere.
+    pub async fn has(
+        &self,
+        address: &Address,
+        attributes: &Json,
+        converter: &ResourceConverter,
+        object: &TerraformObject,
+    ) -> Result<bool> {
+        let Some(instance) = self.existing.get(address) else {
+            let other = self.by_attributes.get(&(address.type_name.clone(), attributes.to_string()));
+            return other.map_or(Ok(false), |other| {
+                Err(Error::new(format!("the state already manages this object as {other}")))
+            });
+        };
+        let stored =
+            converter.decode(instance.schema_version, instance.attributes.as_ref().unwrap_or(&Json::Null)).await;
+        if stored.is_ok_and(|(value, _)| same_value(&value, &object.value)) {
+            return Ok(true);
+        }
+        Err(Error::new(format!("the state already has {address}, with different attributes"))
+            .hint("if that is another object, choose a different address with --names"))
+    }
+}

@@ -1,0 +1,295 @@
+//! Generates the Terraform blocks that the destination's configuration lacks.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::fmt::{self, Display};
+
+use denobridge_core::cty::{Marks, Type, Value, ValueKind, json};
+use denobridge_core::mask::Secrets;
+use denobridge_core::schema::Nesting;
+use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
+
+use super::plan::{Plan, Resource};
+use crate::code::{Body, Exports, Expression, explicit_dependencies, is_credential, is_identifier, traversal};
+use crate::console::Console;
+use crate::names::{Identifiers, snake_case};
+use crate::terraform::configuration::Configuration;
+use crate::terraform::sensitivity::{inheriting, is_sensitive};
+
+/// A sensitive input variable.
+pub(super) struct Variable {
+    pub name: String,
+    /// The value in the syntax of `TF_VAR_NAME`.
+    pub value: String,
+    /// Whether the generated code uses it. The others supply the plan after an earlier run has generated the code.
+    pub is_new: bool,
+    ty: Type,
+    is_ephemeral: bool,
+    origin: String,
+}
+
+impl Display for Variable {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{}: {}", self.name, self.origin)
+    }
+}
+
+pub(super) struct Code {
+    pub main: String,
+    /// Additions to an existing `required_providers` block, which only an override file can make.
+    pub overrides: String,
+    pub variables: Vec<Variable>,
+}
+
+impl Code {
+    pub fn new(plan: &Plan<'_>, configuration: &Configuration, console: &Console) -> Self {
+        let mut writer = Writer { secrets: console.secrets.long(), ..Writer::default() };
+        let (mut blocks, mut required) = (Body::default(), BTreeMap::new());
+        let used: HashSet<_> = plan.resources.iter().filter(|it| !it.is_declared).map(|it| it.provider).collect();
+        for (index, provider) in plan.providers.all.iter().enumerate() {
+            let package = &plan.providers.packages[provider.package];
+            let mut body = Body::default();
+            if let Some(alias) = &provider.block.alias {
+                body.attribute("alias", &Expression::string(alias));
+            }
+            let is_new = used.contains(&index) && configuration.provider(&provider.block).is_none();
+            writer.begin(format!("provider {}", provider_reference(plan, index)), is_new, true);
+            writer.fill(&mut body, &package.converter.package().package.names.provider, &provider.settings, "");
+            if is_new && !body.is_empty() {
+                blocks.block("provider", &[&package.local_name], &body);
+            }
+            required.extend(
+                package.requirement.iter().filter(|_| used.contains(&index)).map(|it| (&package.local_name, it)),
+            );
+        }
+        for resource in &plan.resources {
+            let body = writer.resource(plan, resource);
+            if !resource.is_declared {
+                blocks.block("resource", &[&resource.address.type_name, &resource.address.resource.name], &body);
+            }
+        }
+        let (mut main, mut overrides) = (Body::default(), Body::default());
+        if !required.is_empty() {
+            let file = if configuration.has_required_providers() { &mut overrides } else { &mut main };
+            file.block("terraform", &[], &requirements(&required));
+        }
+        let declared: HashSet<_> = configuration.variables().iter().collect();
+        for variable in writer.variables.iter().filter(|it| it.is_new && !declared.contains(&it.name)) {
+            main.block("variable", &[&variable.name], &declaration(variable));
+        }
+        main.append(&blocks);
+        Self { main: main.into_text(), overrides: overrides.into_text(), variables: writer.variables }
+    }
+}
+
+fn provider_reference(plan: &Plan<'_>, index: usize) -> String {
+    let provider = &plan.providers.all[index];
+    let name = &plan.providers.packages[provider.package].local_name;
+    provider.block.alias.as_ref().map_or_else(|| name.clone(), |alias| format!("{name}.{alias}"))
+}
+
+fn requirements(required: &BTreeMap<&String, &(String, Option<String>)>) -> Body {
+    let (mut providers, mut settings) = (Body::default(), Body::default());
+    for (name, (source, version)) in required {
+        let fields = [("source", Some(source)), ("version", version.as_ref())].into_iter();
+        let fields = fields.filter_map(|(field, text)| Some((field.to_owned(), Expression::string(text?))));
+        providers.attribute(name, &Expression::Object(fields.collect()));
+    }
+    settings.block("required_providers", &[], &providers);
+    settings
+}
+
+fn declaration(variable: &Variable) -> Body {
+    let mut body = Body::default();
+    body.attribute("description", &Expression::string(&variable.origin));
+    body.attribute("type", &type_constraint(&variable.ty));
+    body.attribute("sensitive", &Expression::code(true));
+    if variable.is_ephemeral {
+        body.attribute("ephemeral", &Expression::code(true));
+    }
+    body
+}
+
+fn type_constraint(ty: &Type) -> Expression {
+    let call = |name, argument| Expression::Call(name, Box::new(argument));
+    match ty {
+        Type::String => Expression::code("string"),
+        Type::Number => Expression::code("number"),
+        Type::Bool => Expression::code("bool"),
+        Type::List(element) => call("list", type_constraint(element)),
+        Type::Set(element) => call("set", type_constraint(element)),
+        Type::Map(element) => call("map", type_constraint(element)),
+        Type::Tuple(elements) => call("tuple", Expression::List(elements.iter().map(type_constraint).collect())),
+        Type::Object(object) if object.attributes.keys().all(|name| is_identifier(name)) => {
+            let attributes = object.attributes.iter().map(|(name, ty)| (name.to_string(), type_constraint(ty)));
+            call("object", Expression::Object(attributes.collect()))
+        }
+        Type::Object(_) | Type::Dynamic => Expression::code("any"),
+    }
+}
+
+/// Converts configurations to blocks, in which references and variables replace all secrets.
+#[derive(Default)]
+struct Writer {
+    secrets: Secrets,
+    identifiers: Identifiers,
+    variables: Vec<Variable>,
+    exports: Vec<Exports>,
+    /// The address of the current resource or provider.
+    owner: String,
+    is_new: bool,
+    is_provider: bool,
+    is_write_only: bool,
+    dependencies: Vec<usize>,
+    referenced: Vec<usize>,
+}
+
+impl Writer {
+    fn begin(&mut self, owner: String, is_new: bool, is_provider: bool) {
+        (self.owner, self.is_new, self.is_provider) = (owner, is_new, is_provider);
+        self.referenced.clear();
+    }
+
+    fn resource(&mut self, plan: &Plan<'_>, resource: &Resource<'_>) -> Body {
+        let (address, names) = (&resource.address, resource.converter.names());
+        self.begin(address.to_string(), !resource.is_declared, false);
+        self.dependencies.clone_from(&resource.dependencies);
+        let mut body = Body::default();
+        let provider = provider_reference(plan, resource.provider);
+        if address.type_name.split('_').next() != Some(&provider) {
+            body.attribute("provider", &Expression::Code(provider));
+        }
+        self.fill(&mut body, names, &resource.config, "");
+
+        let listed = explicit_dependencies(&self.dependencies, &self.referenced, |it| &plan.resources[it].dependencies);
+        let listed = listed.into_iter().map(|index| match &plan.resources[index].address {
+            other if other.module.is_root() => other.block_address(),
+            other => other.module.0.iter().take(1).map(|call| format!("module.{}", call.name)).collect(),
+        });
+        body.references("depends_on", listed.collect::<BTreeSet<_>>());
+        let mut lifecycle = Body::default();
+        if resource.prevents_destroy() {
+            lifecycle.attribute("prevent_destroy", &Expression::code(true));
+        }
+        lifecycle.references("ignore_changes", resource.ignore_changes.iter().map(traversal));
+        if !lifecycle.is_empty() {
+            body.block("lifecycle", &[], &lifecycle);
+        }
+
+        let is_secret =
+            |field: &Field| resource.sensitive.iter().any(|path| path.first_attribute() == Some(&field.terraform));
+        let reference = |field: &Field| address.module.is_root().then(|| format!("{address}.{}", field.terraform));
+        self.exports.push(Exports::of(names, &resource.object.value, is_secret, reference));
+        body
+    }
+
+    /// Writes the arguments of a block, and then its nested blocks.
+    fn fill(&mut self, body: &mut Body, names: &ObjectNames, object: &Value, path: &str) {
+        let mut fields: Vec<_> = names.fields().collect();
+        fields.sort_by_key(|field| matches!(field.source, Source::Block(_)));
+        for field in fields {
+            let Some(value) = object.attribute(&field.terraform).filter(|value| !value.is_null()) else { continue };
+            let (name, value) = (&*field.terraform, inheriting(value, object));
+            let path = format!("{path}{name}");
+            let Source::Block(nesting) = field.source else {
+                body.attribute(name, &self.argument(field, &value, &path));
+                continue;
+            };
+            let Shape::Object(names) = field.shape.element().unwrap_or(&field.shape) else { continue };
+            let blocks: Vec<(Option<&str>, &Value)> = match (nesting, value.as_entries()) {
+                (Nesting::Single | Nesting::Group, _) => vec![(None, &value)],
+                (Nesting::Map, Some(entries)) => entries.iter().map(|(key, block)| (Some(&**key), block)).collect(),
+                _ => value.children().map(|block| (None, block)).collect(),
+            };
+            for (label, block) in blocks {
+                let mut content = Body::default();
+                self.fill(&mut content, names, &inheriting(block, &value), &format!("{path}."));
+                if nesting != Nesting::Group || !content.is_empty() {
+                    body.block(name, label.as_slice(), &content);
+                }
+            }
+        }
+    }
+
+    fn argument(&mut self, field: &Field, value: &Value, path: &str) -> Expression {
+        let is_secret =
+            field.sensitive || (self.is_provider && field.shape == Shape::String && is_credential(&field.terraform));
+        let value = value.clone().with_marks(if is_secret && !value.is_null() { Marks::SECRET } else { Marks::NONE });
+        self.is_write_only = field.write_only;
+        self.expression(&value, &field.shape, matches!(field.source, Source::NestedAttribute(_)), path)
+    }
+
+    /// Only nested attributes can be omitted from an object.
+    fn expression(&mut self, value: &Value, shape: &Shape, omits_nulls: bool, path: &str) -> Expression {
+        if let Some(text) = value.as_str() {
+            let dependencies = self.dependencies.iter().map(|index| (*index, &self.exports[*index]));
+            if let Some((index, reference)) = Exports::find(dependencies, text, is_sensitive(value)) {
+                self.referenced.push(index);
+                return Expression::code(reference);
+            }
+        }
+        if is_sensitive(value) {
+            return self.variable(value, path);
+        }
+        let mut texts =
+            value.as_str().into_iter().chain(value.as_entries().into_iter().flatten().map(|(key, _)| &**key));
+        if texts.any(|text| self.secrets.contains(text)) {
+            // The state does not mark this copy of a secret, so the plan must not mark it either.
+            return Expression::Call("nonsensitive", Box::new(self.variable(value, path)));
+        }
+        let element = shape.element().unwrap_or(&Shape::Dynamic);
+        let literal = match (value.kind(), shape) {
+            (ValueKind::Null(_) | ValueKind::Unknown(..), _) => Expression::code("null"),
+            (ValueKind::Bool(flag), _) => return Expression::code(flag),
+            (ValueKind::Number(number), _) => return Expression::code(number),
+            (ValueKind::String(text), _) => return Expression::string(text),
+            (ValueKind::Object(entries), Shape::Object(names)) => {
+                let entries = entries.iter().filter(|(_, entry)| !omits_nulls || !entry.is_null());
+                let entries = entries.filter_map(|(name, entry)| {
+                    Some((name.to_string(), self.argument(names.by_terraform(name)?, entry, &format!("{path}.{name}"))))
+                });
+                Expression::Object(entries.collect())
+            }
+            (ValueKind::Object(entries) | ValueKind::Map(_, entries), _) => {
+                let entry = |(key, entry): (&std::sync::Arc<str>, _)| {
+                    (key.to_string(), self.expression(entry, element, omits_nulls, &format!("{path}.{key}")))
+                };
+                Expression::Object(entries.iter().map(entry).collect())
+            }
+            _ => {
+                let item = |(index, item)| self.expression(item, element, omits_nulls, &format!("{path}[{index}]"));
+                Expression::List(value.children().enumerate().map(item).collect())
+            }
+        };
+        if *shape == Shape::Dynamic { with_type(literal, &value.ty()) } else { literal }
+    }
+
+    fn variable(&mut self, value: &Value, path: &str) -> Expression {
+        let name = self.identifiers.unique(&snake_case(&format!("{} {path}", self.owner)));
+        let ty = value.ty();
+        let encoded =
+            || json::to_json(value, &ty).unwrap_or_default().to_string().replace("${", "$${").replace("%{", "%%{");
+        self.variables.push(Variable {
+            name: name.clone(),
+            value: value.as_str().map_or_else(encoded, str::to_owned),
+            is_new: self.is_new,
+            is_ephemeral: self.is_write_only,
+            origin: format!("`{path}` of {}", self.owner),
+            ty,
+        });
+        Expression::Code(format!("var.{name}"))
+    }
+}
+
+/// The state records the type of a dynamic value, so a literal with another type would be a change.
+fn with_type(literal: Expression, ty: &Type) -> Expression {
+    let function = match ty {
+        Type::String => "tostring",
+        Type::Number => "tonumber",
+        Type::Bool => "tobool",
+        Type::List(_) => "tolist",
+        Type::Set(_) => "toset",
+        Type::Map(_) => "tomap",
+        Type::Dynamic | Type::Object(_) | Type::Tuple(_) => return literal,
+    };
+    Expression::Call(function, Box::new(literal))
+}

@@ -1,0 +1,59 @@
+//! Adds the converted resources to a Terraform state.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use super::plan::Plan;
+use crate::Result;
+use crate::terraform::configuration::{Configuration, Lifecycle};
+use crate::terraform::sensitivity;
+use crate::terraform::state::{Instance, Resource, State, TAINTED};
+
+/// Returns the next serial of `state`. Existing instances are unchanged.
+pub(super) fn added_to(mut state: State, plan: &Plan<'_>, configuration: &Configuration) -> Result<State> {
+    let dependencies = transitive_dependencies(plan);
+    // Terraform extends `create_before_destroy` to the dependencies of a resource.
+    let mut created_first = HashSet::new();
+    for (resource, dependencies) in plan.resources.iter().zip(&dependencies) {
+        if configuration.resource(&resource.address).is_some_and(|body| Lifecycle::of(body).create_before_destroy) {
+            created_first.extend(dependencies.iter().cloned().chain([resource.address.block_address()]));
+        }
+    }
+    let mut positions = HashMap::new();
+    for (position, resource) in state.resources.iter().enumerate().filter(|(_, resource)| resource.is_managed()) {
+        positions.insert(resource.address()?.resource_address(), position);
+    }
+    for (resource, dependencies) in plan.resources.iter().zip(dependencies).filter(|(resource, _)| !resource.is_moved) {
+        let (address, object) = (&resource.address, &resource.object);
+        let position = *positions.entry(address.resource_address()).or_insert_with(|| {
+            state.resources.push(Resource::new(address, &plan.providers.all[resource.provider].block));
+            state.resources.len() - 1
+        });
+        state.resources[position].instances.push(Instance {
+            index_key: address.resource.key.clone(),
+            status: object.tainted.then(|| TAINTED.to_owned()),
+            sensitive_attributes: resource.sensitive.iter().map(sensitivity::to_json).collect(),
+            dependencies: dependencies.into_iter().collect(),
+            create_before_destroy: created_first.contains(&address.block_address()),
+            ..Instance::new(resource.attributes.clone(), object.kept.clone())
+        });
+    }
+    state.serial += 1;
+    Ok(state)
+}
+
+/// The blocks that each resource depends on. Terraform records indirect dependencies too.
+fn transitive_dependencies(plan: &Plan<'_>) -> Vec<BTreeSet<String>> {
+    let mut all: Vec<BTreeSet<String>> = Vec::new();
+    for resource in &plan.resources {
+        let mut blocks = BTreeSet::new();
+        // A later dependency has usually added the earlier ones already.
+        for &index in resource.dependencies.iter().rev() {
+            if blocks.insert(plan.resources[index].address.block_address()) {
+                blocks.extend(all[index].iter().cloned());
+            }
+        }
+        blocks.remove(&resource.address.block_address());
+        all.push(blocks);
+    }
+    all
+}

@@ -1,0 +1,305 @@
+//! Converts the selected Pulumi resources, and compares them with the destination.
+
+use std::collections::{HashMap, HashSet};
+
+use denobridge_core::cty::{Path, PathStep, Type, Value};
+use denobridge_core::mask::Secrets;
+use denobridge_core::schema::Block;
+use denobridge_pulumi::conversion::{PulumiObject, ResourceConverter, TerraformObject};
+use denobridge_pulumi::property_value::json;
+use denobridge_sdk_gen::{ObjectNames, PropertyPath};
+use serde_json::Value as Json;
+
+use super::destination::Destination;
+use super::providers::{Context, Providers};
+use crate::address::Address;
+use crate::console::Console;
+use crate::names::NameMap;
+use crate::portability::{contains, stranded_path};
+use crate::pulumi::deployment::{Deployment, Entry};
+use crate::report::{Report, Row};
+use crate::terraform::configuration::{Configuration, Lifecycle};
+use crate::terraform::sensitivity::sensitive_paths;
+use crate::terraform::state::State;
+use crate::{Error, Host, Options, Result};
+
+/// Resource options that Terraform has no counterpart for.
+const UNSUPPORTED: [&str; 6] =
+    ["replaceOnChanges", "replaceWith", "replacementTrigger", "deletedWith", "customTimeouts", "resourceHooks"];
+
+/// The resources to move.
+#[derive(Default)]
+pub(super) struct Plan<'d> {
+    pub providers: Providers,
+    /// In the stack's order, in which dependencies come first.
+    pub resources: Vec<Resource<'d>>,
+}
+
+pub(super) struct Resource<'d> {
+    pub entry: &'d Entry,
+    pub address: Address,
+    pub converter: ResourceConverter,
+    pub provider: usize,
+    pub object: TerraformObject,
+    pub attributes: Json,
+    pub config: Value,
+    pub sensitive: Vec<Path>,
+    pub ignore_changes: Vec<Path>,
+    /// Ascending indexes of earlier resources.
+    pub dependencies: Vec<usize>,
+    /// The destination's configuration has a block for the resource.
+    pub is_declared: bool,
+    pub is_moved: bool,
+}
+
+impl Resource<'_> {
+    /// Terraform cannot forget a resource instead of deleting it, so `retainOnDelete` also blocks the deletion.
+    pub fn prevents_destroy(&self) -> bool {
+        self.entry.protect || self.entry.retain_on_delete
+    }
+}
+
+impl<'d> Plan<'d> {
+    pub async fn new(
+        host: &dyn Host,
+        options: &Options,
+        deployment: &'d Deployment,
+        configuration: &Configuration,
+        state: &State,
+        report: &mut Report,
+        console: &mut Console,
+    ) -> Result<Self> {
+        let is_selected = selection(deployment, &options.targets)?;
+        let providers: HashMap<_, _> = deployment.resources.iter().map(|entry| (entry.reference(), entry)).collect();
+        let mut unfinished = unfinished(deployment);
+        let mut destination =
+            Destination::new(state, deployment, configuration, NameMap::read(options.names.as_deref())?)?;
+        let mut plan = Self::default();
+        let entries =
+            deployment.resources.iter().filter(|it| it.custom && it.provided_package().is_none() && !it.delete);
+        let entries: Vec<_> = entries.filter(|entry| is_selected(entry)).collect();
+        for (done, entry) in entries.iter().enumerate() {
+            console.converted(done, entries.len());
+            if entry.external {
+                report.skipped.push(format!("{}: Pulumi only reads this resource", title(entry)));
+                continue;
+            }
+            let converted = match (unfinished.remove(entry.urn.as_str()), providers.get(&entry.provider)) {
+                (Some((_, reason)), _) => Err(reason),
+                (None, None) => Err(Error::new("it is built into Pulumi, so no Terraform provider can manage it")),
+                (None, Some(provider)) => {
+                    plan.convert(entry, provider, (host, options, configuration), &mut destination, console).await
+                }
+            };
+            match converted {
+                Ok(Some(resource)) => plan.resources.push(resource),
+                Ok(None) => report.skipped.push(format!("{}: an action has no state under Terraform", title(entry))),
+                Err(reason) => report.block(title(entry), reason),
+            }
+        }
+        let mut others: Vec<_> = unfinished.into_values().filter(|(entry, _)| is_selected(entry)).collect();
+        others.sort_by_key(|(entry, _)| &entry.urn);
+        others.into_iter().for_each(|(entry, reason)| report.block(title(entry), reason));
+        if entries.is_empty() && report.blocked.is_empty() {
+            return Err(Error::new("the stack has no resources").hint("check which stack is selected, or pass --stack"));
+        }
+        plan.link(deployment, report);
+        report.warnings.extend(destination.names.unused(plan.resources.iter().map(|resource| &resource.address)));
+        for resource in &plan.resources {
+            review(resource, options, configuration, report);
+        }
+        Ok(plan)
+    }
+
+    /// Returns `None` for an action.
+    async fn convert(
+        &mut self,
+        entry: &'d Entry,
+        provider: &Entry,
+        context: Context<'_>,
+        destination: &mut Destination<'_>,
+        console: &mut Console,
+    ) -> Result<Option<Resource<'d>>> {
+        let provider = self.providers.of(provider, context, console).await?;
+        let package = &self.providers.packages[self.providers.all[provider].package];
+        let Some(converter) = package.converter.resource(&entry.token, entry.name())? else { return Ok(None) };
+        let [inputs, outputs] = [&entry.inputs, &entry.outputs].map(|it| json::decode(it).map_err(Error::new));
+        let stored = PulumiObject { id: entry.id.clone(), inputs: inputs?, outputs: outputs? };
+        let ignored: Vec<PropertyPath> = entry.ignore_changes.iter().filter_map(|path| path.parse().ok()).collect();
+        let (mut object, config) = converter.to_terraform(&stored, &ignored).await?;
+        object.tainted |= entry.taint;
+        let block = converter.block()?;
+        learn_secrets(&mut console.secrets, block, &object.value, &config);
+
+        let address = destination.address(entry, converter.type_name())?;
+        let attributes = converter.encode(&object.value)?;
+        let is_moved = destination.has(&address, &attributes, &converter, &object).await?;
+        Ok(Some(Resource {
+            sensitive: sensitive_paths(block, &object.value, &config),
+            ignore_changes: ignored.iter().flat_map(|path| ignored_paths(converter.names(), path)).collect(),
+            dependencies: Vec::new(),
+            is_declared: context.2.declares(&address),
+            entry,
+            address,
+            converter,
+            provider,
+            object,
+            attributes,
+            config,
+            is_moved,
+        }))
+    }
+
+    /// Resolves dependencies, including those through a parent, a provider or a component.
+    fn link(&mut self, deployment: &Deployment, report: &mut Report) {
+        let positions: HashMap<_, _> =
+            self.resources.iter().enumerate().map(|(at, it)| (it.entry.urn.as_str(), at)).collect();
+        // The moving resources that a dependency on each entry stands for.
+        let mut stands_for = HashMap::<&str, Vec<usize>>::new();
+        let mut managed = HashSet::new();
+        let by_urn: HashMap<_, _> = deployment.resources.iter().map(|entry| (entry.urn.as_str(), entry)).collect();
+        for entry in deployment.resources.iter().filter(|entry| !entry.delete) {
+            let custom_parent =
+                by_urn.get(entry.parent.as_str()).filter(|parent| parent.custom).map(|it| it.urn.as_str());
+            let urns =
+                || entry.dependencies.iter().map(String::as_str).chain(custom_parent).chain([entry.provider_urn()]);
+            let mut found: Vec<_> = urns().filter_map(|urn| stands_for.get(urn)).flatten().copied().collect();
+            found.sort_unstable();
+            found.dedup();
+            let is_moving = positions.contains_key(entry.urn.as_str());
+            let is_managed = entry.custom && !entry.external && entry.provided_package().is_none();
+            for urn in
+                urns().filter(|urn| is_managed && managed.contains(urn) && positions.contains_key(urn) != is_moving)
+            {
+                report.warn(format!("{} depends on {}, but only one of them moves", title(entry), title(by_urn[urn])));
+            }
+            managed.extend(is_managed.then_some(entry.urn.as_str()));
+            let Some(&index) = positions.get(entry.urn.as_str()) else {
+                stands_for.insert(&entry.urn, found);
+                continue;
+            };
+            self.resources[index].dependencies = found;
+            stands_for.insert(&entry.urn, vec![index]);
+            let ancestors =
+                std::iter::successors(by_urn.get(entry.parent.as_str()), |it| by_urn.get(it.parent.as_str()));
+            for component in ancestors.take(by_urn.len()).filter(|it| !it.custom && !it.parent.is_empty()) {
+                stands_for.entry(&component.urn).or_default().push(index);
+            }
+        }
+    }
+}
+
+/// Pulumi makes a whole output secret if it contains a secret input. The rest of such an output is not a secret.
+fn learn_secrets(all: &mut Secrets, block: &Block, state: &Value, config: &Value) {
+    let mut own = Secrets::of(block, config);
+    own.add(block, &state.clone().without_marks_deep());
+    let is_known = |part: &Value| part.as_str().is_some_and(|text| own.contains(text));
+    state.children().filter(|output| !contains(output, &is_known)).for_each(|output| all.add_marked(output));
+    all.extend(&own);
+}
+
+fn title(entry: &Entry) -> String {
+    format!("{} {}", entry.token, entry.name())
+}
+
+/// A target is a URN or a name. It selects that resource and its descendants.
+fn selection<'d>(deployment: &'d Deployment, targets: &'d [String]) -> Result<impl Fn(&Entry) -> bool + 'd> {
+    let matches = |entry: &Entry, target: &String| *target == entry.urn || target == entry.name();
+    if let Some(target) = targets.iter().find(|it| !deployment.resources.iter().any(|entry| matches(entry, it))) {
+        return Err(Error::new(format!("--target {target} matches no resource")).hint("specify a name or a URN"));
+    }
+    let mut selected = HashSet::new();
+    for entry in &deployment.resources {
+        if selected.contains(entry.parent.as_str()) || targets.iter().any(|target| matches(entry, target)) {
+            selected.insert(entry.urn.as_str());
+        }
+    }
+    Ok(move |entry: &Entry| targets.is_empty() || selected.contains(entry.urn.as_str()))
+}
+
+/// The resources whose last operation did not finish, with the reasons why they cannot move.
+fn unfinished(deployment: &Deployment) -> HashMap<&str, (&Entry, Error)> {
+    let replacing = deployment.resources.iter().filter(|entry| entry.delete || entry.pending_replacement);
+    let replacing =
+        replacing.map(|entry| (entry, Error::new("its replacement is unfinished").hint("run `pulumi up` first")));
+    let pending = deployment.pending_operations.iter().map(|operation| {
+        let reason = Error::new(format!("it has a pending operation ({})", operation.action));
+        (&operation.resource, reason.hint("run `pulumi refresh` first"))
+    });
+    replacing.chain(pending).map(|(entry, reason)| (entry.urn.as_str(), (entry, reason))).collect()
+}
+
+/// The paths for `ignore_changes`. It has no wildcards and cannot index sets, so a path ends before such a step.
+fn ignored_paths(names: &ObjectNames, path: &PropertyPath) -> Vec<Path> {
+    if path.first_property() == Some("*") {
+        return names.fields().filter(|it| it.is_input()).map(|it| Path::root().attribute(&*it.terraform)).collect();
+    }
+    let mut path = path.clone();
+    while !path.is_root() {
+        match names.to_terraform(&path) {
+            Ok(translated) if !crosses_a_set(&names.object_type(), &translated) => return vec![translated],
+            _ => path.pop(),
+        };
+    }
+    Vec::new()
+}
+
+fn crosses_a_set(mut ty: &Type, path: &Path) -> bool {
+    path.steps().iter().any(|step| {
+        let is_set = matches!(ty, Type::Set(_));
+        let inside = match (ty, step) {
+            (Type::Object(object), PathStep::Attribute(name) | PathStep::Key(name)) => object.attributes.get(name),
+            _ => ty.element(),
+        };
+        ty = inside.unwrap_or(&Type::Dynamic);
+        is_set
+    })
+}
+
+/// Adds a resource's row, and warnings about the behavior that changes.
+fn review(resource: &Resource<'_>, options: &Options, configuration: &Configuration, report: &mut Report) {
+    let Resource { entry, address, object, converter, .. } = resource;
+    let (title, ignores) = (title(entry), !resource.ignore_changes.is_empty());
+    let lifecycle = [(resource.prevents_destroy(), "prevent_destroy"), (ignores, "ignore_changes")];
+    report.rows.push(Row::new(
+        resource.is_moved,
+        &title,
+        address,
+        [(object.tainted, "tainted"), lifecycle[0], lifecycle[1]],
+    ));
+    if let Some(declared) = configuration.resource(address).map(Lifecycle::of) {
+        let is_set = [declared.prevent_destroy, declared.ignores_all || !declared.ignore_changes.is_empty()];
+        for ((_, setting), _) in
+            lifecycle.into_iter().zip(is_set).filter(|((is_needed, _), is_set)| *is_needed && !is_set)
+        {
+            report.warn(format!("the configuration does not set `{setting}` on {}", address.block_address()));
+        }
+    }
+    if entry.retain_on_delete {
+        report
+            .warn(format!("`retainOnDelete` of {title} becomes `prevent_destroy`; use a `removed` block to forget it"));
+    }
+    let is_set = |json: &Json| !json.is_null() && json.as_object().is_none_or(|fields| !fields.is_empty());
+    for option in UNSUPPORTED.into_iter().filter(|option| entry.other.get(*option).is_some_and(is_set)) {
+        report.warn(format!("`{option}` of {title} is not carried over"));
+    }
+    if entry.other.contains_key("initErrors") && !object.tainted {
+        report.warn(format!("the last operation on {title} failed, so the plan may show changes"));
+    }
+    for field in converter.names().fields() {
+        let Some(value) = object.value.attribute(&field.terraform) else { continue };
+        let name = &*field.terraform;
+        if !value.marks_deep().is_empty() && !value.is_null() {
+            report.warn(format!(
+                "Pulumi secrets will be written to the Terraform state, which holds them in plaintext unless {} encrypts it",
+                if options.flavor == crate::Flavor::OpenTofu { "OpenTofu or the backend" } else { "the backend" }
+            ));
+            if !resource.sensitive.iter().any(|path| path.first_attribute() == Some(name)) {
+                report.warn(format!("`{name}` of {address} is secret under Pulumi, but Terraform will display it"));
+            }
+        }
+        let config = resource.config.attribute(name);
+        let problem = config.and_then(|it| stranded_path(it, &options.pulumi_folder, &options.terraform_folder));
+        report.warnings.extend(problem.map(|problem| format!("`{name}` of {title} {problem}")));
+    }
+}

@@ -1,0 +1,163 @@
+//! Converts Pulumi provider resources to Terraform provider blocks.
+
+use std::collections::HashMap;
+use std::path::PathBuf;
+
+use denobridge_core::cty::Value;
+use denobridge_process::files::without_dots;
+use denobridge_pulumi::Parameter;
+use denobridge_pulumi::conversion::Converter;
+use denobridge_pulumi::property_value::json;
+
+use crate::address::Module;
+use crate::console::Console;
+use crate::names::{Identifiers, snake_case};
+use crate::package::{self, PLUGINS, StoredParameter};
+use crate::pulumi::deployment::{Entry, is_default_provider};
+use crate::terraform::Flavor;
+use crate::terraform::configuration::Configuration;
+use crate::terraform::state::{ProviderBlock, provider_type};
+use crate::{DENOBRIDGE, Error, Host, Options, Result};
+
+/// The host and namespace under which `denobridge install` and `denobridge dev` install providers.
+const LOCAL_PREFIX: &str = "denobridge.invalid/local";
+
+/// The version of a provider under development.
+const NO_VERSION: &str = "0.0.0";
+
+/// A Pulumi package, and the Terraform provider that replaces it.
+pub(super) struct Package {
+    pub converter: Converter,
+    /// The fully qualified source address.
+    pub source: String,
+    pub local_name: String,
+    /// The entry to add to `required_providers`, unless the root module has one: a source address and a version.
+    pub requirement: Option<(String, Option<String>)>,
+    /// A script package that the destination has no provider for.
+    pub scripts_to_install: Option<PathBuf>,
+}
+
+pub(super) struct Provider {
+    pub package: usize,
+    pub block: ProviderBlock,
+    pub settings: Value,
+}
+
+#[derive(Default)]
+pub(super) struct Providers {
+    pub packages: Vec<Package>,
+    pub all: Vec<Provider>,
+    /// By the package's name, version and parameter.
+    loaded: HashMap<String, Result<usize>>,
+    by_reference: HashMap<String, Result<usize>>,
+    aliases: Identifiers,
+}
+
+/// Everything that the conversion of a provider reads.
+pub(super) type Context<'a> = (&'a dyn Host, &'a Options, &'a Configuration);
+
+impl Providers {
+    /// The index of the provider for a provider resource. Each is converted once.
+    pub async fn of(&mut self, entry: &Entry, context: Context<'_>, console: &mut Console) -> Result<usize> {
+        if let Some(known) = self.by_reference.get(&entry.reference()) {
+            return known.clone();
+        }
+        let index = self.convert(entry, context, console).await;
+        self.by_reference.insert(entry.reference(), index.clone());
+        index
+    }
+
+    async fn convert(&mut self, entry: &Entry, context: Context<'_>, console: &mut Console) -> Result<usize> {
+        let package = self.package(entry, context, console).await?;
+        let Package { converter, source, .. } = &self.packages[package];
+        let settings = converter.settings(&json::decode(&entry.inputs).map_err(Error::new)?).await?;
+        console.secrets.add_marked(&settings);
+
+        let (name, configuration) = (entry.name(), context.2);
+        let in_root = |alias| ProviderBlock { module: Module::default(), source: source.clone(), alias };
+        let original = ProviderBlock::from_pulumi_name(name, source);
+        let original = original.filter(|block| block.module.is_root() || configuration.provider(block).is_some());
+        let wanted = if is_default_provider(name) {
+            in_root(None)
+        } else {
+            original.unwrap_or_else(|| in_root(Some(snake_case(name))))
+        };
+        let mut block = wanted;
+        while self.all.iter().any(|other| other.block == block) {
+            block = in_root(Some(self.aliases.unique(&snake_case(name))));
+        }
+        self.all.push(Provider { package, block, settings });
+        Ok(self.all.len() - 1)
+    }
+
+    async fn package(&mut self, entry: &Entry, context: Context<'_>, console: &mut Console) -> Result<usize> {
+        let field = |name| entry.inputs.get(name).map(ToString::to_string).unwrap_or_default();
+        let key = [entry.token.clone(), field("version"), field("__internal")].join(" ");
+        if let Some(known) = self.loaded.get(&key) {
+            return known.clone();
+        }
+        let index = load(entry, context, console).await.and_then(|package| {
+            let version = |package: &Package| package.converter.package().version.clone();
+            if self.packages.iter().any(|it| it.source == package.source && version(it) != version(&package)) {
+                let error = Error::new(format!("the stack uses several versions of {}", package.source));
+                return Err(error.hint("Terraform allows one version; upgrade the program and run `pulumi up` first"));
+            }
+            self.packages.push(package);
+            Ok(self.packages.len() - 1)
+        });
+        self.loaded.insert(key, index.clone());
+        index
+    }
+}
+
+async fn load(entry: &Entry, (host, options, configuration): Context<'_>, console: &mut Console) -> Result<Package> {
+    let name = entry.provided_package().unwrap_or_default();
+    let internal = entry.inputs.get("__internal").cloned().unwrap_or_default();
+    let is_ours = internal["name"].as_str().is_some_and(|plugin| PLUGINS.contains(&plugin));
+    let stored = internal["parameterization"].as_str().filter(|_| is_ours).and_then(StoredParameter::decode);
+    let parameter = match (options.packages.get(name), &stored) {
+        (Some(arguments), _) => Parameter::Arguments(arguments.clone()),
+        (None, Some(stored)) => {
+            let version = entry.inputs.get("version").and_then(|it| it.as_str()).unwrap_or_default().to_owned();
+            Parameter::Value { name: name.to_owned(), version, value: stored.bytes().into() }
+        }
+        (None, None) if name == DENOBRIDGE => Parameter::None,
+        (None, None) => {
+            return Err(Error::new(format!("{name} is a native Pulumi provider, whose state Terraform cannot read")));
+        }
+    };
+    console.step(&format!("Loading the package {name}"));
+    let is_overridden = matches!(parameter, Parameter::Arguments(_));
+    let converter = package::load(host, parameter, &options.pulumi_folder).await?;
+    let stored = if is_overridden { package::Plugin::of(converter.package())?.parameter } else { stored };
+
+    let remote = stored.as_ref().and_then(StoredParameter::provider_address);
+    let scripts = stored.as_ref().and_then(StoredParameter::scripts);
+    let wanted = remote.map_or(name, provider_type);
+    let required = configuration.requirement(wanted);
+    let local = || (scripts.is_some() || name == DENOBRIDGE).then(|| format!("{LOCAL_PREFIX}/{name}"));
+    let source = required.as_ref().map(|it| it.source.clone()).or(remote.map(without_default_host)).or_else(local);
+    let source = source.ok_or_else(|| {
+        Error::new(format!("the package {name} runs a local executable, which has no source address"))
+            .hint(format!("add {name} to `required_providers` in the destination"))
+    })?;
+    let version = Some(converter.package().version.clone()).filter(|version| remote.is_some() && version != NO_VERSION);
+    let scripts = scripts.map(|path| without_dots(&options.pulumi_folder.join(path)));
+    Ok(Package {
+        local_name: required.as_ref().map_or(wanted, |it| &it.local_name).to_owned(),
+        scripts_to_install: scripts.filter(|path| required.is_none() && path.exists()),
+        requirement: (!required.is_some_and(|it| it.is_in_root)).then(|| (source.clone(), version)),
+        source: if source.matches('/').count() < 2 {
+            format!("{}/{source}", options.flavor.registry())
+        } else {
+            source
+        },
+        converter,
+    })
+}
+
+/// Lets each tool use its own public registry. Both have the same providers.
+fn without_default_host(address: &str) -> String {
+    let mut public = [Flavor::Terraform, Flavor::OpenTofu].into_iter();
+    public.find_map(|tool| address.strip_prefix(tool.registry())?.strip_prefix('/')).unwrap_or(address).to_owned()
+}

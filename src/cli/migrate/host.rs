@@ -1,0 +1,85 @@
+//! Loads packages for a migration, as the Pulumi plugin does.
+
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use async_trait::async_trait;
+use denobridge_core::Call;
+use denobridge_migrate::{Error, Host, Result};
+use denobridge_pulumi::{PackageSource as _, Parameter, ServedPackage};
+use denobridge_scripts::scripted::{PROVIDER_NAME, Runtime};
+
+use crate::bridged::{Bridge, PluginIdentity};
+use crate::cli::build::dev;
+use crate::cli::hosts::lock_file::LockFile;
+use crate::cli::hosts::terraform::package_folder;
+use crate::cli::hosts::{Machine, pulumi};
+use crate::packages::{Packages, Unparameterized, VERSION};
+use crate::plugins::embedded;
+use crate::typed::{LivePackage, ScriptPackages};
+
+/// Owns the processes of the loaded packages. Integrations are not started, because nothing is planned or applied.
+#[derive(Default)]
+pub(super) struct Plugins {
+    runtime: Runtime,
+    bridges: Mutex<Vec<Arc<Bridge>>>,
+}
+
+impl Plugins {
+    pub async fn shutdown(self) {
+        for bridge in self.bridges.into_inner().unwrap_or_else(PoisonError::into_inner) {
+            bridge.shutdown().await;
+        }
+        self.runtime.shutdown().await;
+    }
+}
+
+fn machine_in(folder: &Path) -> Machine {
+    Machine { working_folder: folder.to_owned(), ..Machine::this() }
+}
+
+#[async_trait]
+impl Host for Plugins {
+    async fn load(&self, parameter: Parameter, folder: &Path) -> Result<ServedPackage> {
+        let plugin = PluginIdentity { name: PROVIDER_NAME.to_owned(), version: VERSION.to_owned() };
+        let (environment, runtime) = (machine_in(folder).environment(), self.runtime.clone());
+        let bridge = Arc::new(Bridge::new(plugin.clone(), environment.clone()));
+        self.bridges.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::clone(&bridge));
+        let scripts = ScriptPackages::new(plugin, environment, runtime.clone());
+        let packages =
+            Packages::new(Unparameterized::scripts(move || embedded(runtime.clone())), bridge, Some(scripts));
+        packages.resolve(&Call::new(), parameter).await.map_err(Error::new)
+    }
+
+    fn locked_package(&self, folder: &Path, address: &str) -> Result<Option<Vec<String>>> {
+        let name = address.rsplit('/').next().unwrap_or(address);
+        let providers = LockFile::read(folder, name).map_err(Error::new)?.providers;
+        let Some(locked) = providers.iter().find(|locked| locked.address.to_string() == address) else {
+            return Ok(None);
+        };
+        let data = folder.join(machine_in(folder).folder("TF_DATA_DIR").unwrap_or_else(|| ".terraform".into()));
+        let installed = package_folder(&data.join("providers"), locked);
+        Ok(Some(match LivePackage::in_folder(&installed, name).map_err(Error::new)? {
+            Some(LivePackage { source, allow, .. }) => {
+                let allow = allow.into_iter().flat_map(|permission| ["--allow".to_owned(), permission]);
+                [source.display().to_string()].into_iter().chain(allow).collect()
+            }
+            None => vec![address.to_owned(), locked.version.to_string()],
+        }))
+    }
+
+    /// Pulumi does not search `PATH` when it adds a package.
+    fn require_plugin(&self) -> Result<()> {
+        let plugins = pulumi::plugins_folder(&Machine::this()).map_err(Error::new)?;
+        if pulumi::versions_in(&plugins, PROVIDER_NAME).is_empty() {
+            return Err(Error::new(
+                "the denobridge plugin for Pulumi is not installed\nhint: run `denobridge install pulumi`",
+            ));
+        }
+        Ok(())
+    }
+
+    async fn install_scripts(&self, scripts: &Path, folder: &Path) -> Result<()> {
+        dev::install_for(scripts, folder).await.map_err(Error::new)
+    }
+}

@@ -1,0 +1,155 @@
+//! `denobridge migrate`: moves resources between Terraform and Pulumi.
+
+mod host;
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand, ValueEnum};
+use denobridge_migrate::{Flavor, Options};
+use denobridge_process::files::without_dots;
+
+use self::host::Plugins;
+use super::hosts::Machine;
+use super::placement::OPENTOFU_REGISTRY;
+use super::tell;
+
+/// Arguments of `denobridge migrate`.
+#[derive(Debug, Args)]
+pub struct Arguments {
+    #[command(subcommand)]
+    direction: Direction,
+}
+
+#[derive(Debug, Subcommand)]
+enum Direction {
+    /// Move a Terraform or OpenTofu workspace into a Pulumi stack.
+    ///
+    /// If the destination has no Pulumi project, this generates one.
+    ToPulumi {
+        #[command(flatten)]
+        common: Common,
+        /// The language of a new project, as for `pulumi convert`.
+        #[arg(long, default_value = "yaml")]
+        language: String,
+    },
+    /// Move a Pulumi stack into a Terraform or OpenTofu workspace.
+    ///
+    /// This generates a block for each resource that the destination does not declare.
+    ToTerraform(Common),
+}
+
+#[derive(Debug, Args)]
+struct Common {
+    /// The folder of the source: a Terraform root module or a Pulumi project.
+    #[arg(long, value_name = "FOLDER", default_value = ".")]
+    from: PathBuf,
+    /// The folder of the destination. Defaults to the source folder, where relative paths keep their meaning.
+    #[arg(long, value_name = "FOLDER")]
+    to: Option<PathBuf>,
+    /// The Pulumi stack. Defaults to the selected stack, or else to `dev`.
+    #[arg(long, short)]
+    stack: Option<String>,
+    /// Write the destination. Without this option, the command only shows what would move.
+    #[arg(long)]
+    write: bool,
+    /// Move only this part of the source: a Terraform address, or a Pulumi name or URN. May be repeated.
+    #[arg(long, value_name = "RESOURCE")]
+    target: Vec<String>,
+    /// A JSON file that maps Terraform addresses to Pulumi names or URNs.
+    #[arg(long, value_name = "FILE")]
+    names: Option<PathBuf>,
+    /// Write even if some resources cannot move.
+    #[arg(long)]
+    partial: bool,
+    /// Load a package with these arguments of `pulumi package add`, such as 'aws=hashicorp/aws 6.0.0'. May be repeated.
+    #[arg(long, value_name = "NAME=ARGUMENTS", value_parser = package_arguments)]
+    package: Vec<(String, Vec<String>)>,
+    /// The tool that manages the Terraform state. Defaults to the one that wrote the lock file, or that is installed.
+    #[arg(long)]
+    tool: Option<Tool>,
+    /// Run no plan or preview.
+    #[arg(long)]
+    no_verify: bool,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Tool {
+    Terraform,
+    #[value(alias = "tofu")]
+    Opentofu,
+}
+
+fn package_arguments(text: &str) -> Result<(String, Vec<String>), &'static str> {
+    let (name, arguments) = text.split_once('=').ok_or("expected NAME=ARGUMENTS")?;
+    let arguments = shlex::split(arguments).ok_or("the arguments have an unclosed quote")?;
+    if name.is_empty() || arguments.is_empty() {
+        Err("expected NAME=ARGUMENTS")
+    } else {
+        Ok((name.to_owned(), arguments))
+    }
+}
+
+/// Prints what would move, and moves it if `--write` is given.
+pub async fn run(Arguments { direction }: Arguments) -> ExitCode {
+    let (machine, plugins) = (Machine::this(), Plugins::default());
+    let outcome = match direction {
+        Direction::ToPulumi { common, language } => {
+            let [from, to] = common.folders(&machine);
+            denobridge_migrate::to_pulumi(&plugins, &common.options(&machine, from, to), &language).await
+        }
+        Direction::ToTerraform(common) => {
+            let [from, to] = common.folders(&machine);
+            denobridge_migrate::to_terraform(&plugins, &common.options(&machine, to, from)).await
+        }
+    };
+    plugins.shutdown().await;
+    tell(outcome.map(|()| String::new()))
+}
+
+impl Common {
+    fn folders(&self, machine: &Machine) -> [PathBuf; 2] {
+        [&self.from, self.to.as_ref().unwrap_or(&self.from)].map(|path| absolute(machine, path))
+    }
+
+    fn options(self, machine: &Machine, terraform_folder: PathBuf, pulumi_folder: PathBuf) -> Options {
+        let located = |argument: String| match argument.starts_with('.') {
+            true => absolute(machine, Path::new(&argument)).display().to_string(),
+            false => argument,
+        };
+        let packages = self.package.into_iter().map(|(name, words)| (name, words.into_iter().map(located).collect()));
+        Options {
+            flavor: match self.tool.unwrap_or_else(|| detected_tool(machine, &terraform_folder)) {
+                Tool::Terraform => Flavor::Terraform,
+                Tool::Opentofu => Flavor::OpenTofu,
+            },
+            terraform_folder,
+            pulumi_folder,
+            stack: self.stack,
+            targets: self.target,
+            names: self.names,
+            packages: packages.collect(),
+            write: self.write,
+            partial: self.partial,
+            verify: !self.no_verify,
+        }
+    }
+}
+
+fn absolute(machine: &Machine, path: &Path) -> PathBuf {
+    let path = machine.working_folder.join(path);
+    // `..` after a link leads elsewhere than the path suggests, which would break the relative paths of packages.
+    let real = path.canonicalize().ok().filter(|_| cfg!(unix));
+    real.unwrap_or_else(|| without_dots(&path))
+}
+
+fn detected_tool(machine: &Machine, folder: &Path) -> Tool {
+    let lock_file = std::fs::read_to_string(folder.join(".terraform.lock.hcl")).unwrap_or_default();
+    let is_installed = |program| machine.on_path(program).is_some();
+    let prefers_opentofu = lock_file.contains("tofu init") || lock_file.contains(OPENTOFU_REGISTRY);
+    if is_installed("tofu") && (prefers_opentofu || !is_installed("terraform")) {
+        Tool::Opentofu
+    } else {
+        Tool::Terraform
+    }
+}

@@ -52,10 +52,14 @@ impl Setup<'_> {
         for (package, plugin) in self.plan.packages.all.iter().zip(plugins) {
             // YAML programs need no SDK for a package without parameters.
             let needs_sdk = plugin.parameter.is_some() || project.runtime() != "yaml";
-            if needs_sdk && !project.lists(package.name()) {
+            if needs_sdk && !project.lists(package.name()) && !project.lists(&format!("{}-generic", package.name())) {
                 console.step(&format!("Adding the package {}", package.name()));
                 let add = command(folder, "package add").arguments([&plugin.name, "--"]);
                 add.arguments(package.arguments_from(folder)).run().await?;
+                if plugin.parameter.is_none() && plugins.len() > 1 {
+                    let rename = "under `packages`, rename the key `denobridge` to `denobridge-generic`";
+                    console.list("Warnings:", [format!("{rename}, or `pulumi install` will skip the other packages")]);
+                }
             }
         }
         if self.is_generated() && project.runtime() != "yaml" {

@@ -72,8 +72,7 @@ async fn migrate(host: &dyn Host, options: &Options, console: &mut Console) -> R
         changes = Some(workspace.plan(code.variables.iter().map(|it| (it.name.as_str(), it.value.as_str()))).await);
     }
     print_changes(&command, changes, console)?;
-    let title =
-        "Every plan needs these variables. Copy their values from `pulumi stack export --show-secrets` now:";
+    let title = "Every plan needs these variables. Copy their values from `pulumi stack export --show-secrets` now:";
     console.list(title, code.variables.iter().filter(|it| it.is_new).map(ToString::to_string));
     // Pulumi refuses to remove a resource before its dependents.
     let release = plan.resources.iter().rev().map(|resource| {

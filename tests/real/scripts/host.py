@@ -49,16 +49,20 @@ def _deno_environment(sandbox: Sandbox) -> dict[str, str]:
     return {"DENOBRIDGE_DENO": deno, "DENO_DIR": str(cache), "DENO_NO_UPDATE_CHECK": "1", "NO_PROXY": "127.0.0.1"}
 
 
+def write_package(workspace: Workspace, folder: Path) -> None:
+    """Create an empty package whose imports work offline."""
+    workspace.env |= workspace.session.shared(_deno_environment)
+    imports = {"zod": _ZOD, "@denobridge/script-sdk": "./_sdk/mod.ts"}
+    shutil.copytree(ROOT / "script-sdk", folder / "_sdk", ignore=shutil.ignore_patterns("tests", "deno.*"))
+    (folder / "deno.json").write_text(json.dumps({"imports": imports, "lock": False}))
+
+
 class Host(ABC):
     def __init__(self, workspace: Workspace) -> None:
         self.workspace = workspace
         self.settings: dict[str, Any] = {"permissions": {"all": True}}
-        workspace.env |= workspace.session.shared(_deno_environment)
         self.package = workspace.directory / "package"
-        self.package.mkdir()
-        imports = {"zod": _ZOD, "@denobridge/script-sdk": "./_sdk/mod.ts"}
-        shutil.copytree(ROOT / "script-sdk", self.package / "_sdk", ignore=shutil.ignore_patterns("tests", "deno.*"))
-        (self.package / "deno.json").write_text(json.dumps({"imports": imports, "lock": False}))
+        write_package(workspace, self.package)
 
     @property
     def name(self) -> str:

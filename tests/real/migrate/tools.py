@@ -1,0 +1,144 @@
+"""Runs Terraform, Pulumi and `denobridge migrate` in the folders of one workspace."""
+
+import json
+import platform
+import shutil
+import subprocess
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any
+
+from harness import engine_events, terraform
+from harness.faults import Gate, Reject
+from harness.outcome import Outcome
+from harness.sandbox import TIMEOUT_SECONDS, denobridge_binary, provider_binary
+from harness.workspace import Workspace
+
+# The version under which the mirror offers every provider.
+VERSION = "7.8.9"
+_PLATFORM = f"{platform.system().lower()}_{'amd64' if platform.machine() == 'x86_64' else 'arm64'}"
+
+
+class Tools:
+    def __init__(self, workspace: Workspace, executable: str = "terraform") -> None:
+        self.workspace = workspace
+        self.root = workspace.directory
+        self.executable = executable
+        self.transcript = ""
+        self.mirror = self.root / "mirror"
+        for name in workspace.providers:
+            for host in ("registry.terraform.io", "registry.opentofu.org"):
+                self.offer(f"{host}/hashicorp/{name}", provider_binary(name))
+        self.write("terraformrc", f'provider_installation {{\nfilesystem_mirror {{\npath = "{self.mirror}"\n}}\n}}\n')
+        for folder in ("bin", "backend", "tmp"):
+            (self.root / folder).mkdir()
+        workspace.env |= {
+            "PATH": f"{self.root / 'bin'}:{workspace.env['PATH']}",
+            "PULUMI_BACKEND_URL": f"file://{self.root / 'backend'}",
+            "PULUMI_CONFIG_PASSPHRASE": "test",
+            "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "1",
+            "PULUMI_DISABLE_REGISTRY_RESOLVE": "1",
+            "PULUMI_ENABLE_STREAMING_JSON_PREVIEW": "1",
+            "PULUMI_HOME": str(self.root / "home"),
+            "PULUMI_SKIP_UPDATE_CHECK": "1",
+            "TF_CLI_CONFIG_FILE": str(self.root / "terraformrc"),
+            "TF_DISABLE_PLUGIN_TLS": "1",
+            "TMPDIR": str(self.root / "tmp"),
+        }
+        self.run(denobridge_binary(), "install", "pulumi")
+
+    def offer(self, address: str, executable: Path) -> None:
+        """Add a provider to the mirror. A launcher is quicker to hash than the executable."""
+        launcher = self.mirror / address / VERSION / _PLATFORM / f"terraform-provider-{address.rpartition('/')[2]}"
+        self.write(launcher, f'#!/bin/sh\nexec "{executable}" "$@"\n')
+        launcher.chmod(0o755)
+
+    def write(self, path: str | Path, text: str) -> None:
+        (self.root / path).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / path).write_text(text)
+
+    def edit(self, path: str, old: str, new: str) -> None:
+        text = (self.root / path).read_text()
+        if old not in text:
+            raise AssertionError(f"{path} does not contain {old}:\n{text}")
+        self.write(path, text.replace(old, new))
+
+    def copy_configuration(self, source: str, destination: str) -> None:
+        ignored = shutil.ignore_patterns("*.tfstate*", ".terraform", ".denobridge-migrate")
+        shutil.copytree(self.root / source, self.root / destination, ignore=ignored)
+        self.terraform(destination, "init")
+
+    def run(self, *command: str | Path, succeeds: bool = True, stdin: str = "") -> subprocess.CompletedProcess[str]:
+        result = subprocess.run(
+            command,
+            cwd=self.root,
+            env=self.workspace.env,
+            input=stdin,
+            capture_output=True,
+            text=True,
+            timeout=TIMEOUT_SECONDS,
+            check=False,
+        )
+        if (result.returncode == 0) != succeeds:
+            raise AssertionError(f"{command} exited with {result.returncode}:\n{result.stdout}{result.stderr}")
+        return result
+
+    def migrate(self, direction: str, source: str, destination: str, *flags: str, succeeds: bool = True) -> str:
+        """Run a migration, which must not send any write to a server. Return its output."""
+        gate = self.workspace.gate = Gate(Reject())
+        tool = "opentofu" if self.executable == "tofu" else "terraform"
+        arguments = [direction, "--from", source, "--to", destination, "--tool", tool, *flags]
+        result = self.run(denobridge_binary(), "migrate", *arguments, succeeds=succeeds)
+        self.workspace.gate = Gate()
+        if gate.triggered:
+            raise AssertionError("the migration sent a write to a server")
+        self.transcript += result.stdout + result.stderr
+        return result.stdout + result.stderr
+
+    def terraform(self, folder: str, *arguments: str) -> str:
+        return self.run(self.executable, f"-chdir={folder}", *arguments).stdout
+
+    def pulumi(self, folder: str, *arguments: str, stdin: str = "") -> str:
+        return self.run("pulumi", "--non-interactive", "-C", folder, "-s", "dev", *arguments, stdin=stdin).stdout
+
+    def terraform_outcome(self, folder: str, *arguments: str) -> Outcome:
+        command = [self.executable, f"-chdir={folder}", *arguments, "-json", "-parallelism=40"]
+        return terraform.outcome(*self.workspace.run(command)).check()
+
+    def pulumi_outcome(self, folder: str, *arguments: str) -> Outcome:
+        flags = ["--yes", "--skip-preview", "--json", "--parallel=40"]
+        result = self.workspace.run(["pulumi", "--non-interactive", "-C", folder, "-s", "dev", *arguments, *flags])
+        return engine_events.outcome(*result, previews=False).check()
+
+    def create(self, folder: str) -> None:
+        self.terraform(folder, "init")
+        self.terraform_outcome(folder, "apply", "-auto-approve")
+
+    def instances(self, folder: str) -> dict[str, Any]:
+        """The managed instances and their providers, by address."""
+        found = {}
+        for resource in json.loads(self.terraform(folder, "state", "pull") or "{}").get("resources", []):
+            address = ".".join(filter(None, (resource.get("module"), resource["type"], resource["name"])))
+            for instance in resource["instances"] if resource["mode"] == "managed" else ():
+                key = f"[{json.dumps(instance['index_key'])}]" if "index_key" in instance else ""
+                paths = sorted(instance.get("sensitive_attributes", []), key=json.dumps)
+                found[address + key] = instance | {"provider": resource["provider"], "sensitive_attributes": paths}
+        return found
+
+    def stack(self, folder: str) -> dict[str, Any]:
+        """The stack's resources by name."""
+        exported = json.loads(self.pulumi(folder, "stack", "export", "--show-secrets"))
+        resources = exported["deployment"].get("resources", [])
+        return {resource["urn"].split("::", 3)[3]: resource for resource in resources}
+
+    def leaks(self, secrets: Iterable[str], *folders: str) -> list[str]:
+        """The places that contain a secret, other than Terraform's own state files."""
+        files = [file for folder in (*folders, "backend", "home", "tmp") for file in (self.root / folder).rglob("*")]
+        files = [file for file in files if file.is_file() and not file.is_symlink()]
+        texts = {str(file): file.read_text(errors="replace") for file in files}
+        texts["the output"] = self.transcript
+        return [
+            place
+            for place, text in texts.items()
+            if ".tfstate" not in place and any(secret in text for secret in secrets)
+        ]

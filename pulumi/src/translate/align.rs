@@ -10,7 +10,7 @@ use std::sync::Arc;
 use denobridge_core::cty::{Type, Value, ValueKind};
 use denobridge_core::mask::carry_marks;
 
-/// Copies collection types, null types and exact numbers from `prior` wherever the Pulumi representation stays the
+/// Copies collection types, null entries, null types and exact numbers from `prior` wherever the Pulumi representation stays the
 /// same. Preserves the marks of `value`.
 #[must_use]
 pub fn with_prior(value: &Value, prior: &Value) -> Value {
@@ -55,14 +55,14 @@ fn align_each(items: &[Value], prior: &Value) -> Vec<Value> {
         .collect()
 }
 
+/// Pulumi omits null entries, so an absent entry stands for a stored null.
 fn align_named(entries: &Entries, priors: &Entries) -> Entries {
-    entries
-        .iter()
-        .map(|(key, value)| {
-            let aligned = priors.get(key).map_or_else(|| value.clone(), |prior| with_prior(value, prior));
-            (Arc::clone(key), aligned)
-        })
-        .collect()
+    let nulls = priors.iter().filter(|(_, prior)| prior.is_null()).map(|(key, null)| (Arc::clone(key), null.clone()));
+    let given = entries.iter().map(|(key, value)| {
+        let aligned = priors.get(key).map_or_else(|| value.clone(), |prior| with_prior(value, prior));
+        (Arc::clone(key), aligned)
+    });
+    nulls.chain(given).collect()
 }
 
 type Entries = BTreeMap<Arc<str>, Value>;

@@ -323,3 +323,15 @@ fn errors_name_the_place_in_the_programs_words() {
     let short = PropertyValue::Array(vec!["a".into()]);
     assert_eq!(one("aTuple", short), Err("aTuple: expected an array of 2 elements, found 1".to_owned()));
 }
+
+#[test]
+fn an_omitted_entry_matches_a_stored_null() {
+    let entry = |key, value: Option<&str>| (key, value.map_or(Value::null(Type::String), Value::string));
+    let stored = || [entry("kept", Some("a")), entry("unset", None)];
+    let given = || [entry("kept", Some("a"))];
+    let prior = Value::map(Type::String, stored());
+    assert_eq!(align::with_prior(&Value::map(Type::String, given()), &prior), prior);
+    assert_eq!(align::with_prior(&Value::object(given()), &Value::object(stored())), Value::object(stored()));
+    let removed = align::with_prior(&Value::map::<&str>(Type::String, []), &prior);
+    assert_ne!(removed, prior);
+}

@@ -1,6 +1,6 @@
 //! The summary of what a migration would do, which is printed before anything is written.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::console::Console;
 use crate::{Error, Options, Result};
@@ -62,8 +62,7 @@ impl Report {
         if !self.rows.is_empty() {
             console.print(&self.table());
         }
-        let blocked = self.blocked.iter().map(|(resource, reason)| format!("{resource}: {}", console.redacted(reason)));
-        console.list("Cannot move:", blocked);
+        console.list("Cannot move:", self.reasons(console));
         console.list("Skipped:", &self.skipped);
         console.list("Variables in generated code:", &self.variables);
         console.list("Warnings:", &self.warnings);
@@ -76,6 +75,18 @@ impl Report {
             return Err(error.hint("resolve the problems above, or pass --partial to move only the other resources"));
         }
         Ok(options.write && !self.rows.is_empty())
+    }
+
+    /// Each reason, after the resources that it applies to.
+    fn reasons(&self, console: &Console) -> impl Iterator<Item = String> {
+        let mut by_reason = BTreeMap::<_, Vec<_>>::new();
+        for (resource, reason) in &self.blocked {
+            by_reason.entry(reason.to_string()).or_default().push(resource.as_str());
+        }
+        let line = |(reason, resources): (String, Vec<_>)| {
+            format!("{}: {}", resources.join(", "), console.secrets.mask(&reason))
+        };
+        by_reason.into_iter().map(line)
     }
 
     fn table(&self) -> String {

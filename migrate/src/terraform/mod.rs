@@ -48,14 +48,22 @@ impl<'a> Workspace<'a> {
         Command::new(self.flavor.program(), self.folder, subcommand).arguments(["-no-color"])
     }
 
-    /// The start of a command for the user to run.
-    pub fn command_line(&self, subcommand: &str) -> String {
-        format!("{} -chdir={} {subcommand}", self.flavor.program(), shell_word(&self.folder.to_string_lossy()))
+    /// The start of a command for the user to run. It names the workspace, because the user may select another one.
+    pub async fn command_line(&self, subcommand: &str) -> Result<String> {
+        let workspace = shell_word(self.command("workspace show").run().await?.trim());
+        let folder = shell_word(&self.folder.to_string_lossy());
+        Ok(format!("TF_WORKSPACE={workspace} {} -chdir={folder} {subcommand}", self.flavor.program()))
     }
 
     /// The state as JSON, or an empty string if there is none.
     pub async fn pull(&self) -> Result<String> {
-        if self.folder.is_dir() { self.command("state pull").run().await } else { Ok(String::new()) }
+        if !self.folder.is_dir() {
+            return Ok(String::new());
+        }
+        self.command("state pull").run().await.map_err(|error| match self.flavor {
+            Flavor::Terraform if error.0.contains("Unsupported") => error.hint("for OpenTofu, pass --tool opentofu"),
+            _ => error,
+        })
     }
 
     /// Replaces the state. The tool takes the lock, and rejects the state unless its serial is the highest.

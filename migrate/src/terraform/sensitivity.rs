@@ -3,11 +3,49 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use denobridge_core::cty::json::{from_json, implied_type};
 use denobridge_core::cty::{Marks, Path, PathStep, Value, ValueKind};
+use denobridge_core::mask::Secrets;
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedBlock, Nesting};
-use serde_json::{Value as Json, json};
+use denobridge_pulumi::property_value::PropertyValue;
+use serde_json::{Map, Value as Json, json};
 
+use super::state::Instance;
 use crate::code::traversal;
+
+/// A Pulumi input with the original `sensitive_attributes`, if the secret inputs imply others. Pulumi hides the input,
+/// and the next update drops it.
+const RECORD: &str = "__sensitive_attributes";
+
+/// The input that lets [`recorded`] restore `original`, unless it equals `implied`.
+pub(crate) fn record(original: &[Json], implied: &[Path]) -> Option<(String, PropertyValue)> {
+    let is_implied = original.len() == implied.len() && implied.iter().all(|path| original.contains(&to_json(path)));
+    (!is_implied).then(|| (RECORD.to_owned(), PropertyValue::String(json!(original).to_string())))
+}
+
+/// The original `sensitive_attributes` of a resource that has not been updated since it left Terraform.
+pub(crate) fn recorded(inputs: &Map<String, Json>) -> Option<Vec<Json>> {
+    serde_json::from_str(inputs.get(RECORD)?.as_str()?).ok()
+}
+
+/// The marked attributes of an instance whose provider is not loaded.
+pub(crate) fn without_schema(instance: &Instance) -> Value {
+    let value = instance.attributes.as_ref().and_then(|it| from_json(it, &implied_type(it)).ok());
+    mark(value.unwrap_or_else(|| Value::tuple([])), &instance.sensitive_attributes)
+}
+
+/// Marks each string that contains a secret. Terraform does not follow a secret through a provider.
+pub(crate) fn mark_copies(value: &Value, secrets: &Secrets) -> Value {
+    let (mut copies, mut pending) = (Vec::new(), vec![(Path::root(), value)]);
+    while let Some((path, part)) = pending.pop() {
+        if part.as_str().is_some_and(|text| secrets.contains(text)) {
+            copies.push(to_json(&path));
+        }
+        let unmarked = elements(part).filter(|(_, inside)| inside.marks().is_empty());
+        pending.extend(unmarked.map(|(step, inside)| (path.clone().then(step), inside)));
+    }
+    mark(value.clone(), &copies)
+}
 
 /// Marks the value at each path.
 pub(crate) fn mark(value: Value, paths: &[Json]) -> Value {

@@ -24,7 +24,7 @@ use crate::report::{Change, Report, print_changes};
 use crate::terraform::Workspace;
 use crate::terraform::state::State;
 use crate::work_folder::{WorkFolder, changed_meanwhile};
-use crate::{Host, Options, Result};
+use crate::{Error, Host, Options, Result};
 
 /// Moves resources from Terraform to Pulumi. A new project is generated in `language`.
 ///
@@ -37,6 +37,9 @@ pub async fn to_pulumi(host: &dyn Host, options: &Options, language: &str) -> Re
 
 async fn migrate(host: &dyn Host, options: &Options, language: &str, console: &mut Console) -> Result<()> {
     let workspace = Workspace::new(options);
+    if !workspace.folder.is_dir() {
+        return Err(Error::new(format!("the folder {} does not exist", workspace.folder.display())));
+    }
     let state = State::parse(&workspace.pull().await?)?;
     let project = Project::read(&options.pulumi_folder)?;
     let language = project.as_ref().map_or(language, Project::runtime);
@@ -63,8 +66,8 @@ async fn migrate(host: &dyn Host, options: &Options, language: &str, console: &m
         changes = Some(stack.preview().await.map(changes_in));
     }
     print_changes("pulumi preview", changes, console)?;
-    let title = "Terraform still manages these resources. To release them, remove them from the configuration and run:";
-    console.list(title, release_commands(&workspace, &state, &plan)?);
+    let title = "Terraform still manages these resources. Once the preview is correct, delete their blocks and run:";
+    console.list(title, release_commands(&workspace.command_line("state rm").await?, &state, &plan)?);
     Ok(())
 }
 
@@ -128,7 +131,7 @@ fn changes_in(steps: Vec<Step>) -> Vec<Change> {
 }
 
 /// A command for each resource whose instances all moved, and for each other instance that moved.
-fn release_commands(workspace: &Workspace<'_>, state: &State, plan: &Plan) -> Result<Vec<String>> {
+fn release_commands(command: &str, state: &State, plan: &Plan) -> Result<Vec<String>> {
     let moved: HashSet<_> = plan.resources.iter().map(|resource| &resource.address).collect();
     let staying = state.instances()?.into_iter().filter(|(address, ..)| !moved.contains(address));
     let staying: HashSet<_> = staying.map(|(address, ..)| address.resource_address()).collect();
@@ -137,6 +140,5 @@ fn release_commands(workspace: &Workspace<'_>, state: &State, plan: &Plan) -> Re
         whole if staying.contains(&whole) => resource.address.to_string(),
         whole => whole,
     });
-    let command = workspace.command_line("state rm");
     Ok(addresses.filter(|it| seen.insert(it.clone())).map(|it| format!("{command} {}", shell_word(&it))).collect())
 }

@@ -12,7 +12,7 @@ use crate::package::{self, Plugin};
 use crate::pulumi::project::{AddedPackage, Project};
 use crate::report::Report;
 use crate::terraform::state::provider_type;
-use crate::{DENOBRIDGE, Error, Host, Options, Result};
+use crate::{DENOBRIDGE, Error, Flavor, Host, Options, Result};
 
 pub(super) struct Package {
     pub converter: Converter,
@@ -114,11 +114,16 @@ async fn load(
         report.warn(format!("the lock file does not list {source}, so its version is not pinned"));
         vec![source.to_owned()]
     });
-    let converter = package::load(host, Parameter::Arguments(arguments.clone()), folder).await.map_err(|error| {
-        error.hint(format!(
-            "to get the provider from another source, pass --package '{name}=ADDRESS VERSION' or {name}=PATH"
-        ))
-    })?;
+    let converter =
+        package::load(host, Parameter::Arguments(arguments.clone()), folder).await.map_err(|mut error| {
+            if error.0.contains("`provider_installation`") && source.starts_with(Flavor::Terraform.registry()) {
+                error =
+                    error.hint("include the hostname in its patterns; the Pulumi plugin assumes registry.opentofu.org");
+            }
+            error.hint(format!(
+                "to get the provider from another source, pass --package '{name}=ADDRESS VERSION' or {name}=PATH"
+            ))
+        })?;
     let is_path = |argument: &&String| argument.starts_with('.') || Path::new(argument).is_absolute();
     let location = arguments.iter().find(is_path).map(|path| without_dots(&folder.join(path)));
     let package = Package { converter, arguments, added, location };

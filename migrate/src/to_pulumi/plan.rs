@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_core::cty::Path;
+use denobridge_core::mask::Secrets;
 use denobridge_pulumi::conversion::{PulumiObject, ResourceConverter, TerraformObject};
 use denobridge_pulumi::property_value::PropertyMap;
 use denobridge_pulumi::state::Kept;
@@ -62,6 +63,41 @@ impl Resource {
         name_in(&self.destination)
     }
 
+    /// Derives the Pulumi state, in which copies of `secrets` are encrypted too.
+    async fn convert(
+        &mut self,
+        source: &Source<'_>,
+        instance: &Instance,
+        secrets: &Secrets,
+        report: &mut Report,
+        console: &mut Console,
+    ) -> Result<()> {
+        let Self { address, converter, terraform, pulumi, lifecycle, .. } = self;
+        let (names, body) = (converter.names(), source.configuration.resource(address));
+        terraform.value = sensitivity::mark_copies(&terraform.value, secrets);
+        let configured = body.map(|body| inputs::configured(names, &[body], &converter.settable(&terraform.value)));
+        *pulumi = converter.to_pulumi(terraform, configured).await?;
+        let config = root(&pulumi.inputs, names, Origin::Program).0;
+        console.secrets.add_marked(&config);
+        let implied = sensitivity::sensitive_paths(converter.block()?, &terraform.value, &config);
+        pulumi.inputs.extend(sensitivity::record(&instance.sensitive_attributes, &implied));
+
+        let block = address.block_address();
+        if body.is_none() {
+            report.warn(format!("{block} is not in the configuration, so its inputs are inferred from its state"));
+        }
+        for setting in &lifecycle.unsupported {
+            report.warn(format!("`{setting}` of {block} is not carried over"));
+        }
+        for field in names.fields().filter(|field| pulumi.inputs.contains_key(&*field.pulumi)) {
+            let Some(value) = terraform.value.attribute(&field.terraform) else { continue };
+            let stranded = || stranded_path(value, &source.options.terraform_folder, &source.options.pulumi_folder);
+            let problem = inexact_number(value).or_else(stranded);
+            report.warnings.extend(problem.map(|problem| format!("`{}` of {block} {problem}", field.terraform)));
+        }
+        Ok(())
+    }
+
     /// The one entry in `entries` that stands for this resource.
     pub fn find_in<'e>(&self, entries: &ByName<'e>) -> Result<Option<&'e Entry>> {
         let candidates = entries.get(&(&*self.token, self.name())).into_iter().flatten();
@@ -116,11 +152,23 @@ impl Plan {
         }
         let source = Source { host, options, project, configuration, names, deposed };
         let mut destination = Destination::new(existing)?;
-        let (mut plan, mut recorded) = (Self::default(), Vec::new());
-        for (done, (address, resource, instance)) in instances.iter().enumerate() {
-            console.converted(done, instances.len());
-            let converted = plan.convert(&source, address, resource, instance, report, console).await;
-            match converted.and_then(|resource| destination.admit(resource)) {
+        let (mut plan, mut decoded, mut recorded) = (Self::default(), Vec::new(), Vec::new());
+        for (address, resource, instance) in &instances {
+            match plan.decode(&source, address, resource, instance, report, console).await {
+                Ok(resource) => decoded.push((resource, instance)),
+                Err(reason) => report.block(address, reason),
+            }
+        }
+        // Any resource can hold a copy of another's secret, so all secrets must be known before the conversion.
+        for (.., instance) in state.instances()?.into_iter().filter(|(address, ..)| !seen.contains(address)) {
+            console.secrets.add_marked(&sensitivity::without_schema(instance));
+        }
+        let (secrets, total) = (console.secrets.long(), decoded.len());
+        for (done, (mut resource, instance)) in decoded.into_iter().enumerate() {
+            console.converted(done, total);
+            let converted = resource.convert(&source, instance, &secrets, report, console).await;
+            let address = resource.address.clone();
+            match converted.and_then(|()| destination.admit(resource)) {
                 Ok(resource) => {
                     plan.resources.push(resource);
                     recorded.push(instance.dependencies.as_slice());
@@ -133,7 +181,8 @@ impl Plan {
         Ok(plan)
     }
 
-    async fn convert(
+    /// Reads an instance. Its Pulumi state is still empty.
+    async fn decode(
         &mut self,
         source: &Source<'_>,
         address: &Address,
@@ -162,29 +211,12 @@ impl Plan {
         let tainted = instance.status.as_deref() == Some(TAINTED);
         let terraform = TerraformObject { value, kept: Kept { schema_version, ..instance.kept()? }, tainted };
         let (names, body) = (converter.names(), source.configuration.resource(address));
-        let configured = body.map(|body| inputs::configured(names, &[body], &converter.settable(&terraform.value)));
-        let pulumi = converter.to_pulumi(&terraform, configured).await?;
-        console.secrets.add_marked(&root(&pulumi.inputs, names, Origin::Program).0);
-
         let lifecycle = body.map(Lifecycle::of).unwrap_or_default();
         let all = names.fields().filter(|field| lifecycle.ignores_all && field.is_input());
         let all = all.map(|field| Path::root().attribute(Arc::clone(&field.terraform)));
         let ignored = all.chain(lifecycle.ignore_changes.iter().cloned()).map(|path| names.to_pulumi(&path));
         let ignore_changes = ignored.filter(|path| !path.is_root()).collect();
 
-        let block = address.block_address();
-        if body.is_none() {
-            report.warn(format!("{block} is not in the configuration, so its inputs are inferred from its state"));
-        }
-        for setting in &lifecycle.unsupported {
-            report.warn(format!("`{setting}` of {block} is not carried over"));
-        }
-        for field in names.fields().filter(|field| pulumi.inputs.contains_key(&*field.pulumi)) {
-            let Some(value) = terraform.value.attribute(&field.terraform) else { continue };
-            let stranded = || stranded_path(value, &source.options.terraform_folder, &source.options.pulumi_folder);
-            let problem = inexact_number(value).or_else(stranded);
-            report.warnings.extend(problem.map(|problem| format!("`{}` of {block} {problem}", field.terraform)));
-        }
         let (address, dependencies, is_moved) = (address.clone(), Vec::new(), false);
         Ok(Resource {
             address,
@@ -193,7 +225,7 @@ impl Plan {
             converter,
             provider,
             terraform,
-            pulumi,
+            pulumi: PulumiObject::default(),
             lifecycle,
             ignore_changes,
             dependencies,

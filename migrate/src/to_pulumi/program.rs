@@ -9,7 +9,7 @@ use denobridge_pulumi::property_value::{Output, PropertyMap, PropertyValue, json
 use denobridge_sdk_gen::{ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use super::plan::{Plan, Resource};
-use crate::code::{Body, Exports, Expression, explicit_dependencies, quoted, traversal};
+use crate::code::{Body, Exports, Expression, explicit_dependencies, traversal};
 use crate::console::Console;
 use crate::names::{Identifiers, camel_case};
 use crate::package::Plugin;
@@ -210,8 +210,10 @@ impl Writer {
     fn body(&mut self, name: &str, names: &ObjectNames, inputs: &mut PropertyMap) -> Body {
         self.referenced.clear();
         let mut body = Body::default();
-        body.attribute("__logicalName", &Expression::string(name));
-        for (name, value) in inputs {
+        // The YAML generator does not escape names.
+        let name = if self.is_yaml { name.replace('$', "$$") } else { name.to_owned() };
+        body.attribute("__logicalName", &Expression::string(&name));
+        for (name, value) in inputs.iter_mut().filter(|(name, _)| !name.starts_with("__")) {
             let shape = names.by_pulumi(name).map_or(&Shape::Dynamic, |field| &field.shape);
             body.attribute(name, &self.expression(value, shape, name, false));
         }
@@ -220,6 +222,9 @@ impl Writer {
 
     fn expression(&mut self, value: &mut PropertyValue, shape: &Shape, path: &str, is_secret: bool) -> Expression {
         let element = shape.element().unwrap_or(&Shape::Dynamic);
+        // The keys of a secret map are secret too.
+        let is_opaque = is_secret && matches!(shape, Shape::Map(_) | Shape::Dynamic) && !value.contains_unknown();
+        let is_literal = |key: &String| !is_opaque && !key.starts_with("fn::") && !self.secrets.contains(key);
         match value {
             PropertyValue::Secret(inner) => self.expression(inner, shape, path, true),
             PropertyValue::Array(items) => {
@@ -228,16 +233,17 @@ impl Writer {
                     items.map(|(index, item)| self.expression(item, element, &format!("{path}[{index}]"), is_secret));
                 Expression::List(items.collect())
             }
-            PropertyValue::Object(entries) if !entries.keys().any(|key| self.secrets.contains(key)) => {
+            PropertyValue::Object(entries) if entries.keys().all(is_literal) => {
                 // A list with at most one element is represented by that element.
                 let shape = if matches!(shape, Shape::List(_) | Shape::Set(_)) { element } else { shape };
-                let entries = entries.iter_mut().map(|(key, entry)| {
+                // Pulumi omits null entries, and its type checks reject them.
+                let entries = entries.iter_mut().filter(|(_, entry)| !entry.is_null()).map(|(key, entry)| {
                     let shape = match shape {
                         Shape::Object(names) => names.by_pulumi(key).map(|field| &field.shape),
                         other => other.element(),
                     };
                     (
-                        key.clone(),
+                        self.escaped(key),
                         self.expression(entry, shape.unwrap_or(&Shape::Dynamic), &format!("{path}.{key}"), is_secret),
                     )
                 });
@@ -257,7 +263,7 @@ impl Writer {
                 let kind = match secret {
                     PropertyValue::Bool(_) => "bool",
                     PropertyValue::Number(_) => "number",
-                    _ => "any",
+                    _ => kind_of(shape),
                 };
                 Expression::Code(self.variable(path, kind, true, text_of(secret)))
             }
@@ -271,9 +277,7 @@ impl Writer {
             return Expression::code(reference);
         }
         if text.is_empty() || !(is_secret || self.secrets.contains(text)) {
-            // The YAML generator escapes `${`, but the YAML runtime also reads `$$` as an escape.
-            let doubled = text.split("${").map(|part| part.replace('$', "$$")).collect::<Vec<_>>().join("${");
-            return Expression::Code(quoted(if self.is_yaml && text.contains("$$") { &doubled } else { text }));
+            return Expression::string(&self.escaped(text));
         }
         if let Some(key) = self.shared.get(text) {
             return Expression::code(key);
@@ -283,6 +287,14 @@ impl Writer {
             self.shared.insert(text.to_owned(), key.clone());
         }
         Expression::Code(key)
+    }
+
+    /// The YAML generator escapes `${`, but the YAML runtime also reads `$$` as an escape.
+    fn escaped(&self, text: &str) -> String {
+        if !self.is_yaml || !text.contains("$$") {
+            return text.to_owned();
+        }
+        text.split("${").map(|part| part.replace('$', "$$")).collect::<Vec<_>>().join("${")
     }
 
     fn variable(&mut self, path: &str, kind: &'static str, is_secret: bool, value: Option<String>) -> String {
@@ -300,6 +312,7 @@ fn kind_of(shape: &Shape) -> &'static str {
         (Shape::Number, _) => "number",
         (Shape::Bool, _) => "bool",
         (Shape::List(_) | Shape::Set(_), Some(Shape::String)) => "list(string)",
+        (Shape::Map(_), Some(Shape::String)) => "map(string)",
         (Shape::List(_) | Shape::Set(_), _) => "list(any)",
         _ => "any",
     }

@@ -74,8 +74,7 @@ impl Setup<'_> {
         let scratch = tempfile::tempdir().map_err(Error::io("create a folder in", &std::env::temp_dir()))?;
         let (source, out) = (scratch.path().join("main.pp"), scratch.path().join("out"));
         std::fs::write(&source, self.program.source(self.plan, plugins)).map_err(Error::io("write", &source))?;
-        let flags =
-            ["--from=pcl", "--generate-only", "--strict", "--out=out", "--language", self.language, "--name", name];
+        let flags = ["--from=pcl", "--generate-only", "--out=out", "--language", self.language, "--name", name];
         command(scratch.path(), "convert").arguments(flags).run().await?;
         let mut files = generated_files(&out, Path::new(""))?;
         files.retain(|file| file != Path::new(".gitignore") || !destination.join(file).exists());

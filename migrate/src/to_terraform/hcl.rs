@@ -227,13 +227,13 @@ impl Writer {
                 return Expression::code(reference);
             }
         }
-        if is_sensitive(value) {
+        if is_sensitive(value) && !self.is_write_only {
             return self.variable(value, path);
         }
         let mut texts =
             value.as_str().into_iter().chain(value.as_entries().into_iter().flatten().map(|(key, _)| &**key));
-        if texts.any(|text| self.secrets.contains(text)) {
-            // The state does not mark this copy of a secret, so the plan must not mark it either.
+        if is_sensitive(value) || texts.any(|text| self.secrets.contains(text)) {
+            // The state does not mark write-only values or copies of secrets, so the plan must not mark them either.
             return Expression::Call("nonsensitive", Box::new(self.variable(value, path)));
         }
         let element = shape.element().unwrap_or(&Shape::Dynamic);

@@ -28,10 +28,13 @@ pub(super) fn added_to(mut state: State, plan: &Plan<'_>, configuration: &Config
             state.resources.push(Resource::new(address, &plan.providers.all[resource.provider].block));
             state.resources.len() - 1
         });
+        // Generated code makes every secret input sensitive, but the original configuration may not.
+        let original = sensitivity::recorded(&resource.entry.inputs).filter(|_| resource.is_declared);
         state.resources[position].instances.push(Instance {
             index_key: address.resource.key.clone(),
             status: object.tainted.then(|| TAINTED.to_owned()),
-            sensitive_attributes: resource.sensitive.iter().map(sensitivity::to_json).collect(),
+            sensitive_attributes: original
+                .unwrap_or_else(|| resource.sensitive.iter().map(sensitivity::to_json).collect()),
             dependencies: dependencies.into_iter().collect(),
             create_before_destroy: created_first.contains(&address.block_address()),
             ..Instance::new(resource.attributes.clone(), object.kept.clone())

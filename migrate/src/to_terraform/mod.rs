@@ -78,8 +78,10 @@ async fn migrate(host: &dyn Host, options: &Options, console: &mut Console) -> R
     let release = plan.resources.iter().rev().map(|resource| {
         format!("{} {}", stack.command_line("state delete --force --yes"), shell_word(&resource.entry.urn))
     });
-    console
-        .list("Pulumi still manages these resources. To release them, remove them from the program and run:", release);
+    console.list(
+        "Pulumi still manages these resources. Once the plan is correct, delete them from the program and run:",
+        release,
+    );
     Ok(())
 }
 

@@ -49,7 +49,7 @@ pub struct TerraformObject {
 }
 
 /// A resource as Pulumi stores it.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct PulumiObject {
     /// The resource's ID.
     pub id: String,

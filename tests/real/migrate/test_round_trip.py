@@ -79,7 +79,7 @@ def test_secrets_modules_and_lifecycle(tools_for, executable):
     original, stored = tools.instances("tf"), (tools.root / "tf/terraform.tfstate").read_bytes()
 
     output = tools.migrate("to-pulumi", "tf", "pu")
-    assert "10 to move, 0 already moved, 0 cannot move." in output
+    assert "12 to move, 0 already moved, 0 cannot move." in output
     assert "`min` of random_integer.big has more digits" in output
     assert not (tools.root / "pu").exists()
 
@@ -102,7 +102,7 @@ def test_secrets_modules_and_lifecycle(tools_for, executable):
     assert "holds them in plaintext" in generated
     code = (tools.root / "generated/migrated.tf").read_text()
     assert all(part in code for part in ("9007199254740993", "prevent_destroy = true", f'version = "{VERSION}"'))
-    assert "nonsensitive" not in code
+    assert "random_pet_name_keepers_text" not in code
     secrets = [
         "hidden-",
         original['random_password.each["a"]']["attributes"]["result"],
@@ -200,6 +200,7 @@ resource "infra_note" "second" {
 resource "denobridge_resource" "file" {
   path        = "../file.ts"
   props       = { path = "../file.txt", content = infra_note.second.id }
+  write_only_props = { password = "hidden-password" }
   permissions = { allow = ["read", "write"] }
 }
 """
@@ -214,6 +215,10 @@ def test_typed_package_and_generic_script(tools_for):
     tools.run(denobridge_binary(), "dev", "infra", "--mirror", tools.mirror)
     tools.offer("denobridge.invalid/local/denobridge", denobridge_binary())
     tools.write("tf/main.tf", SCRIPTS)
-    full_cycle(tools, "second", ("gold", "iron", "wood"), variables={"infra_note_first_token": "hidden-token"})
+    variables = {
+        "infra_note_first_token": "hidden-token",
+        "denobridge_resource_file_write_only_props": '{"password": "hidden-password"}',
+    }
+    full_cycle(tools, "second", ("gold", "iron", "wood"), variables=variables)
     assert tools.leaks(["hidden-"], "pu") == []
     assert "../infra" in (tools.root / "pu/Pulumi.yaml").read_text()

@@ -208,3 +208,16 @@ def test_settings_that_the_state_lacks_must_be_set_first(tools_for):
     tools.pulumi("pu", "config", "set", "tlsBProviderProxies0Url", "http://127.0.0.1:2")
     assert "`pulumi preview` shows no changes." in tools.migrate("to-pulumi", "tf", "pu", "--write")
     assert "127.0.0.1:2" in json.dumps(tools.stack("pu")["tls.b"]["inputs"])
+
+
+def test_release_commands_name_the_workspace(tools):
+    tools.write("tf/main.tf", PETS)
+    tools.create("tf")
+    tools.terraform("tf", "workspace", "new", "prod")
+    tools.create("tf")
+    output = tools.migrate("to-pulumi", "tf", "pu", "--write", "--no-verify")
+    tools.terraform("tf", "workspace", "select", "default")
+    tools.run("sh", "-ec", "\n".join(line for line in output.splitlines() if "state rm" in line))
+    assert len(tools.instances("tf")) == 2
+    tools.terraform("tf", "workspace", "select", "prod")
+    assert tools.instances("tf") == {}

@@ -4,6 +4,7 @@ mod baseline;
 mod crud;
 mod framework;
 mod integrations;
+mod migrate;
 mod pool;
 mod preview;
 mod scaling;
@@ -36,6 +37,8 @@ pub enum Workload {
     Sets,
     /// Creating 400 resources that each have a secret, compared with 100.
     Secrets,
+    /// Moving 10,000 resources between Terraform and Pulumi, compared with 1,000 and with a Terraform plan.
+    Migrate,
     /// 50 scripts under Pulumi, with and without the limit on Deno processes.
     Pool,
     /// A no-change preview of 46 AWS resources, compared with the Go bridge and Terraform.
@@ -62,6 +65,7 @@ impl Workload {
             Self::Baseline => baseline::run(bench),
             Self::Sets => scaling::sets(bench),
             Self::Secrets => scaling::secrets(bench),
+            Self::Migrate => migrate::run(bench),
             Self::Pool => pool::run(bench),
             Self::Preview => preview::run(bench),
             Self::Scripts => scripts::under_terraform(bench),

@@ -14,7 +14,7 @@ use crate::terraform::SCRIPT;
 const COLUMNS: [(&str, &str); 1] = [("plugin CPU, ms", "cpu_ms")];
 
 /// The factor by which growth may exceed that of the input and still count as linear.
-const TOLERANCE: f64 = 1.5;
+pub const TOLERANCE: f64 = 1.5;
 
 pub fn sets(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[Tool::GoBridge, Tool::Provider("archive")])?;

@@ -1,0 +1,146 @@
+//! Moves a large Terraform state to Pulumi and back, compared with one Terraform plan of the same resources.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use serde_json::{Value, json};
+use xtask::terraform::cli_configuration;
+use xtask::tools::{Paths, Tool};
+
+use super::scaling::TOLERANCE;
+use crate::bench::Bench;
+use crate::table::Table;
+use crate::usage;
+
+const RANDOM: Tool = Tool::Provider("random");
+
+const COLUMNS: [(&str, &str); 3] =
+    [("total CPU, s", "cpu_s"), ("elapsed, s", "elapsed_s"), ("denobridge peak, MiB", "peak_mib")];
+
+/// The measured commands, in the order in which they run.
+const STEPS: [&str; 5] = ["plan", "to-pulumi", "to-pulumi --write", "to-terraform", "to-terraform --write"];
+
+pub fn run(bench: &Bench) -> Result<Table> {
+    let tools = bench.tools(&[Tool::Terraform, Tool::Pulumi, Tool::PulumiYaml, RANDOM])?;
+    let (binary, count) = (bench.binary()?, bench.scaled(1000).max(2));
+    let counts = [count, 10 * count];
+    let [small, large] = bench.compare(&counts, |count| Workspace::new(bench, &tools, &binary)?.measure(*count))?;
+
+    let mut table = Table::new("Migration of resources with secrets, and `terraform plan -refresh=false`", &COLUMNS);
+    for (count, samples) in counts.iter().zip([&small, &large]) {
+        for step in STEPS {
+            table.nested_row(&format!("{count}: {step}"), samples, step)?;
+        }
+    }
+    for step in &STEPS[1..] {
+        let cpu = format!("{step}/cpu_s");
+        for (count, samples) in counts.iter().zip([&small, &large]) {
+            table.target(
+                &format!("{step}: CPU / plan, {count}"),
+                samples.median(&cpu)? / samples.median("plan/cpu_s")?,
+                1.0,
+            );
+        }
+        for (name, path) in [("CPU", cpu), ("memory", format!("{step}/peak_mib"))] {
+            table.target(
+                &format!("{step}: {name} growth for 10× the resources"),
+                large.ratio(&small, &path)?,
+                10.0 * TOLERANCE,
+            );
+        }
+    }
+    Ok(table)
+}
+
+fn configuration(count: usize) -> String {
+    format!(
+        r#"resource "random_pet" "parent" {{}}
+resource "random_password" "item" {{
+  count   = {count}
+  length  = 20
+  keepers = {{ parent = random_pet.parent.id, index = count.index }}
+}}
+"#
+    )
+}
+
+struct Workspace<'a> {
+    tools: &'a Paths,
+    binary: &'a PathBuf,
+    root: PathBuf,
+}
+
+impl<'a> Workspace<'a> {
+    fn new(bench: &Bench, tools: &'a Paths, binary: &'a PathBuf) -> Result<Self> {
+        let root = bench.directory()?;
+        for folder in ["source", "project", "backend"] {
+            fs::create_dir(root.join(folder))?;
+        }
+        let providers = tools.get(RANDOM)?.parent().context("the provider has no folder")?;
+        fs::write(
+            root.join("terraform.rc"),
+            cli_configuration(&[("registry.terraform.io/hashicorp/random", providers)]),
+        )?;
+        // With an existing project, the time of Pulumi's code generator is not measured.
+        fs::write(root.join("project/Pulumi.yaml"), "name: bench\nruntime: yaml\n")?;
+        Ok(Self { tools, binary, root })
+    }
+
+    fn command(&self, program: impl AsRef<std::ffi::OsStr>, arguments: &str) -> Result<Command> {
+        let mut command = Command::new(program);
+        command.args(arguments.split(' ')).current_dir(&self.root);
+        command.env("PATH", self.tools.path_variable(&[])?);
+        xtask::terraform::isolate(&mut command, &self.root.join("terraform.rc"));
+        xtask::pulumi::isolate(&mut command, &self.root.join("home"), &self.root.join("backend"));
+        Ok(command)
+    }
+
+    /// Applies one instance and copies it, because applying thousands takes minutes.
+    fn create(&self, count: usize) -> Result<()> {
+        let (main, file) = (self.root.join("source/main.tf"), self.root.join("source/terraform.tfstate"));
+        fs::write(&main, configuration(1))?;
+        xtask::process::capture(&mut self.command("terraform", "-chdir=source apply -auto-approve")?)?.success()?;
+        let mut state: Value = serde_json::from_slice(&fs::read(&file)?)?;
+        let mut resources = state["resources"].as_array_mut().into_iter().flatten();
+        let items = resources.find(|resource| resource["name"] == "item").context("the state has no password")?;
+        let copy = |index: usize| {
+            let mut instance = items["instances"][0].clone();
+            instance["index_key"] = json!(index);
+            instance["attributes"]["keepers"]["index"] = json!(index.to_string());
+            instance["attributes"]["result"] = json!(format!("password-{index:011}"));
+            instance
+        };
+        items["instances"] = (1..count).map(|index| copy(index - 1)).collect();
+        fs::write(file, state.to_string())?;
+        Ok(fs::write(main, configuration(count - 1))?)
+    }
+
+    fn measure(&self, count: usize) -> Result<Value> {
+        xtask::process::capture(&mut self.command(self.binary, "install pulumi")?)?.success()?;
+        self.create(count)?;
+        let measure = |step: &'static str| {
+            let folders =
+                if step.starts_with("to-pulumi") { "--from source --to project" } else { "--from project --to back" };
+            let (mut command, expected) = match step {
+                "plan" => (self.command("terraform", "-chdir=source plan -refresh=false")?, "No changes.".to_owned()),
+                _ => (
+                    self.command(self.binary, &format!("migrate {step} {folders} --no-verify"))?,
+                    format!("\n{count} to move"),
+                ),
+            };
+            let mut peak = 0.0;
+            let usage = usage::measure(&mut command, Duration::from_millis(50), |processes| {
+                let ours = processes.into_iter().filter(|it| it.name().is_ok_and(|name| name == "denobridge"));
+                peak = ours.flat_map(|process| process.peak_mib()).fold(peak, f64::max);
+            })?;
+            usage.expect_output(&expected)?;
+            let mut measured = usage.to_json();
+            measured["peak_mib"] = json!(peak);
+            Ok((step, measured))
+        };
+        STEPS.into_iter().map(measure).collect()
+    }
+}

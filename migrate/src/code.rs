@@ -96,10 +96,15 @@ impl Body {
     }
 }
 
+/// Escapes the sequences that start an interpolation or a directive.
+pub(crate) fn without_templates(text: &str) -> String {
+    text.replace("${", "$${").replace("%{", "%%{")
+}
+
 /// A string literal.
 pub(crate) fn quoted(text: &str) -> String {
     let mut literal = String::from('"');
-    for character in text.replace("${", "$${").replace("%{", "%%{").chars() {
+    for character in without_templates(text).chars() {
         match character {
             '"' | '\\' | '\n' | '\r' | '\t' => literal.extend(character.escape_default()),
             control if control.is_control() => literal.push_str(&format!("\\u{:04x}", u32::from(control))),

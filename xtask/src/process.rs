@@ -94,7 +94,7 @@ pub fn forget_variables(command: &mut Command, prefixes: &[&str]) {
     }
 }
 
-/// Removes the variables that `cargo run` set for this program. The build script of `ring` watches them, so a nested Cargo
+/// Removes the variables that `cargo run` set for xtask. The build script of `ring` depends on them, so a nested Cargo
 /// command that inherits them rebuilds most of the workspace.
 pub fn forget_package_variables(command: &mut Command) {
     forget_variables(command, &["CARGO_PKG_", "CARGO_MANIFEST_"]);

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use denobridge_pulumi::property_value::json;
+use denobridge_pulumi::property_value::{PropertyMap, json};
 
 use super::plan::{ByName, Resource, by_name};
 use crate::address::Address;
@@ -13,7 +13,8 @@ use crate::{Error, Result};
 /// The resources that the stack has, or will have.
 pub(super) struct Destination<'d> {
     existing: ByName<'d>,
-    by_id: HashMap<(&'d str, &'d str), Vec<&'d Entry>>,
+    /// The managed objects by type, ID and outputs. Some providers give all their resources the same ID.
+    by_state: HashMap<(&'d str, &'d str, String), &'d Entry>,
     claimed: HashMap<(Arc<str>, String), Address>,
 }
 
@@ -26,11 +27,12 @@ impl<'d> Destination<'d> {
             .hint("run `pulumi refresh` first"));
         }
         let entries = || deployment.into_iter().flat_map(|it| &it.resources).filter(|entry| !entry.delete);
-        let mut by_id = HashMap::<_, Vec<_>>::new();
+        let mut by_state = HashMap::new();
         for entry in entries().filter(|entry| !entry.external) {
-            by_id.entry((entry.token.as_str(), entry.id.as_str())).or_default().push(entry);
+            let Ok(outputs) = json::decode(&entry.outputs) else { continue };
+            by_state.entry((entry.token.as_str(), entry.id.as_str(), canonical(&outputs))).or_insert(entry);
         }
-        Ok(Self { existing: by_name(entries()), by_id, claimed: HashMap::new() })
+        Ok(Self { existing: by_name(entries()), by_state, claimed: HashMap::new() })
     }
 
     /// Rejects a resource that would overwrite another one, or that would be managed twice.
@@ -42,15 +44,21 @@ impl<'d> Destination<'d> {
         let is_same = |entry: &Entry| {
             !entry.external && json::decode(&entry.outputs).is_ok_and(|it| it == resource.pulumi.outputs)
         };
-        let mut same_id = self.by_id.get(&(&*resource.token, resource.pulumi.id.as_str())).into_iter().flatten();
         match resource.find_in(&self.existing)? {
             Some(entry) if is_same(entry) => Ok(Resource { is_moved: true, ..resource }),
             Some(entry) => Err(Error::new(format!("the stack already has {}, with a different state", entry.urn))
                 .hint("if that is another object, choose a different name with --names")),
-            None => match same_id.find(|entry| is_same(entry)) {
-                Some(entry) => Err(Error::new(format!("the stack already manages this object as {}", entry.urn))),
-                None => Ok(resource),
-            },
+            None => {
+                match self.by_state.get(&(&resource.token, &resource.pulumi.id, canonical(&resource.pulumi.outputs))) {
+                    Some(entry) => Err(Error::new(format!("the stack already manages this object as {}", entry.urn))),
+                    None => Ok(resource),
+                }
+            }
         }
     }
+}
+
+/// A string that is equal for equal outputs.
+fn canonical(outputs: &PropertyMap) -> String {
+    serde_json::Value::Object(json::encode(outputs)).to_string()
 }

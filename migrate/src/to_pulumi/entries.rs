@@ -212,8 +212,9 @@ impl Placement<'_> {
 
     /// The keys in a package's namespace, which the engine passes to its default provider.
     fn default_settings(&self, package: &str) -> PropertyMap {
-        let settings = self.settings.iter().filter_map(|(key, setting)| {
-            let name = key.strip_prefix(package)?.strip_prefix(':')?;
+        let prefix = format!("{package}:");
+        let settings = self.settings.range(prefix.clone()..).map_while(|(key, setting)| {
+            let name = key.strip_prefix(&prefix)?;
             let value = PropertyValue::from(setting.value.as_str());
             Some((name.to_owned(), if setting.secret { value.into_secret() } else { value }))
         });
@@ -236,9 +237,7 @@ impl Placement<'_> {
                 let variable = additions.variables.get(dependencies.first()?.as_str())?;
                 let setting = self.settings.get(&variable.qualified_key(self.project))?;
                 let parsed = serde_json::from_str(&setting.value).ok().filter(|_| variable.kind != "string");
-                let wrapped =
-                    Map::from_iter([(String::new(), parsed.unwrap_or_else(|| setting.value.as_str().into()))]);
-                let value = json::decode(&wrapped).ok()?.remove("")?;
+                let value = json::decode_value(parsed.unwrap_or_else(|| setting.value.as_str().into())).ok()?;
                 if setting.secret { value.into_secret() } else { value }
             }
             PropertyValue::Unknown => return None,

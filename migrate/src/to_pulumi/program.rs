@@ -323,6 +323,6 @@ fn text_of(value: &PropertyValue) -> Option<String> {
     match value.without_secrets() {
         value if value.contains_unknown() => None,
         PropertyValue::String(text) => Some(text),
-        value => Some(json::encode(&PropertyMap::from([(String::new(), value)])).get("")?.to_string()),
+        value => Some(json::encode_value(&value).to_string()),
     }
 }

@@ -9,7 +9,9 @@ use denobridge_core::schema::Nesting;
 use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
 
 use super::plan::{Plan, Resource};
-use crate::code::{Body, Exports, Expression, explicit_dependencies, is_credential, is_identifier, traversal};
+use crate::code::{
+    Body, Exports, Expression, explicit_dependencies, is_credential, is_identifier, traversal, without_templates,
+};
 use crate::console::Console;
 use crate::names::{Identifiers, snake_case};
 use crate::terraform::configuration::Configuration;
@@ -266,8 +268,7 @@ impl Writer {
     fn variable(&mut self, value: &Value, path: &str) -> Expression {
         let name = self.identifiers.unique(&snake_case(&format!("{} {path}", self.owner)));
         let ty = value.ty();
-        let encoded =
-            || json::to_json(value, &ty).unwrap_or_default().to_string().replace("${", "$${").replace("%{", "%%{");
+        let encoded = || without_templates(&json::to_json(value, &ty).unwrap_or_default().to_string());
         self.variables.push(Variable {
             name: name.clone(),
             value: value.as_str().map_or_else(encoded, str::to_owned),

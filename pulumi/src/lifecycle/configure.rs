@@ -263,9 +263,7 @@ fn native_form(value: &PropertyValue, shape: &Shape) -> Result<PropertyValue, &'
 
 fn from_json_text(text: &str) -> Result<PropertyValue, &'static str> {
     let value: Json = serde_json::from_str(text).map_err(|_| "expected valid JSON")?;
-    let properties = std::iter::once(("value".to_owned(), value)).collect();
-    let mut decoded = json::decode(&properties).map_err(|_| "the JSON contains an invalid Pulumi property value")?;
-    Ok(decoded.remove("value").unwrap_or_default())
+    json::decode_value(value).map_err(|_| "the JSON contains an invalid Pulumi property value")
 }
 
 #[cfg(test)]

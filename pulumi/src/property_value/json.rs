@@ -6,8 +6,8 @@ use prost_types::value::Kind;
 use prost_types::{ListValue, Value as WireValue};
 use serde_json::{Map, Value as Json};
 
-use super::PropertyMap;
 use super::wire::{self, SIGNATURE_KEY, WireError, signature};
+use super::{PropertyMap, PropertyValue};
 use crate::proto::Struct;
 
 const PLAINTEXT: &str = "plaintext";
@@ -25,6 +25,20 @@ pub fn decode(properties: &Map<String, Json>) -> Result<PropertyMap, WireError> 
 #[must_use]
 pub fn encode(properties: &PropertyMap) -> Map<String, Json> {
     wire::encode(properties).fields.into_iter().map(|(name, value)| (name, from_wire(value))).collect()
+}
+
+/// Reads one value, like [`decode`].
+///
+/// # Errors
+/// See [`decode`].
+pub fn decode_value(value: Json) -> Result<PropertyValue, WireError> {
+    Ok(decode(&Map::from_iter([("value".to_owned(), value)]))?.into_values().next().unwrap_or_default())
+}
+
+/// Writes one value, like [`encode`].
+#[must_use]
+pub fn encode_value(value: &PropertyValue) -> Json {
+    from_wire(wire::encode_value(value))
 }
 
 fn is_secret(object: &Map<String, Json>) -> bool {

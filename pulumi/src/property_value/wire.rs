@@ -266,7 +266,7 @@ fn present(fields: &Fields, member: &str) -> Option<String> {
     text(fields, member).filter(|text| !text.is_empty())
 }
 
-fn encode_value(value: &PropertyValue) -> Value {
+pub(super) fn encode_value(value: &PropertyValue) -> Value {
     let kind = match value {
         PropertyValue::Null => Kind::NullValue(0),
         PropertyValue::Bool(value) => Kind::BoolValue(*value),

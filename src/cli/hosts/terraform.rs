@@ -42,6 +42,11 @@ pub(in crate::cli) fn package_folder(root: &Path, locked: &Locked) -> PathBuf {
     provider_folder(root, &locked.address).join(locked.version.to_string()).join(Platform::current().to_string())
 }
 
+/// The folder that `init` fills for the project in the working folder.
+pub(in crate::cli) fn data_folder(machine: &Machine) -> PathBuf {
+    machine.folder("TF_DATA_DIR").unwrap_or_else(|| machine.working_folder.join(".terraform"))
+}
+
 /// The user's implied local mirror, which both tools search.
 pub(in crate::cli) fn user_mirror(machine: &Machine) -> Result<PathBuf, HostError> {
     let folder = match cfg!(windows) {
@@ -108,7 +113,7 @@ impl<'a> Project<'a> {
 
     /// The folder that `init` fills, usually `.terraform`.
     pub fn data_folder(&self) -> PathBuf {
-        self.machine.folder("TF_DATA_DIR").unwrap_or_else(|| self.machine.working_folder.join(".terraform"))
+        data_folder(self.machine)
     }
 
     /// Reads the lock file.

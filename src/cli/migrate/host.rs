@@ -12,7 +12,7 @@ use denobridge_scripts::scripted::{PROVIDER_NAME, Runtime};
 use crate::bridged::{Bridge, PluginIdentity};
 use crate::cli::build::dev;
 use crate::cli::hosts::lock_file::LockFile;
-use crate::cli::hosts::terraform::package_folder;
+use crate::cli::hosts::terraform::{data_folder, package_folder};
 use crate::cli::hosts::{Machine, pulumi};
 use crate::packages::{Packages, Unparameterized, VERSION};
 use crate::plugins::embedded;
@@ -57,8 +57,7 @@ impl Host for Plugins {
         let Some(locked) = providers.iter().find(|locked| locked.address.to_string() == address) else {
             return Ok(None);
         };
-        let data = folder.join(machine_in(folder).folder("TF_DATA_DIR").unwrap_or_else(|| ".terraform".into()));
-        let installed = package_folder(&data.join("providers"), locked);
+        let installed = package_folder(&data_folder(&machine_in(folder)).join("providers"), locked);
         Ok(Some(match LivePackage::in_folder(&installed, name).map_err(Error::new)? {
             Some(LivePackage { source, allow, .. }) => {
                 let allow = allow.into_iter().flat_map(|permission| ["--allow".to_owned(), permission]);

@@ -132,6 +132,25 @@ def test_postgresql(tools_for):
     assert tools.leaks(["hidden-"], "pu", "generated") == []
 
 
+def test_random_and_tls_update_and_destroy(tools_for):
+    config = {
+        "password": resource("random_password", length=20),
+        "name": resource("random_pet", keepers={"password": "${password.result}"}),
+        "key": resource("tls_private_key", algorithm="ED25519"),
+        "cert": resource(
+            "tls_self_signed_cert",
+            private_key_pem="${key.private_key_pem}",
+            dns_names=["${name.id}"],
+            allowed_uses=["server_auth"],
+            validity_period_hours=1000,
+            early_renewal_hours=17,
+        ),
+    }
+    tools = tools_for(*(item.type for item in config.values()))
+    tools.write("tf/main.tf", hcl.render(config, {}))
+    full_cycle(tools, "cert", (" 17\n", " 18\n", " 19\n"))
+
+
 def test_aws(tools_for):
     tools = tools_for(*aws_stack.TYPES)
     config = aws_stack.prepare(tools.workspace)

@@ -3,11 +3,14 @@
 //!
 //! The Go provider stores a plain SHA-256 under [`PLAIN_KEY`]. That hash is used until the next update replaces it.
 
+use std::num::NonZeroU32;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use denobridge_core::cty::Value;
 use denobridge_framework::{Context, PlanEdit, PrivateData, PrivateDataError};
 use rand::RngCore as _;
+use ring::pbkdf2;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
@@ -119,7 +122,10 @@ pub(crate) fn carry_over(from: &PrivateData, into: &mut PrivateData) -> Result<(
 /// Keys are sorted and numbers are exact, so equal props serialize identically.
 fn hash(salt: &[u8], rounds: u32, props: &Value) -> String {
     let text = values::to_json(props).to_string();
-    STANDARD.encode(pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(text.as_bytes(), salt, rounds))
+    let rounds = NonZeroU32::new(rounds).unwrap_or(NonZeroU32::MIN);
+    let mut hash = [0; 32];
+    pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA256, rounds, salt, text.as_bytes(), &mut hash);
+    STANDARD.encode(hash)
 }
 
 fn plain_hash(props: &Value) -> String {
@@ -209,6 +215,20 @@ mod tests {
         assert_ne!(private.encode(), other.encode(), "the salt is random");
         remember(&mut private, &none).unwrap();
         assert_eq!(private.encode(), PrivateData::default().encode());
+    }
+
+    /// The expected hashes come from Python's `hashlib.pbkdf2_hmac`.
+    #[test]
+    fn stored_hashes_are_pbkdf2_hmac_sha256() {
+        let one_round = "XrM35/kv10SkYOpktw/aoY7Xg7cHSAOqTr4iC8dvuWs=";
+        for (rounds, hash) in [(10_000, "73IzLzaC/bUuMVaOZs1A+clMkHZ+Q/m2aCJE6C3eDQI="), (1, one_round), (0, one_round)]
+        {
+            let mut private = PrivateData::default();
+            let salt = STANDARD.encode("0123456789abcdef");
+            private.set(KEY, &json!({ "salt": salt, "rounds": rounds, "hash": hash })).unwrap();
+            assert_eq!(compare(&private, &secret("one")), Ok(Change::None), "{rounds} rounds");
+            assert_eq!(compare(&private, &secret("two")), Ok(Change::Some), "{rounds} rounds");
+        }
     }
 
     #[test]

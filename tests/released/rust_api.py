@@ -18,9 +18,17 @@ UNSTABLE_TRAITS = {"StructuralPartialEq", "TrivialClone"}
 
 
 def rust(box: Sandbox) -> Iterator[str]:
-    env = os.environ | {"RUSTDOC": str(HERE / "rustdoc_json.py"), "RUSTDOC_JSON_DIR": str(box.work)}
-    subprocess.run(["cargo", "test", "--workspace", "--doc"], cwd=REPOSITORY, env=env, check=True)
-    return Workspace(box.work).facts()
+    return workspace_facts(REPOSITORY, box.work)
+
+
+def workspace_facts(workspace: Path, scratch: Path) -> Iterator[str]:
+    env = os.environ | {
+        "RUSTDOC": str(HERE / "rustdoc_json.py"),
+        "RUSTDOC_JSON_DIR": str(scratch),
+        "RUSTDOC_JSON_CACHE": str(workspace / "target/rustdoc-json"),
+    }
+    subprocess.run(["cargo", "test", "--workspace", "--doc"], cwd=workspace, env=env, check=True)
+    return Workspace(scratch).facts()
 
 
 class Workspace:

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 from facts import breaking_changes
-from rust_api import Workspace
+from rust_api import Workspace, workspace_facts
 from sandbox import HERE
 from schemas import JsonSchema
 
@@ -32,6 +32,11 @@ def rust_facts(directory, **crates):
     return set(Workspace(directory).facts())
 
 
+@pytest.fixture(scope="module")
+def released(tmp_path_factory):
+    return rust_facts(tmp_path_factory.mktemp("released") / "old", api=LIBRARY)
+
+
 @pytest.mark.parametrize(
     ("old", "new", "breaks"),
     [
@@ -47,8 +52,7 @@ def rust_facts(directory, **crates):
         ("private", "point", False),
     ],
 )
-def test_rust_change(tmp_path, old, new, breaks):
-    released = rust_facts(tmp_path / "old", api=LIBRARY)
+def test_rust_change(tmp_path, released, old, new, breaks):
     current = rust_facts(tmp_path / "new", api=LIBRARY.replace(old, new))
     assert bool(breaking_changes(released, current)) == breaks
 
@@ -57,9 +61,25 @@ def test_rust_change(tmp_path, old, new, breaks):
     "facade",
     ["pub use inner::shapes;", "pub use inner::*;", "pub mod shapes { pub use inner::shapes::{Draw, Kind, Point}; }"],
 )
-def test_crate_split_is_compatible(tmp_path, facade):
-    released = rust_facts(tmp_path / "old", api=LIBRARY)
+def test_crate_split_is_compatible(tmp_path, released, facade):
     assert breaking_changes(released, rust_facts(tmp_path / "new", inner=LIBRARY, api=facade)) == []
+
+
+def test_cached_rust_api_follows_the_source(tmp_path, tmp_path_factory):
+    (tmp_path / "Cargo.toml").write_text('[package]\nname = "api"\nedition = "2024"\n[lib]\npath = "lib.rs"\n')
+    (tmp_path / "lib.rs").write_text("pub mod inner;")
+    cached = tmp_path / "target/rustdoc-json/api.json"
+
+    def facts():
+        return set(workspace_facts(tmp_path, tmp_path_factory.mktemp("json")))
+
+    (tmp_path / "inner.rs").write_text(LIBRARY)
+    before, written = facts(), cached.stat().st_mtime_ns
+    assert facts() == before
+    assert cached.stat().st_mtime_ns == written
+
+    (tmp_path / "inner.rs").write_text(LIBRARY.replace("pub fn scale", "fn scale"))
+    assert breaking_changes(before, facts())
 
 
 @pytest.mark.parametrize(

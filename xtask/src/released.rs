@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use clap::Args;
 
 use crate::process;
@@ -38,9 +38,12 @@ pub fn tests(project: &Project, tools: &Paths) -> Result<Command> {
 }
 
 fn python(project: &Project, tools: &Paths) -> Result<Command> {
-    let mut python = Command::new(tools.get(Tool::Python)?);
+    let interpreter = tools.get(Tool::Python)?;
+    // Scripts must find this interpreter first, because a version manager's `python3` shim starts slowly.
+    let interpreter_folder = interpreter.parent().context("the Python interpreter has no directory")?;
+    let mut python = Command::new(interpreter);
     process::forget_package_variables(python.current_dir(project.path("tests/released")));
     python.env("DENOBRIDGE_TEST_BINARY", project.build_binary(Profile::Dev)?);
-    python.env("PATH", process::path_with(&[tools.bin()])?);
+    python.env("PATH", process::path_with(&[tools.bin(), interpreter_folder])?);
     Ok(python)
 }

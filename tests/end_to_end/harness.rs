@@ -12,6 +12,7 @@ use regex::Regex;
 
 use denobridge::plugins::GO_PLUGIN_NAMES;
 
+use crate::key_service::KeyService;
 use crate::shell;
 use crate::traffic::{Answers, Documents};
 use denobridge_test_support::{copy, link, tool};
@@ -132,6 +133,7 @@ pub struct Harness {
     linked: Mutex<BTreeSet<String>>,
     programs: tempfile::TempDir,
     npm_cache: PathBuf,
+    key_service: KeyService,
     /// The directory of the Go bridge. Without it, the `peers/` cases are ignored.
     peers: Option<PathBuf>,
     filters: Vec<(Regex, &'static str)>,
@@ -172,6 +174,7 @@ impl Harness {
             linked: Mutex::default(),
             programs,
             npm_cache,
+            key_service: KeyService::start()?,
             peers,
             filters: filters()?,
         })
@@ -368,6 +371,8 @@ impl Harness {
             .env("TF_CLI_CONFIG_FILE", self.programs.path().join("terraform.rc"))
             .env("PULUMI_HOME", sandbox.join("pulumi-home"))
             .env("PULUMI_BACKEND_URL", format!("file://{}", backend.display()))
+            .envs(&self.key_service.environment)
+            // Used by the cases that unset PULUMI_OPTION_SECRETS_PROVIDER.
             .env("PULUMI_CONFIG_PASSPHRASE", "correct horse battery staple")
             .env("PULUMI_SKIP_UPDATE_CHECK", "1")
             .env("PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION", "1")

@@ -21,6 +21,7 @@ mod compat;
 mod harness;
 mod http_traffic;
 mod integrations_report;
+mod key_service;
 mod kinds_plugin;
 mod shell;
 mod traffic;

@@ -53,6 +53,7 @@ class Sandbox:
         } | {
             "PATH": f"{self.root}/bin:{os.environ['PATH']}",
             "NO_COLOR": "1",
+            "GOGC": "400",
             "AWS_EC2_METADATA_DISABLED": "true",
             "CHECKPOINT_DISABLE": "1",
             "DENO_NO_UPDATE_CHECK": "1",

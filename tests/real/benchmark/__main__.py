@@ -85,7 +85,7 @@ def _install_sdk_host(workspace: Workspace, python: Path) -> None:
 
 
 def _deploy_with_pulumi(session: Session, count: int, bridge: Path, python: Path) -> dict[str, Any]:
-    session.once(Installation, lambda: Installation(session, bridge))
+    session.once(Installation, lambda: Installation(session, bridge, passphrase=True))
     workspace, config = _workspace(session, count)
     pulumi = Pulumi(workspace)
     pulumi.packages["aws"] = replace(pulumi.packages["aws"], fill_required=True)

@@ -14,6 +14,7 @@ from harness.faults import Fault
 from harness.outcome import Outcome
 from harness.package import Package
 from harness.sandbox import Sandbox, denobridge_binary, provider_binary, tool
+from harness.servers.key_service import KeyService
 from harness.workspace import Workspace
 
 _PROJECT = {"name": "test", "runtime": "yaml"}
@@ -23,7 +24,7 @@ _STACK = "dev"
 class Installation:
     """The plugin, and a project with an initialised stack that every workspace copies."""
 
-    def __init__(self, sandbox: Sandbox, bridge: Path | None = None) -> None:
+    def __init__(self, sandbox: Sandbox, bridge: Path | None = None, *, passphrase: bool = False) -> None:
         self.plugin = sandbox.mkdir("plugin") / "pulumi-resource-terraform-provider"
         self.plugin.symlink_to(bridge or denobridge_binary())
         self.env = {
@@ -36,6 +37,8 @@ class Installation:
             "PULUMI_ENABLE_STREAMING_JSON_PREVIEW": "1",
             "PULUMI_SKIP_UPDATE_CHECK": "1",
         }
+        if not passphrase:
+            self.env |= KeyService(sandbox).env
         self.template = sandbox.mkdir("template")
         (self.template / "Pulumi.yaml").write_text(json.dumps(_PROJECT))
         sandbox.run([tool("bin/pulumi"), "stack", "init", _STACK], cwd=self.template, env=self.env)

@@ -70,9 +70,13 @@ def full_cycle(tools, name, edits, *flags, variables=None):
     assert_dependents_first(tools.pulumi_outcome("pu", "destroy").deleted, original)
 
 
-@pytest.mark.parametrize("executable", ["terraform", "tofu"])
-def test_secrets_modules_and_lifecycle(tools_for, executable):
+@pytest.mark.parametrize(
+    ("executable", "passphrase"), [("terraform", False), ("tofu", True)], ids=["terraform", "tofu"]
+)
+def test_secrets_modules_and_lifecycle(tools_for, executable, passphrase):
     tools = tools_for("random_pet", "tls_private_key", executable=executable)
+    if passphrase:
+        del tools.workspace.env["PULUMI_OPTION_SECRETS_PROVIDER"]
     shutil.copytree(Path(__file__).with_name("secrets"), tools.root / "tf")
     tools.create("tf")
     tools.terraform("tf", "taint", "random_id.first[1]")

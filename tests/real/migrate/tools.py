@@ -12,6 +12,7 @@ from harness import engine_events, terraform
 from harness.faults import Gate, Reject
 from harness.outcome import Outcome
 from harness.sandbox import TIMEOUT_SECONDS, denobridge_binary, provider_binary
+from harness.servers.key_service import KeyService
 from harness.workspace import Workspace
 
 # The version under which the mirror offers every provider.
@@ -32,7 +33,7 @@ class Tools:
         self.write("terraformrc", f'provider_installation {{\nfilesystem_mirror {{\npath = "{self.mirror}"\n}}\n}}\n')
         for folder in ("bin", "backend", "tmp"):
             (self.root / folder).mkdir()
-        workspace.env |= {
+        workspace.env |= workspace.session.shared(KeyService).env | {
             "PATH": f"{self.root / 'bin'}:{workspace.env['PATH']}",
             "PULUMI_BACKEND_URL": f"file://{self.root / 'backend'}",
             "PULUMI_CONFIG_PASSPHRASE": "test",

@@ -2,7 +2,7 @@
 # The README's examples run as written, outside the checkout.
 # shellcheck source=tests/support/new_user.sh
 . "$SUPPORT/new_user.sh"
-unset PULUMI_CONFIG_PASSPHRASE
+unset PULUMI_CONFIG_PASSPHRASE PULUMI_OPTION_SECRETS_PROVIDER
 python3 extract.py "$PROJECT/README.md" > "$SANDBOX/readme.sh"
 cd "$HOME" || exit
 quiet bash -eux "$SANDBOX/readme.sh"

@@ -117,6 +117,11 @@ fn package_name(id: &str) -> Option<&str> {
 }
 
 impl Program {
+    /// Whether the executable is built from a package's `tests` directory.
+    pub fn is_integration_test(&self) -> bool {
+        self.label.contains(" test ")
+    }
+
     /// Returns the tests that passed.
     fn run<'n>(&self, project: &Project, tools: &Paths, names: &[&'n str]) -> Result<BTreeSet<&'n str>> {
         println!("{}: {} tests", self.label, names.len());
@@ -224,6 +229,7 @@ mod tests {
         };
         let found = program(&message(true)).unwrap();
         assert_eq!(found.label, "denobridge-terraform test suite");
+        assert!(found.is_integration_test());
         assert_eq!(found.folder, Path::new("/p/terraform"));
         assert!(program(&message(false)).is_none());
         assert_eq!(package_name("path+file:///p/xtask#0.1.0"), Some("xtask"));

@@ -36,8 +36,12 @@ const END_TO_END: &str = "denobridge test end_to_end";
 /// Selects the end-to-end cases of `--quick`, without their variants, whose names have a suffix in parentheses.
 const QUICK_CASES: [&str; 3] = ["/life_cycle", "--skip", "("];
 
-/// The test executables that `--quick` leaves out, because they run the compiler or many Pulumi commands.
-const NOT_QUICK: [&str; 2] = ["denobridge-framework test compile_fail", "denobridge test bridge"];
+/// Skips the slowest unit tests under `--quick`.
+const QUICK_UNIT_TESTS: [&str; 3] = [
+    "--skip=secrets_of_any_length_and_position_are_redacted",
+    "--skip=a_script_that_keeps_deno_busy_costs_another_start",
+    "--skip=a_real_deno_is_downloaded_once_by_sixteen_that_start_together",
+];
 
 /// Command-line options.
 #[derive(Args)]
@@ -45,7 +49,7 @@ pub struct Options {
     /// Skip the formatting, lint, documentation and licence checks.
     #[arg(long)]
     no_lint: bool,
-    /// Run only the Rust formatting, link and licence checks, most Rust tests and the end-to-end lifecycle cases.
+    /// Run only the Rust formatting, link and licence checks, most unit tests and the end-to-end lifecycle cases.
     #[arg(long, conflicts_with_all = ["all", "cargo_test"])]
     quick: bool,
     /// Also run the slow tests: those in `tests/*/slow.txt`, every re-encoded case, the cache test with the Go bridge, and
@@ -122,8 +126,8 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     parts.print();
     if options.quick {
         println!(
-            "not run: linters, TypeScript tests, doctests, compile-fail and bridge tests, most end-to-end cases, release \
-             compatibility and real providers\nhint: run `cargo xtask test` before you commit"
+            "not run: linters, TypeScript tests, doctests, integration tests, the slowest unit tests, most end-to-end \
+             cases, release compatibility and real providers\nhint: run `cargo xtask test` before you commit"
         );
     } else if !options.all {
         println!("not run: the slow tests, shown above as ignored or deselected\nhint: add `--all` to run them");
@@ -143,8 +147,9 @@ fn select_jobs(project: &Project, tools: &Paths, suite: &Suite, options: &Option
     }
     for program in suite.programs() {
         let arguments: &[&str] = match program.label.as_str() {
-            label if options.quick && NOT_QUICK.contains(&label) => continue,
             END_TO_END if options.quick => &QUICK_CASES,
+            _ if options.quick && program.is_integration_test() => continue,
+            _ if options.quick => &QUICK_UNIT_TESTS,
             _ if options.all => &INCLUDE_SLOW,
             _ => &[],
         };

@@ -86,6 +86,8 @@ step "an explicitly specified Deno takes precedence"
 DENOBRIDGE_DENO=/missing/deno tofu plan -no-color 2>&1 | grep -om1 'DENOBRIDGE_DENO is set'
 
 step "pulumi"
+# The key service is unreachable without a network.
+unset PULUMI_OPTION_SECRETS_PROVIDER
 offline pulumi plugin install resource demo 1.0.0 --file first/pulumi/*"${platform/_/-}.tar.gz"
 offline pulumi stack init dev --non-interactive
 READ_ONLY=$PULUMI_HOME/plugins/resource-demo-v1.0.0 offline pulumi up --yes --skip-preview --non-interactive

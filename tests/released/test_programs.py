@@ -26,4 +26,5 @@ def test_typescript_programs_work_with_the_current_library(box):
     public = [str(file) for file in library.glob("tests/**/*.ts") if '"../src/' not in file.read_text()]
     box.run("deno check", *public, cwd="script-sdk")
     box.run("deno check", cwd="examples")
-    assert " 0 failed" in box.run("deno test --allow-net=127.0.0.1 --allow-read --allow-write", cwd="examples")
+    output = box.run("deno test --no-check --allow-net=127.0.0.1 --allow-read --allow-write", cwd="examples")
+    assert " 0 failed" in output

@@ -10,6 +10,7 @@ mod scripts;
 use std::cmp::Reverse;
 use std::ffi::OsStr;
 use std::process::Command;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
@@ -36,12 +37,8 @@ const END_TO_END: &str = "denobridge test end_to_end";
 /// Selects the end-to-end cases of `--quick`, without their variants, whose names have a suffix in parentheses.
 const QUICK_CASES: [&str; 3] = ["/life_cycle", "--skip", "("];
 
-/// Skips the slowest unit tests under `--quick`.
-const QUICK_UNIT_TESTS: [&str; 3] = [
-    "--skip=secrets_of_any_length_and_position_are_redacted",
-    "--skip=a_script_that_keeps_deno_busy_costs_another_start",
-    "--skip=a_real_deno_is_downloaded_once_by_sixteen_that_start_together",
-];
+/// Skips the slowest unit test under `--quick`.
+const QUICK_UNIT_TESTS: [&str; 2] = ["--skip", "secrets_of_any_length_and_position_are_redacted"];
 
 /// Command-line options.
 #[derive(Args)]
@@ -52,8 +49,8 @@ pub struct Options {
     /// Run only the Rust formatting, link and licence checks, most unit tests and the end-to-end lifecycle cases.
     #[arg(long, conflicts_with_all = ["all", "cargo_test"])]
     quick: bool,
-    /// Also run the slow tests: those in `tests/*/slow.txt`, every re-encoded case, the cache test with the Go bridge, and
-    /// the large AWS import.
+    /// Also run the slow tests: those in `tests/*/slow.txt`, every re-encoded case, the ignored Rust tests, and the large AWS
+    /// import.
     #[arg(long)]
     all: bool,
     /// Arguments for `cargo test`, such as a filter or `-p PACKAGE`.
@@ -102,8 +99,13 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     }
     let tools = parts.run("tools", || tools::install(project, &options.tools()))?;
     if options.runs_linters() {
-        parts.run("TypeScript", || scripts::check(project, tools.get(Tool::Deno)?))?;
-        parts.run("Python, shell, Go and workflows", || lint::check(project, &tools))?;
+        parts.run("TypeScript, Python, shell, Go and workflows", || {
+            thread::scope(|scope| {
+                let typescript = scope.spawn(|| scripts::check(project, tools.get(Tool::Deno)?));
+                let others = lint::check(project, &tools);
+                typescript.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)).and(others)
+            })
+        })?;
         parts.run("clippy", || {
             let clippy = ["clippy", "--workspace", "--all-targets", "--", "--deny", "warnings"];
             process::run(project.cargo().args(clippy))
@@ -126,7 +128,7 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     parts.print();
     if options.quick {
         println!(
-            "not run: linters, TypeScript tests, doctests, integration tests, the slowest unit tests, most end-to-end \
+            "not run: linters, TypeScript tests, doctests, integration tests, the slowest unit test, most end-to-end \
              cases, release compatibility and real providers\nhint: run `cargo xtask test` before you commit"
         );
     } else if !options.all {

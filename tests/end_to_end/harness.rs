@@ -33,19 +33,7 @@ const OLDEST_TERRAFORM_CASES: [&str; 7] = [
 ];
 
 /// The cases whose re-encoded variant runs by default. `cargo xtask test --all` runs the others.
-const DEFAULT_REENCODED_CASES: [&str; 11] = [
-    "pulumi/kinds",
-    "pulumi/life_cycle",
-    "pulumi/nested_secrets",
-    "terraform/actions",
-    "terraform/data_source",
-    "terraform/function",
-    "terraform/import_identity",
-    "terraform/life_cycle",
-    "terraform/odd_values",
-    "terraform/query",
-    "terraform/write_only",
-];
+const DEFAULT_REENCODED_CASES: [&str; 3] = ["terraform/life_cycle", "terraform/odd_values", "terraform/write_only"];
 
 /// Matches the lines that Terraform prints only when a step is slow. `tidy_terraform.py` reads the same file.
 const TIMING_LINES: &str = include_str!("../support/timing_lines.regex");

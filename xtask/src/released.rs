@@ -39,7 +39,7 @@ pub fn tests(project: &Project, tools: &Paths) -> Result<Command> {
 
 fn python(project: &Project, tools: &Paths) -> Result<Command> {
     let interpreter = tools.get(Tool::Python)?;
-    // Scripts must find this interpreter first, because a version manager's `python3` shim starts slowly.
+    // Python helpers must find this interpreter first, because a version manager's `python3` shim starts slowly.
     let interpreter_folder = interpreter.parent().context("the Python interpreter has no directory")?;
     let mut python = Command::new(interpreter);
     process::forget_package_variables(python.current_dir(project.path("tests/released")));

@@ -38,7 +38,7 @@ const END_TO_END: &str = "denobridge test end_to_end";
 const QUICK_CASES: [&str; 3] = ["/life_cycle", "--skip", "("];
 
 /// Skips the slowest unit test under `--quick`.
-const QUICK_UNIT_TESTS: [&str; 2] = ["--skip", "secrets_of_any_length_and_position_are_redacted"];
+const QUICK_SKIPPED_TEST: [&str; 2] = ["--skip", "secrets_of_any_length_and_position_are_redacted"];
 
 /// Command-line options.
 #[derive(Args)]
@@ -49,7 +49,7 @@ pub struct Options {
     /// Run only the Rust formatting, link and licence checks, most unit tests and the end-to-end lifecycle cases.
     #[arg(long, conflicts_with_all = ["all", "cargo_test"])]
     quick: bool,
-    /// Also run the slow tests: those in `tests/*/slow.txt`, every re-encoded case, the ignored Rust tests, and the large AWS
+    /// Also run the slow tests: those in `tests/*/slow.txt`, every re-encoded case, the slow Rust tests, and the large AWS
     /// import.
     #[arg(long)]
     all: bool,
@@ -128,8 +128,8 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     parts.print();
     if options.quick {
         println!(
-            "not run: linters, TypeScript tests, doctests, integration tests, the slowest unit test, most end-to-end \
-             cases, release compatibility and real providers\nhint: run `cargo xtask test` before you commit"
+            "not run: linters, TypeScript tests, doctests, Rust tests in `tests` directories, the slowest unit test, \
+             most end-to-end cases, release compatibility and real providers\nhint: run `cargo xtask test` before you commit"
         );
     } else if !options.all {
         println!("not run: the slow tests, shown above as ignored or deselected\nhint: add `--all` to run them");
@@ -151,7 +151,7 @@ fn select_jobs(project: &Project, tools: &Paths, suite: &Suite, options: &Option
         let arguments: &[&str] = match program.label.as_str() {
             END_TO_END if options.quick => &QUICK_CASES,
             _ if options.quick && program.is_integration_test() => continue,
-            _ if options.quick => &QUICK_UNIT_TESTS,
+            _ if options.quick => &QUICK_SKIPPED_TEST,
             _ if options.all => &INCLUDE_SLOW,
             _ => &[],
         };

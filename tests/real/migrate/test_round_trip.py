@@ -71,7 +71,7 @@ def full_cycle(tools, name, edits, *flags, variables=None):
 
 
 @pytest.mark.parametrize(
-    ("executable", "passphrase"), [("terraform", False), ("tofu", True)], ids=["terraform", "tofu"]
+    ("executable", "passphrase"), [("terraform", True), ("tofu", False)], ids=["terraform", "tofu"]
 )
 def test_secrets_modules_and_lifecycle(tools_for, executable, passphrase):
     tools = tools_for("random_pet", "tls_private_key", executable=executable)

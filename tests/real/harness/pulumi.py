@@ -13,8 +13,9 @@ from harness.config import Config, provider_of
 from harness.faults import Fault
 from harness.outcome import Outcome
 from harness.package import Package
-from harness.sandbox import Sandbox, denobridge_binary, provider_binary, tool
+from harness.sandbox import denobridge_binary, provider_binary, tool
 from harness.servers.key_service import KeyService
+from harness.session import Session
 from harness.workspace import Workspace
 
 _PROJECT = {"name": "test", "runtime": "yaml"}
@@ -24,11 +25,11 @@ _STACK = "dev"
 class Installation:
     """The plugin, and a project with an initialised stack that every workspace copies."""
 
-    def __init__(self, sandbox: Sandbox, bridge: Path | None = None, *, passphrase: bool = False) -> None:
-        self.plugin = sandbox.mkdir("plugin") / "pulumi-resource-terraform-provider"
+    def __init__(self, session: Session, bridge: Path | None = None, *, passphrase: bool = False) -> None:
+        self.plugin = session.mkdir("plugin") / "pulumi-resource-terraform-provider"
         self.plugin.symlink_to(bridge or denobridge_binary())
         self.env = {
-            "PATH": f"{self.plugin.parent}:{sandbox.env['PATH']}",
+            "PATH": f"{self.plugin.parent}:{session.env['PATH']}",
             "PULUMI_BACKEND_URL": "file://.",
             "PULUMI_CONFIG_PASSPHRASE": "test",
             "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "1",
@@ -38,10 +39,10 @@ class Installation:
             "PULUMI_SKIP_UPDATE_CHECK": "1",
         }
         if not passphrase:
-            self.env |= KeyService(sandbox).env
-        self.template = sandbox.mkdir("template")
+            self.env |= session.shared(KeyService).env
+        self.template = session.mkdir("template")
         (self.template / "Pulumi.yaml").write_text(json.dumps(_PROJECT))
-        sandbox.run([tool("bin/pulumi"), "stack", "init", _STACK], cwd=self.template, env=self.env)
+        session.run([tool("bin/pulumi"), "stack", "init", _STACK], cwd=self.template, env=self.env)
 
 
 class Pulumi:

@@ -2,6 +2,7 @@
 
 import gzip
 import io
+import os
 import shutil
 import subprocess
 import sys
@@ -33,6 +34,7 @@ def archive_work(box: Sandbox, destination: Path) -> None:
                 content = portable(file.read_bytes(), box)
                 entry = tarfile.TarInfo(str(file.relative_to(box.work)))
                 entry.size = len(content)
+                entry.mode = 0o755 if os.access(file, os.X_OK) else 0o644
                 archive.addfile(entry, io.BytesIO(content))
     destination.write_bytes(buffer.getvalue())
 

@@ -11,8 +11,6 @@ from facts import REQUIRES
 from rust_signatures import Signatures
 from sandbox import HERE, REPOSITORY, Sandbox
 
-# The other internal crates set `doctest = false`, so they produce no JSON.
-TEST_CRATES = {"denobridge_registry_testing"}
 AUTO_TRAITS = {"Send", "Sync"}
 UNSTABLE_TRAITS = {"StructuralPartialEq", "TrivialClone"}
 
@@ -21,21 +19,34 @@ def rust(box: Sandbox) -> Iterator[str]:
     return workspace_facts(REPOSITORY, box.work)
 
 
+def public_crates(workspace: Path) -> set[str]:
+    """The libraries of the packages that do not set `publish = false`."""
+    metadata = subprocess.check_output(["cargo", "metadata", "--format-version=1", "--no-deps"], cwd=workspace)
+    return {
+        target["name"]
+        for package in json.loads(metadata)["packages"]
+        for target in package["targets"]
+        if package["publish"] is None and {"lib", "proc-macro"} & set(target["kind"])
+    }
+
+
 def workspace_facts(workspace: Path, scratch: Path) -> Iterator[str]:
+    crates = public_crates(workspace)
     env = os.environ | {
+        "RUSTDOC_JSON_CRATES": ",".join(crates),
         "RUSTDOC": str(HERE / "rustdoc_json.py"),
         "RUSTDOC_JSON_DIR": str(scratch),
         "RUSTDOC_JSON_CACHE": str(workspace / "target/rustdoc-json"),
     }
     subprocess.run(["cargo", "test", "--workspace", "--doc"], cwd=workspace, env=env, check=True)
+    if missing := crates - {file.stem for file in scratch.glob("*.json")}:
+        raise RuntimeError(f"`cargo test --doc` skipped these public crates: {', '.join(sorted(missing))}")
     return Workspace(scratch).facts()
 
 
 class Workspace:
     def __init__(self, directory: Path) -> None:
-        self.crates = [
-            json.loads(file.read_text()) for file in directory.glob("*.json") if file.stem not in TEST_CRATES
-        ]
+        self.crates = [json.loads(file.read_text()) for file in directory.glob("*.json")]
         self.definitions = {
             (summary["kind"], *summary["path"]): (crate, crate["index"][identifier])
             for crate in self.crates

@@ -5,6 +5,7 @@ Unlike `cargo doc`, this reuses the test build. RUSTC_BOOTSTRAP enables JSON on 
 stable toolchain; setting it for Cargo itself would rebuild dependencies.
 
 If RUSTDOC_JSON_CACHE names a directory, a crate's JSON is reused until Cargo rebuilds the crate.
+If RUSTDOC_JSON_CRATES lists crates, separated by commas, all others are skipped.
 """
 
 import os
@@ -39,6 +40,9 @@ def document_cached(arguments: list[str], directory: Path, cache: Path) -> None:
 def main() -> None:
     arguments = [argument for argument in sys.argv[1:] if argument != "--test"]
     arguments += ["-Zunstable-options", "--output-format=json", "--cap-lints=allow"]
+    selected = os.environ.get("RUSTDOC_JSON_CRATES")
+    if selected and option_values(arguments, "--crate-name")[0] not in selected.split(","):
+        return
     directory = Path(os.environ["RUSTDOC_JSON_DIR"])
     if cache := os.environ.get("RUSTDOC_JSON_CACHE"):
         document_cached(arguments, directory, Path(cache))

@@ -1,10 +1,17 @@
 """Scenarios that a release runs once. The files that they leave become fixtures."""
 
+import filecmp
 import json
 import shutil
+import subprocess
+import sys
+import time
 import zipfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
 
-from sandbox import Sandbox
+from sandbox import BINARY, REPOSITORY, Sandbox, write_script
 
 PACKAGES = {
     "infra": "../examples/infra",
@@ -12,6 +19,9 @@ PACKAGES = {
     "everything": "localhost/acme/everything 1.0.0",
 }
 PLUGIN = "../bin/pulumi-resource-denobridge"
+GO_BRIDGE_PLUGIN = "../bin/pulumi-resource-terraform-provider"
+GO_PROVIDER = "registry.terraform.io/brad-jones/denobridge"
+MIGRATE = "denobridge migrate {} --names names.json --tool terraform --write"
 TRY = "denobridge try ../tests/scripts/record.ts --allow read,write --allow env=RECORD_TRACE --state state.json"
 
 
@@ -19,9 +29,7 @@ def terraform(box: Sandbox) -> None:
     """Terraform state, both kinds of sidecar file, a recording and a report."""
     box.run("denobridge wrap ../bin/terraform-provider-classic --as acme/classic --version 1.0.0 --dir ../wrapped")
     box.run("denobridge build ./infra --address acme/infra --out ../dist", cwd="examples")
-    with zipfile.ZipFile(next(box.root.glob("dist/terraform/*.zip"))) as archive:
-        files = [name for name in archive.namelist() if not name.startswith("terraform-provider-")]
-        archive.extractall(box.work / "plugins", files)
+    _unpack_release(box)
     shutil.copy(next(box.root.glob("wrapped/**/classic.denobridge.json")), box.work / "plugins")
     box.link_plugins()
     # Recordings of wrapped providers cannot be replayed, so the first apply excludes that provider.
@@ -53,13 +61,13 @@ def bridged(box: Sandbox) -> None:
     box.up()
     _record(box, "import")
     (box.work / "server-existing.json").write_text('{"size": 5, "revision": 7}')
-    with (box.work / "Pulumi.yaml").open("a") as program:
-        program.write(
-            "  imported:\n"
-            "    type: classic:Server\n"
-            "    properties: { name: existing, size: 5 }\n"
-            "    options: { import: server/existing }\n"
-        )
+    box.append(
+        "Pulumi.yaml",
+        "  imported:\n"
+        "    type: classic:Server\n"
+        "    properties: { name: existing, size: 5 }\n"
+        "    options: { import: server/existing }\n",
+    )
     box.up()
     _record(box, "refresh")
     box.run("pulumi refresh --yes --skip-preview")
@@ -89,13 +97,126 @@ def try_state(box: Sandbox) -> None:
     box.run(f"{TRY} --props-file props.json --write-only-props", '{"password": "first password"}')
 
 
-SCENARIOS = {"terraform": terraform, "scripts": scripts, "bridged": bridged, "failed": failed, "try": try_state}
+def go_bridge_name(box: Sandbox) -> None:
+    """Pulumi state and SDKs for the plugin name `terraform-provider`, with the checksums of two platforms."""
+    box.replace_go_bridge()
+    write_script(box.mirrored.with_name("darwin_arm64") / "terraform-provider-everything_v1.0.0", "exit 1")
+    _init(box, "classic", "everything", plugin=GO_BRIDGE_PLUGIN)
+    box.up()
+    _export(box)
 
 
-def _init(box: Sandbox, *packages: str) -> None:
+def standalone(box: Sandbox) -> None:
+    """A release from `build --standalone`, with launchers in place of Deno and denobridge."""
+    write_script(box.root / "launcher", "exit 1")
+    write_script(box.root / "deno", ': > "$0.started"\nexec deno "$@"')
+    package = (box.work / "demo").rename(box.root / "demo")
+    (package / "thing.ts.txt").rename(package / "thing.ts")
+    with _registries(box):
+        box.run(
+            "denobridge build ./demo --standalone --address acme/demo --version 1.0.0",
+            f"--binary={box.platform}=launcher",
+            f"--deno-binary={box.platform}=deno",
+            cwd=".",
+        )
+    _unpack_release(box)
+    (box.work / "plugins/demo.denobridge/runtime/deno").chmod(0o755)
+    box.link_plugins()
+    box.run("terraform apply -auto-approve")
+    (box.work / "plugins/demo.denobridge/runtime/deno.started").unlink()
+
+
+def migration(box: Sandbox) -> None:
+    """A name map, and the backups from the second stage of a migration in each direction."""
+    for folder in ("source", "back"):
+        box.run(f"terraform -chdir={folder} init")
+    box.run("terraform -chdir=source apply -auto-approve")
+    box.run("denobridge install pulumi")
+    box.run("pulumi stack init dev")
+    box.run(f"pulumi package add denobridge -- {PACKAGES['everything']}")
+    box.run(MIGRATE.format("to-pulumi --from source --to . --target everything_life.a"))
+    box.edit(
+        "Pulumi.yaml", "resources:\n", "resources:\n  second: { type: everything:Life, properties: { name: b } }\n"
+    )
+    for backup in box.work.glob(".denobridge-migrate/backup-*"):
+        backup.unlink()
+    box.run(MIGRATE.format("to-pulumi --from source --to . --target everything_life.b"))
+    for name in ("first", "second"):
+        box.run(MIGRATE.format(f"to-terraform --to back --target {name}"))
+    _export(box)
+    for folder in ("source", "back"):
+        shutil.rmtree(box.work / folder / ".terraform")
+
+
+def switch(box: Sandbox) -> None:
+    """The backups that `switch --undo` reads, for Terraform and Pulumi. Launchers stand in for the Go executables."""
+    original = box.work / "original"
+    write_script(original, "exec terraform-provider-classic")
+    packages = box.root / "go" / GO_PROVIDER
+    packages.mkdir(parents=True)
+    with zipfile.ZipFile(packages / f"terraform-provider-denobridge_0.4.1_{box.platform}.zip", "w") as archive:
+        archive.write(original, "terraform-provider-denobridge_v0.4.1")
+    box.use_only_mirror(box.root / "go")
+    box.run("terraform init")
+    shutil.copy(box.work / ".terraform.lock.hcl", box.work / "original.lock")
+    box.use_only_mirror(box.work / "terraform.d/plugins")
+    box.run("denobridge switch terraform")
+
+    box.env["PULUMI_HOME"] = str(box.work / "pulumi-home")
+    plugin = box.work / "pulumi-home/plugins/resource-terraform-provider-v0.8.0"
+    plugin.mkdir(parents=True)
+    shutil.copy(original, plugin / "pulumi-resource-terraform-provider")
+    box.run("denobridge switch pulumi --as-version 0.9.0")
+    for file in filter(Path.is_file, box.work.rglob("*")):
+        if filecmp.cmp(file, box.binary):
+            file.unlink()
+            file.write_bytes(BINARY)
+
+
+SCENARIOS = {
+    "terraform": terraform,
+    "scripts": scripts,
+    "bridged": bridged,
+    "failed": failed,
+    "try": try_state,
+    "go_bridge_name": go_bridge_name,
+    "standalone": standalone,
+    "migration": migration,
+    "switch": switch,
+}
+
+
+def _init(box: Sandbox, *packages: str, plugin: str = PLUGIN) -> None:
     box.run("pulumi stack init dev")
     for name in packages:
-        box.run(f"pulumi package gen-sdk {PLUGIN} --language yaml --out sdks/{name} -- {PACKAGES[name]}")
+        box.run(f"pulumi package gen-sdk {plugin} --language yaml --out sdks/{name} -- {PACKAGES[name]}")
+
+
+def _unpack_release(box: Sandbox) -> None:
+    """Unpacks the release in `dist`, without its executable."""
+    with zipfile.ZipFile(next(box.root.glob("dist/terraform/*.zip"))) as archive:
+        files = [name for name in archive.namelist() if not name.startswith("terraform-provider-")]
+        archive.extractall(box.work / "plugins", files)
+
+
+@contextmanager
+def _registries(box: Sandbox) -> Iterator[None]:
+    """Serves small npm and JSR packages on loopback."""
+    support, url_file = REPOSITORY / "tests/support", box.root / "site-url"
+    with subprocess.Popen([sys.executable, "-P", support / "site.py", url_file], cwd=box.root) as server:
+        try:
+            while server.poll() is None and not url_file.exists():
+                time.sleep(0.1)
+            url = url_file.read_text()
+            subprocess.run([sys.executable, "-P", support / "dependencies.py", url, "2.0.0"], cwd=box.root, check=True)
+            box.env |= {
+                "NPM_CONFIG_REGISTRY": f"{url}/npm/",
+                "JSR_URL": f"{url}/",
+                "DENO_DIR": f"{box.root}/deno-cache",
+            }
+            yield
+        finally:
+            server.kill()
 
 
 def _record(box: Sandbox, step: str) -> None:

@@ -1,11 +1,18 @@
 """Data stored by a release opens whole. scenarios.py shows how the data was created."""
 
+import base64
 import json
 import re
 from collections import Counter
 
 import pytest
-from scenarios import TRY
+from sandbox import RELEASES
+from scenarios import GO_PROVIDER, MIGRATE, TRY
+
+# Selects the releases that have the formats that were added after the first release.
+later_releases = pytest.mark.parametrize(
+    "box", sorted(path.name for path in RELEASES.iterdir() if path.name != "59e89c7"), indirect=True
+)
 
 
 def json_lines(text):
@@ -54,9 +61,7 @@ def test_terraform_state_and_sidecars(box):
     assert json.loads(box.read("data/databases/people.json"))["key"] == database["key"]
 
 
-@pytest.mark.parametrize("scenario", ["scripts", "bridged"])
-def test_pulumi_state_and_sdk_parameters(box, scenario):
-    open_stack(box, scenario)
+def assert_stack_is_unchanged(box):
     stored = resources(box)
     assert stored
     box.run("pulumi preview --expect-no-changes")
@@ -65,6 +70,35 @@ def test_pulumi_state_and_sdk_parameters(box, scenario):
     for name, resource in stored.items():
         outputs = {key: value for key, value in resource["outputs"].items() if not key.startswith("__")}
         assert_contains(refreshed[name], {"id": resource["id"], "outputs": outputs})
+
+
+@pytest.mark.parametrize("scenario", ["scripts", "bridged"])
+def test_pulumi_state_and_sdk_parameters(box, scenario):
+    open_stack(box, scenario)
+    assert_stack_is_unchanged(box)
+
+
+@later_releases
+def test_state_and_sdks_for_the_go_bridge_name(box):
+    box.replace_go_bridge()
+    open_stack(box, "go_bridge_name")
+    assert_stack_is_unchanged(box)
+
+
+@later_releases
+def test_platform_checksums_are_enforced(box):
+    box.replace_go_bridge()
+    open_stack(box, "go_bridge_name")
+    (box.mirrored / "NOTICE").write_text("a different package")
+    assert "does not match the recorded checksums" in box.run("pulumi preview", fails=True)
+
+    # The checksums apply only to the platforms that the SDK lists.
+    (sdk,) = box.work.glob("sdks/everything/**/*.yaml")
+    encoded = re.search(r"value: (\S+)", sdk.read_text())[1]
+    parameter = base64.b64decode(encoded).replace(box.platform.encode(), b"windows_arm64")
+    sdk.write_text(sdk.read_text().replace(encoded, base64.b64encode(parameter).decode()))
+    box.run("pulumi stack init empty")
+    assert "the SDK records no checksum" in box.run("pulumi preview")
 
 
 def test_script_private_data_under_pulumi(box):
@@ -102,6 +136,98 @@ def test_state_left_by_failures_is_not_replaced(box, refresh):
     assert_contains(resources(box), {name: {"id": one["id"]} for name, one in stored.items()})
 
 
+@later_releases
+def test_failure_marks_take_effect(box):
+    open_stack(box, "failed")
+    stored = resources(box)
+    tainted = ["failedSdkCreate", "failedFrameworkCreate"]
+    assert all(json.loads(stored[name]["outputs"]["__meta"])["tainted"] for name in tainted)
+    assert "unconfirmed" in json.loads(stored["failedUpdate"]["outputs"]["__meta"])
+    # Without the marks, removing `fail` would be an update.
+    box.edit("Pulumi.yaml", ", fail: create after", "")
+    box.edit("Pulumi.yaml", ", fail: after create", "")
+    box.up()
+    journal = re.findall(r"^(?:create|delete) \S+", box.read("journal"), re.MULTILINE)
+    for identifier in ("server/partial", "partial"):
+        assert [line for line in journal if line.endswith(f" {identifier}")] == [
+            f"delete {identifier}",
+            f"create {identifier}",
+        ]
+    assert json.loads(box.read("server-resized.json"))["size"] == 2
+    assert not any(one.get("initErrors") for one in resources(box).values())
+
+
+@later_releases
+def test_standalone_release_runs_offline(box):
+    box.restore("standalone")
+    # The registries that served the dependencies no longer exist.
+    box.env["DENO_DIR"] = str(box.root / "empty-cache")
+    box.run("terraform plan -detailed-exitcode -out=plan")
+    assert box.json("terraform show -json plan")["output_changes"]["text"]["after"] == "tiny 1.0.0,tiny 1.1.0"
+    assert (box.work / "plugins/demo.denobridge/runtime/deno.started").exists()
+
+
+@later_releases
+def test_pulumi_backup_and_name_map(box):
+    open_stack(box, "migration")
+    migrated = resources(box)
+    (backup,) = box.work.glob(".denobridge-migrate/backup-*")
+    box.run("pulumi stack import --file", str(backup))
+    assert resources(box) == {"first": migrated["first"]}
+    box.run("denobridge install pulumi")
+    box.run("terraform -chdir=source init")
+    assert "`pulumi preview` shows no changes" in box.run(MIGRATE.format("to-pulumi --from source --to ."))
+    assert_contains(
+        resources(box), {name: {"id": one["id"], "inputs": one["inputs"]} for name, one in migrated.items()}
+    )
+
+
+@later_releases
+def test_terraform_backup_and_name_map(box):
+    def instances(folder):
+        state = box.json(f"terraform -chdir={folder} state pull")
+        return {
+            one["name"]: (one["instances"][0]["attributes"], one["instances"][0]["private"])
+            for one in state["resources"]
+        }
+
+    open_stack(box, "migration")
+    for folder in ("source", "back"):
+        box.run(f"terraform -chdir={folder} init")
+    original = instances("source")
+    (backup,) = box.work.glob("back/.denobridge-migrate/backup-*")
+    box.run("terraform -chdir=back state push -force", str(backup))
+    assert instances("back") == {"a": original["a"]}
+    box.run("denobridge install pulumi")
+    assert "`terraform plan` shows no changes" in box.run(MIGRATE.format("to-terraform --to back"))
+    assert instances("back") == original
+
+
+@later_releases
+def test_undo_restores_the_go_provider(box):
+    box.restore("switch")
+    box.use_only_mirror(box.work / "terraform.d/plugins")
+    assert box.read(".terraform.lock.hcl") != box.read("original.lock")
+    box.run("denobridge switch terraform --undo")
+    assert box.read(".terraform.lock.hcl") == box.read("original.lock")
+    assert not (box.work / "terraform.d").exists()
+    # Terraform verifies the restored package against the restored checksums.
+    schema = box.json("terraform providers schema -json")["provider_schemas"][GO_PROVIDER]
+    assert "classic_server" in schema["resource_schemas"]
+
+
+@later_releases
+def test_undo_restores_the_go_bridge(box):
+    box.restore("switch")
+    box.env["PULUMI_HOME"] = str(box.work / "pulumi-home")
+    plugins = box.work / "pulumi-home/plugins"
+    assert len(list(plugins.glob("*/pulumi-resource-*"))) == 2
+    box.run("denobridge switch pulumi --undo")
+    (restored,) = plugins.rglob("pulumi-resource-*")
+    assert restored.parent == plugins / "resource-terraform-provider-v0.8.0"
+    assert restored.read_text() == box.read("original")
+
+
 def test_try_state(box):
     box.restore("try")
     stored = json.loads(box.read("state.json"))
@@ -136,7 +262,8 @@ def test_report_events_reach_released_integrations(box):
     (report,) = box.work.glob("reports/*.jsonl")
     events = [line for line in json_lines(report.read_text()) if line["kind"] == "event"]
     output = box.run("denobridge integrations check integrations.toml --events", str(report))
-    assert "tag it with the team" in output
+    # Each release's policy words its message differently.
+    assert re.search("tag it with the team|add a tag for the owning team", output)
     received = [one for one in json_lines(box.read("heard.jsonl")) if one["method"] not in ("initialize", "shutdown")]
     for message, event in zip(received, events, strict=True):
         assert_contains(message, {"method": event["hook"], "params": event["params"]})

@@ -1,0 +1,4 @@
+name: migration
+runtime: yaml
+resources:
+  first: { type: everything:Life, properties: { name: a, size: 1 } }

@@ -1,0 +1,5 @@
+terraform {
+  required_providers {
+    everything = { source = "localhost/acme/everything", version = "1.0.0" }
+  }
+}

@@ -1,0 +1,5 @@
+terraform {
+  required_providers {
+    denobridge = { source = "brad-jones/denobridge", version = "0.4.1" }
+  }
+}

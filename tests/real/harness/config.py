@@ -1,7 +1,7 @@
 """A description of infrastructure that can be rendered for Terraform and for Pulumi.
 
 Attributes have their Terraform names. A list of dictionaries is a list of blocks, and `${name.attribute}` in a
-string refers to another resource.
+string refers to another resource. A resource whose type is the name of a provider is an instance of that provider.
 """
 
 import re
@@ -30,6 +30,18 @@ class Resource:
     type: str
     attributes: dict[str, Any]
     pulumi_options: dict[str, Any] = field(default_factory=dict, repr=False)
+    # The name of the provider instance to use instead of the default provider.
+    provider: str | None = None
+    # How often the Pulumi resource was renamed with an alias. Terraform keeps the original name.
+    renames: int = 0
+
+    @property
+    def is_provider(self) -> bool:
+        return self.type == provider_of(self.type)
+
+    @property
+    def protected(self) -> bool:
+        return bool(self.pulumi_options.get("protect"))
 
 
 @dataclass(frozen=True)
@@ -41,6 +53,22 @@ class Unknown:
 
 
 Config = dict[str, Resource]
+
+
+@dataclass(frozen=True)
+class Flags:
+    """The flags of one update. Terraform needs only the selection: it always follows a plan and continues on errors."""
+
+    target: tuple[str, ...] = ()
+    exclude: tuple[str, ...] = ()
+    saved_plan: bool = False
+    continue_on_error: bool = False
+
+    def selects(self, name: str) -> bool:
+        return name not in self.exclude and (name in self.target or not self.target)
+
+
+NO_FLAGS = Flags()
 
 UNKNOWN_SOURCE = Resource("random_integer", {"min": 0, "max": 0})
 
@@ -54,4 +82,5 @@ def provider_of(resource_type: str) -> str:
 
 
 def dependencies(dependent: Resource) -> set[str]:
-    return {name for name, _ in REFERENCE.findall(repr(dependent.attributes))}
+    referenced = {name for name, _ in REFERENCE.findall(repr(dependent.attributes))}
+    return referenced | {dependent.provider} if dependent.provider else referenced

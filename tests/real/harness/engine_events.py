@@ -1,10 +1,13 @@
 """Reads the event stream of the Pulumi engine."""
 
+import re
 from typing import Any
 
 from harness.outcome import Operation, Outcome, actions
 
 UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9"
+# Precedes a number at the end of the name of a renamed resource. Outcomes use the original name.
+RENAMED = "-renamed"
 
 _OPERATIONS = {
     "create": "create",
@@ -20,11 +23,9 @@ def outcome(ok: bool, events: list[Any], stderr: str, *, previews: bool) -> Outc
     split = next((i for i, event in enumerate(events) if "summaryEvent" in event), len(events)) if previews else 0
     previewed = _steps(events[:split], "resourcePreEvent")
     completed = _steps(events[split:], "resOutputsEvent")
-    diagnostics = [event["diagnosticEvent"] for event in events if "diagnosticEvent" in event]
     messages = [
-        f"{diagnostic['severity']}: {_name(diagnostic)}: {diagnostic['message'].strip()}\n"
-        for diagnostic in diagnostics
-        if diagnostic["severity"] in ("error", "warning", "info#err") and "from $PATH" not in diagnostic["message"]
+        f"{diagnostic['severity']}: {_name(diagnostic)}: {_message(diagnostic)}\n"
+        for diagnostic in _diagnostics(events, "error", "warning", "info#err")
     ]
     return Outcome(
         ok,
@@ -36,11 +37,22 @@ def outcome(ok: bool, events: list[Any], stderr: str, *, previews: bool) -> Outc
             _name(step): step["new"]["outputs"] for step in _steps(events[:split], "resOutputsEvent") if step["new"]
         },
         completed_steps=_changes(completed),
+        previewed_messages=[_message(item) for item in _diagnostics(events[:split], "warning", "info")],
+        failed=_operations(_steps(events[split:], "resOpFailedEvent")),
     )
 
 
 def _name(event: Any) -> str:
-    return str(event.get("urn", "")).rpartition("::")[2]
+    return str(event.get("urn", "")).rpartition("::")[2].partition(RENAMED)[0]
+
+
+def _message(diagnostic: Any) -> str:
+    return re.sub(rf"{RENAMED}\d+", "", diagnostic["message"].strip())
+
+
+def _diagnostics(events: list[Any], *severities: str) -> list[Any]:
+    diagnostics = (event["diagnosticEvent"] for event in events if "diagnosticEvent" in event)
+    return [item for item in diagnostics if item["severity"] in severities and "from $PATH" not in item["message"]]
 
 
 def _steps(events: list[Any], kind: str) -> list[Any]:

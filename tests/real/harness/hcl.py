@@ -4,7 +4,7 @@ import json
 from collections.abc import Iterator
 from typing import Any
 
-from harness.config import REFERENCE, Config, Unknown
+from harness.config import REFERENCE, Config, Resource, Unknown, provider_of
 
 
 def render(config: Config, providers: dict[str, dict[str, Any]]) -> str:
@@ -12,8 +12,19 @@ def render(config: Config, providers: dict[str, dict[str, Any]]) -> str:
     for name, settings in providers.items():
         lines += [f'provider "{name}" {{', *_body(settings), "}"]
     for name, resource in config.items():
-        lines += [f'resource "{resource.type}" "{name}" {{', *_body(resource.attributes), "}"]
+        if resource.is_provider:
+            settings = providers.get(resource.type, {}) | resource.attributes | {"alias": name}
+            lines += [f'provider "{resource.type}" {{', *_body(settings), "}"]
+        else:
+            lines += [f'resource "{resource.type}" "{name}" {{', *_body(resource.attributes), *_meta(resource), "}"]
     return REFERENCE.sub(lambda m: f"${{{config[m[1]].type}.{m[1]}.{m[2]}}}", "\n".join(lines) + "\n")
+
+
+def _meta(resource: Resource) -> Iterator[str]:
+    if resource.provider:
+        yield f"provider = {provider_of(resource.type)}.{resource.provider}"
+    if resource.protected:
+        yield "lifecycle { prevent_destroy = true }"
 
 
 def _body(attributes: dict[str, Any]) -> Iterator[str]:

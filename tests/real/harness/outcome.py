@@ -26,6 +26,10 @@ class Outcome:
     previewed_steps: dict[str, Any] = field(default_factory=dict, repr=False)
     previewed_outputs: dict[str, Any] = field(default_factory=dict, repr=False)
     completed_steps: dict[str, Any] = field(default_factory=dict, repr=False)
+    # Pulumi only: the warnings and notes that the preview printed.
+    previewed_messages: list[str] = field(default_factory=list, repr=False)
+    # Pulumi only: the operations that started and failed.
+    failed: list[Operation] = field(default_factory=list, repr=False)
 
     @property
     def applied(self) -> dict[str, str]:
@@ -35,6 +39,11 @@ class Outcome:
     def deleted(self) -> list[str]:
         """The deleted and replaced resources, in order of deletion."""
         return [name for name, operation in self.completed if operation == "delete"]
+
+    def deleted_first(self, name: str) -> bool:
+        """Whether the resource was deleted before a new object was created for it."""
+        operations = (operation for other, operation in self.completed if other == name and operation != "update")
+        return next(operations, None) == "delete"
 
     def check(self) -> "Outcome":
         if not self.ok:

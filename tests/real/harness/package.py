@@ -1,7 +1,9 @@
 """Translates Terraform names and shapes to those of a bridged Pulumi package."""
 
+import base64
+import json
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import unquote
 
@@ -21,13 +23,21 @@ class Package:
         parameters = {"name": self.schema["name"], "version": self.schema["version"], "value": given["parameter"]}
         return {**given["baseProvider"], "packageDeclarationVersion": 1, "parameterization": parameters}
 
+    def released_as(self, address: str, version: str) -> "Package":
+        """The same package for a provider that is installed by address. This avoids generating the schema again."""
+        given = self.schema["parameterization"]
+        includes = json.loads(base64.b64decode(given["parameter"]))["includes"]
+        parameter = json.dumps({"remote": {"url": address, "version": version}, "includes": includes})
+        parameterization = given | {"parameter": base64.b64encode(parameter.encode()).decode()}
+        return replace(self, schema=self.schema | {"version": version, "parameterization": parameterization})
+
     def import_entry(self, name: str, resource_type: str, import_id: str) -> dict[str, Any]:
         """An entry of the file that `pulumi import --file` reads."""
         given = self.schema["parameterization"]
         base = given["baseProvider"]
         return {
             "name": name,
-            "type": self._token(resource_type),
+            "type": self.token(resource_type),
             "id": import_id,
             "version": self.schema["version"],
             "parameterization": {
@@ -42,11 +52,15 @@ class Package:
         return {f"{self.schema['name']}:{name}": value for name, value in properties.items()}
 
     def resource(self, resource: Resource) -> dict[str, Any]:
-        token = self._token(resource.type)
-        properties = self._properties(resource.attributes, self.schema["resources"][token]["inputProperties"])
-        return {"type": token, "properties": properties, "options": resource.pulumi_options}
+        token = self.token(resource.type)
+        definition = self.schema["provider"] if resource.is_provider else self.schema["resources"][token]
+        properties = self._properties(resource.attributes, definition["inputProperties"])
+        provider = {"provider": f"${{{resource.provider}}}"} if resource.provider else {}
+        return {"type": token, "properties": properties, "options": resource.pulumi_options | provider}
 
-    def _token(self, resource_type: str) -> str:
+    def token(self, resource_type: str) -> str:
+        if resource_type == self.schema["name"]:
+            return f"pulumi:providers:{resource_type}"
         tokens: dict[str, str] = {token.rpartition(":")[2].lower(): token for token in self.schema["resources"]}
         return tokens["".join(resource_type.split("_")[1:])]
 

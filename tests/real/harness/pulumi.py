@@ -1,19 +1,21 @@
-"""Drives a Pulumi YAML project whose providers are bridged by denobridge."""
+"""Drives a Pulumi YAML project whose providers are bridged by denobridge or by the Go bridge."""
 
 import json
 import shutil
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import yaml
 
 from harness import engine_events
-from harness.config import Config, provider_of
+from harness.config import NO_FLAGS, Config, Flags, Resource, provider_of
 from harness.faults import Fault
+from harness.mirror import Mirror
 from harness.outcome import Outcome
 from harness.package import Package
-from harness.sandbox import denobridge_binary, provider_binary, tool
+from harness.sandbox import denobridge_binary, go_bridge_binary, provider_binary, tool
 from harness.servers.key_service import KeyService
 from harness.session import Session
 from harness.workspace import Workspace
@@ -48,30 +50,54 @@ class Installation:
 class Pulumi:
     def __init__(self, workspace: Workspace) -> None:
         self.workspace = workspace
-        self._installation = workspace.session.shared(Installation)
+        self._installation = self._install(workspace.session)
         workspace.env |= self._installation.env | {"PULUMI_HOME": str(workspace.directory / "home")}
         shutil.copytree(self._installation.template, workspace.directory, dirs_exist_ok=True)
         self.packages = {name: self._package(name) for name in workspace.providers}
-        settings: dict[str, Any] = {}
         (workspace.directory / "sdks").mkdir()
+        self.configure()
+
+    def use_version(self, version: str) -> None:
+        """Take every provider from a mirror, under the given version. `configure` applies the change."""
+        mirror = self.workspace.session.shared(Mirror)
+        self.workspace.env["TF_CLI_CONFIG_FILE"] = str(mirror.cli_config)
+        for name, package in self.packages.items():
+            self.packages[name] = package.released_as(mirror.publish(name, version), version)
+
+    def configure(self) -> None:
+        """Write the SDKs and the workspace's provider settings."""
+        settings: dict[str, Any] = {}
         for name, package in self.packages.items():
             self._write_json(f"sdks/{name}.yaml", package.declaration())
-            settings |= package.settings(workspace.providers[name])
-        with (workspace.directory / f"Pulumi.{_STACK}.yaml").open("a") as stack_file:
-            stack_file.write(f"config: {json.dumps(settings)}\n")
+            settings |= package.settings(self.workspace.providers[name])
+        stack_file = f"Pulumi.{_STACK}.yaml"
+        initial = (self._installation.template / stack_file).read_text()
+        (self.workspace.directory / stack_file).write_text(f"{initial}config: {json.dumps(settings)}\n")
 
     def write(self, **sections: Any) -> None:
         """Write a program in Pulumi's own terms."""
         self._write_json("Pulumi.yaml", _PROJECT | sections)
 
-    def up(self, config: Config, fault: Fault | None = None, *, preview: bool = True, **sections: Any) -> Outcome:
-        resources = {name: self.packages[provider_of(item.type)].resource(item) for name, item in config.items()}
-        self.write(resources=resources, **sections)
-        return self.deploy(fault, preview=preview)
+    def up(
+        self,
+        config: Config,
+        fault: Fault | None = None,
+        *,
+        preview: bool = True,
+        flags: Flags = NO_FLAGS,
+        **sections: Any,
+    ) -> Outcome:
+        self.write(resources={name: self._resource(name, item) for name, item in config.items()}, **sections)
+        if flags.saved_plan:
+            return self._deploy_saved_plan(fault)
+        arguments = ["--continue-on-error"] if flags.continue_on_error else []
+        for flag, names in (("--target", flags.target), ("--exclude", flags.exclude)):
+            arguments += [f"{flag}={self._urns(name, config[name])[-1]}" for name in names]
+        return self.deploy(fault, *arguments, preview=preview)
 
-    def deploy(self, fault: Fault | None = None, *, preview: bool = True) -> Outcome:
+    def deploy(self, fault: Fault | None = None, *arguments: str, preview: bool = True) -> Outcome:
         """Run the program that was last written."""
-        return self._run("up", "--yes", f"--skip-preview={not preview}", fault=fault, previews=preview)
+        return self._run("up", "--yes", f"--skip-preview={not preview}", *arguments, fault=fault, previews=preview)
 
     def preview(self, *flags: str) -> Outcome:
         return self._run("preview", *flags, previews=True)
@@ -101,6 +127,32 @@ class Pulumi:
         (self.workspace.directory / "Pulumi.yaml").write_text(json.dumps(_PROJECT | program))
         return program, output
 
+    def _install(self, session: Session) -> Installation:
+        return session.shared(Installation)
+
+    def _resource(self, name: str, item: Resource) -> dict[str, Any]:
+        if item.is_provider:
+            item = replace(item, attributes=self.workspace.providers[item.type] | item.attributes)
+        declaration = self.packages[provider_of(item.type)].resource(item)
+        *aliases, urn = self._urns(name, item)
+        if aliases:
+            declaration["name"] = urn.rpartition("::")[2]
+            declaration["options"]["aliases"] = aliases
+        return declaration
+
+    def _urns(self, name: str, item: Resource) -> list[str]:
+        """The resource's URNs, from the original to the current one."""
+        token = self.packages[provider_of(item.type)].token(item.type)
+        original = f"urn:pulumi:{_STACK}::{_PROJECT['name']}::{token}::{name}"
+        return [original, *(f"{original}{engine_events.RENAMED}{number + 1}" for number in range(item.renames))]
+
+    def _deploy_saved_plan(self, fault: Fault | None) -> Outcome:
+        ok, previewed, stderr = self._events("preview", "--save-plan=plan.json")
+        applied: list[Any] = []
+        if ok:
+            ok, applied, stderr = self._events("up", "--yes", "--skip-preview", "--plan=plan.json", fault=fault)
+        return engine_events.outcome(ok, previewed + applied, stderr, previews=True)
+
     def _package(self, provider: str) -> Package:
         # The YAML host loads the schema on every command, so the package includes only the types in use.
         types = ",".join(name for name in self.workspace.types if provider_of(name) == provider)
@@ -117,6 +169,22 @@ class Pulumi:
         return workspace.session.run([tool("bin/pulumi"), *arguments], cwd=workspace.directory, env=workspace.env)
 
     def _run(self, *arguments: str, fault: Fault | None = None, previews: bool = False) -> Outcome:
+        return engine_events.outcome(*self._events(*arguments, fault=fault), previews=previews)
+
+    def _events(self, *arguments: str, fault: Fault | None = None) -> tuple[bool, list[Any], str]:
         flags = ["--stack", _STACK, "--json", "--non-interactive", "--parallel=40"]
-        ok, events, stderr = self.workspace.run([tool("bin/pulumi"), *arguments, *flags], fault)
-        return engine_events.outcome(ok, events, stderr, previews=previews)
+        return self.workspace.run([tool("bin/pulumi"), *arguments, *flags], fault)
+
+
+class GoBridge(Pulumi):
+    """The same project with Pulumi's Go bridge as the plugin."""
+
+    def use_version(self, version: str) -> None:
+        super().use_version(version)
+        self.workspace.env["PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR"] = str(self.workspace.session.shared(Mirror).directory)
+
+    def _install(self, session: Session) -> Installation:
+        return session.once(GoBridge, lambda: Installation(session, go_bridge_binary()))
+
+    def _package(self, provider: str) -> Package:
+        return replace(super()._package(provider), fill_required=True)

@@ -39,6 +39,10 @@ def denobridge_binary() -> Path:
     return path
 
 
+def go_bridge_binary() -> Path:
+    return tool("peers/pulumi-resource-terraform-provider")
+
+
 def free_port() -> int:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         return int(listener.getsockname()[1])

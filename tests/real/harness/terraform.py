@@ -4,7 +4,7 @@ import json
 from typing import Any
 
 from harness import hcl
-from harness.config import Config
+from harness.config import NO_FLAGS, Config, Flags
 from harness.faults import Fault
 from harness.outcome import Outcome
 from harness.sandbox import provider_binary, tool
@@ -22,10 +22,12 @@ class Terraform:
         # Generating certificates for the plugin socket and trace logs takes almost half of a short command's time.
         workspace.env |= {"TF_DISABLE_PLUGIN_TLS": "1", "TF_LOG_SDK": "off"}
 
-    def up(self, config: Config, fault: Fault | None = None) -> Outcome:
+    def up(self, config: Config, fault: Fault | None = None, *, flags: Flags = NO_FLAGS) -> Outcome:
         settings = {name: values for name, values in self.workspace.providers.items() if values}
         (self.workspace.directory / "main.tf").write_text(self.workspace.expand(hcl.render(config, settings)))
-        return self._run("apply", fault)
+        resources = {name: item for name, item in config.items() if not item.is_provider}
+        targets = [f"-target={item.type}.{name}" for name, item in resources.items() if flags.selects(name)]
+        return self._run("apply", *(targets if flags.target or flags.exclude else ()), fault=fault)
 
     def destroy(self) -> Outcome:
         return self._run("destroy")
@@ -34,9 +36,9 @@ class Terraform:
         resources = json.loads((self.workspace.directory / "terraform.tfstate").read_text())["resources"]
         return {resource["name"]: resource["instances"][0]["attributes"] for resource in resources}
 
-    def _run(self, command: str, fault: Fault | None = None) -> Outcome:
+    def _run(self, *arguments: str, fault: Fault | None = None) -> Outcome:
         flags = ["-auto-approve", "-json", "-parallelism=40"]
-        return outcome(*self.workspace.run([tool("bin/terraform"), command, *flags], fault))
+        return outcome(*self.workspace.run([tool("bin/terraform"), *arguments, *flags], fault))
 
 
 def outcome(ok: bool, events: list[Any], stderr: str) -> Outcome:

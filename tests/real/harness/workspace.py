@@ -3,6 +3,7 @@
 import itertools
 import json
 import signal
+import socket
 import subprocess
 from collections.abc import Iterable
 from contextlib import ExitStack
@@ -33,15 +34,17 @@ class Workspace(ExitStack):
         self.directory = session.mkdir(self.prefix)
         self.env = session.env | GO_TUNING
         self.gate = Gate()
+        # The HTTP relays reject requests that carry one of these credentials.
+        self.expired_credentials: tuple[str, ...] = ()
         for name in self.providers.keys() & _SERVERS.keys():
-            relay = session.shared(_SERVERS[name]).relay(lambda is_write, client: self.gate.admit(is_write, client))
-            self.env |= self.enter_context(relay)
+            self.env |= self.enter_context(session.shared(_SERVERS[name]).relay(self._admit))
 
     def expand(self, text: str) -> str:
         return text.replace(PREFIX, self.prefix)
 
-    def sql(self, statement: str) -> str:
-        return self.session.shared(PostgreSQL).sql(self.expand(statement)).replace(self.prefix, PREFIX)
+    def sql(self, statement: str, database: str = "postgres") -> str:
+        output = self.session.shared(PostgreSQL).sql(self.expand(statement), self.expand(database))
+        return output.replace(self.prefix, PREFIX)
 
     def run(self, command: Command, fault: Fault | None = None) -> tuple[bool, list[Any], str]:
         """Run a command that prints JSON lines. Return whether it succeeded, those lines, and its stderr."""
@@ -62,3 +65,7 @@ class Workspace(ExitStack):
                 process.kill()
         events = [json.loads(line) for line in stdout.split("\n") if line.startswith('{"')]
         return process.returncode == 0, events, stderr
+
+    def _admit(self, is_write: bool, client: socket.socket, credentials: str) -> bool:
+        expired = any(credential in credentials for credential in self.expired_credentials)
+        return not expired and self.gate.admit(is_write, client)

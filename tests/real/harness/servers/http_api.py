@@ -75,7 +75,9 @@ class HttpApi:
                     {name: value for name, value in self.headers.items() if name.lower() not in _CONNECTION_HEADERS},
                     self.rfile.read(int(self.headers.get("Content-Length", 0))),
                 )
-                response = api.send(request) if admit(api.is_write(request), self.connection) else _REJECTION
+                credentials = self.headers.get("X-Vault-Token") or self.headers.get("Authorization", "")
+                admitted = admit(api.is_write(request), self.connection, credentials)
+                response = api.send(request) if admitted else _REJECTION
                 self.send_response_only(response.status)
                 for name, value in response.headers:
                     if name.lower() not in _CONNECTION_HEADERS:

@@ -14,7 +14,7 @@ from pathlib import Path
 from socketserver import StreamRequestHandler
 from typing import Any
 
-from harness.sandbox import Sandbox, free_port, tool
+from harness.sandbox import Command, Sandbox, free_port, tool
 from harness.servers.relay import Admit, listen
 
 _WRITE = re.compile(rb"\s*(ALTER|CREATE|DROP|GRANT|REASSIGN|REVOKE)\b", re.IGNORECASE)
@@ -46,12 +46,13 @@ class PostgreSQL:
             stop=signal.SIGQUIT,
         )
 
-    def sql(self, statement: str) -> str:
+    def sql(self, statement: str, database: str = "postgres") -> str:
         """Run SQL directly, bypassing fault injection."""
-        return self._sandbox.run([tool("conda/bin/psql"), "-XAtc", statement], env=_client_env(self._port)).strip()
+        command: Command = [tool("conda/bin/psql"), "-XAtc", statement, database]
+        return self._sandbox.run(command, env=_client_env(self._port)).strip()
 
-    def rows(self, query: str) -> list[dict[str, Any]]:
-        return list(json.loads(self.sql(f"select json_agg(result) from ({query}) result") or "[]"))
+    def rows(self, query: str, database: str = "postgres") -> list[dict[str, Any]]:
+        return list(json.loads(self.sql(f"select json_agg(result) from ({query}) result", database) or "[]"))
 
     @contextmanager
     def relay(self, admit: Admit) -> Iterator[dict[str, str]]:
@@ -72,7 +73,7 @@ class PostgreSQL:
                 kind = b""  # The startup message has no type byte.
                 while length := self.rfile.read(4):
                     body = self.rfile.read(int.from_bytes(length, "big") - 4)
-                    if kind in _REJECTED_MESSAGES and not admit(bool(_WRITE.match(body)), self.connection):
+                    if kind in _REJECTED_MESSAGES and not admit(bool(_WRITE.match(body)), self.connection, ""):
                         body = _REJECTED_MESSAGES[kind]
                     server.sendall(kind + (len(body) + 4).to_bytes(4, "big") + body)
                     kind = self.rfile.read(1)

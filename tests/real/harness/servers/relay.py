@@ -7,8 +7,9 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
-# Receives whether a request is a write, and the client's socket. Returns whether to forward the request.
-Admit = Callable[[bool, socket.socket], bool]
+# Receives whether a request is a write, the client's socket and the request's credentials. Returns whether to forward
+# the request.
+Admit = Callable[[bool, socket.socket, str], bool]
 
 
 class _Listener(socketserver.ThreadingTCPServer):

@@ -118,10 +118,18 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
 }
 
 fn prepare(project: &Project) -> Result<Workshop<'_>> {
-    let wanted: Vec<Tool> =
-        [Tool::Deno, Tool::Terraform, Tool::PulumiYaml, Tool::Pulumi, Tool::LanguageHosts, Tool::PulumiJava].into();
+    let wanted: Vec<Tool> = [
+        Tool::Deno,
+        Tool::Terraform,
+        Tool::PulumiYaml,
+        Tool::Pulumi,
+        Tool::LanguageHosts,
+        Tool::PulumiJava,
+        Tool::LanguagePackages,
+    ]
+    .into();
     let tools = tools::install(project, &wanted)?;
-    let environment = Environment::install(project)?;
+    let environment = Environment::new(&tools)?;
     let folder = environment.folder().join("work");
     if folder.exists() {
         std::fs::remove_dir_all(&folder).with_context(|| format!("failed to remove {}", folder.display()))?;

@@ -37,8 +37,8 @@ struct Arguments {
 enum Task {
     /// Install the test tools into .tools/, skipping those that are up to date.
     Tools {
-        /// Also build the Go bridge, for comparison in benchmarks.
-        #[arg(long)]
+        /// Has no effect: the Go bridge is always installed.
+        #[arg(long, hide = true)]
         peers: bool,
     },
     /// Run an example script with `denobridge try`, then with Terraform and Pulumi if installed.
@@ -49,7 +49,7 @@ enum Task {
     Checklist(checklist::Options),
     /// Check compatibility with earlier releases, or add a release.
     Released(released::Options),
-    /// Compare Terraform and Pulumi on generated sequences of edits and failures, with real providers.
+    /// Compare denobridge with Terraform and the Go bridge on generated sequences of edits and failures, with real providers.
     Differential(differential::Options),
     /// Test denobridge with configurations written for the Go provider.
     Compat(compat::Options),
@@ -94,14 +94,7 @@ fn main() -> ExitCode {
 fn perform(arguments: Arguments) -> Result<()> {
     let project = Project::locate();
     match arguments.task {
-        Task::Tools { peers } => {
-            let wanted: Vec<Tool> = Tool::real_infrastructure()
-                .chain([Tool::Actionlint])
-                .chain(Tool::for_tests())
-                .chain(peers.then_some(Tool::GoBridge))
-                .collect();
-            tools::install(&project, &wanted).map(drop)
-        }
+        Task::Tools { peers: _ } => tools::install(&project, &Tool::for_all_suites().collect::<Vec<_>>()).map(drop),
         Task::Demo(options) => demo::run(&project, &options),
         Task::Test(options) => test::run(&project, &options),
         Task::Checklist(options) => checklist::run(&project, &options),

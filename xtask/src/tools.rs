@@ -7,6 +7,7 @@ mod catalog;
 mod conda;
 mod deno;
 mod go;
+mod languages;
 mod python;
 mod store;
 
@@ -135,6 +136,7 @@ fn recipe(project: &Project, store: &Store, tool: Tool) -> Result<Recipe> {
         Source::CondaProgram(program) => Ok(program.recipe(tool)),
         Source::CondaEnvironment(environment) => Ok(environment.recipe(store)),
         Source::Python(environment) => environment.recipe(project, store),
+        Source::LanguagePackages => languages::recipe(project, store),
     }
 }
 
@@ -150,6 +152,7 @@ fn make(project: &Project, store: &Store, tool: Tool) -> Result<Found> {
             ("installed from conda-forge", environment.install(project, store, &recipe)?)
         }
         Source::Python(environment) => ("installed from PyPI", environment.install(project, store)?),
+        Source::LanguagePackages => ("installed from npm and PyPI", languages::install(project, store, &recipe)?),
     };
     Ok(Found { path, version: recipe.version, origin: Origin::Made { how, took: started.elapsed() } })
 }

@@ -11,8 +11,8 @@ use crate::{files, process};
 /// The Deno projects that have their own import maps.
 const PROJECTS: [&str; 2] = ["script-sdk", "examples"];
 
-/// Node programs. Deno checks only their formatting; `cargo xtask languages` compiles them.
-const FOR_NODE: &str = "tests/languages";
+/// Node programs. Deno checks only their formatting; the tests that run them also compile them.
+const FOR_NODE: [&str; 3] = ["tests/languages", "tests/real/harness/inline_host.ts", "tests/real/programs/sources"];
 
 /// The suffix of scripts with intentional syntax errors.
 const WRONG_ON_PURPOSE: &str = ".wrong.ts";
@@ -22,7 +22,9 @@ pub fn check(project: &Project, deno: &Path) -> Result<()> {
     let mut scripts = files::find(project.root(), &|name| name.ends_with(".ts") && !name.ends_with(WRONG_ON_PURPOSE))?;
     scripts.retain(|script| PROJECTS.iter().all(|folder| !script.starts_with(project.path(folder))));
     for check in [&["fmt", "--check"][..], &["lint"], &["check"]] {
-        let for_deno = |script: &&PathBuf| check.first() == Some(&"fmt") || !script.starts_with(project.path(FOR_NODE));
+        let for_deno = |script: &&PathBuf| {
+            check.first() == Some(&"fmt") || FOR_NODE.iter().all(|path| !script.starts_with(project.path(path)))
+        };
         let mut command = Command::new(deno);
         command
             .current_dir(project.root())

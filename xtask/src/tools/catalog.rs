@@ -31,6 +31,10 @@ const SERVERS: CondaEnvironment = CondaEnvironment {
     ],
 };
 
+/// Pulumi's language host for Python. The environment also has an older CLI, so it stays off PATH.
+const PYTHON_HOST: CondaEnvironment =
+    CondaEnvironment { folder: "python-host", packages: &["pulumi-sdk-python==3.125.0"] };
+
 /// Rust with the standard libraries of other platforms.
 const CROSS_TOOLCHAIN: CondaEnvironment = CondaEnvironment {
     folder: "cross",
@@ -56,6 +60,10 @@ pub enum Tool {
     Pulumi,
     /// Pulumi's language host for YAML programs.
     PulumiYaml,
+    /// The `bin` directory of Pulumi's language host for Python programs.
+    PulumiPython,
+    /// The directory of the npm and PyPI packages that Pulumi programs import, and of their type checkers.
+    LanguagePackages,
     /// Pulumi's SDK generators for several languages, in one executable.
     LanguageHosts,
     /// Pulumi's language host for Java, of which only the generator is used.
@@ -68,7 +76,7 @@ pub enum Tool {
     ClassicProvider,
     /// The baseline of the framework benchmark, written with terraform-plugin-framework.
     BenchProvider,
-    /// Pulumi's own bridge, for benchmarks and migration tests.
+    /// Pulumi's own bridge, for the differential test, migration tests and benchmarks.
     GoBridge,
     /// One of `PROVIDERS`.
     Provider(&'static str),
@@ -98,6 +106,7 @@ pub enum Source {
     CondaProgram(CondaProgram),
     CondaEnvironment(CondaEnvironment),
     Python(python::Environment),
+    LanguagePackages,
 }
 
 /// conda-forge packages that are installed together. The solver chooses the versions of their shared libraries.
@@ -118,7 +127,7 @@ pub struct CondaProgram {
 }
 
 impl Tool {
-    /// The tools that `cargo test` needs, the slowest to install last.
+    /// The tools that the end-to-end cases need, the slowest to install last.
     pub fn for_tests() -> impl Iterator<Item = Self> {
         let downloads = [Self::Terraform, Self::OldestTerraform, Self::OpenTofu, Self::Deno, Self::OldestDeno];
         let providers = [Self::TimeProvider, Self::EverythingProvider, Self::ClassicProvider];
@@ -128,6 +137,14 @@ impl Tool {
     /// Third-party providers and the servers that they manage. These take several gigabytes.
     pub fn real_infrastructure() -> impl Iterator<Item = Self> {
         [Self::Python, Self::CondaEnvironment].into_iter().chain(PROVIDERS.map(|(name, _)| Self::Provider(name)))
+    }
+
+    /// The tools that `cargo xtask test` needs. Downloads come first, while the CPU is busy with other builds.
+    pub fn for_all_suites() -> impl Iterator<Item = Self> {
+        Self::real_infrastructure()
+            .chain([Self::Actionlint, Self::PulumiPython, Self::LanguagePackages])
+            .chain(Self::for_tests())
+            .chain([Self::LanguageHosts, Self::GoBridge])
     }
 
     /// A unique name, used in messages and for the tool's stamp.
@@ -141,6 +158,8 @@ impl Tool {
             Self::OpenTofuFromSource => "tofu",
             Self::Pulumi => "pulumi",
             Self::PulumiYaml => "pulumi-language-yaml",
+            Self::PulumiPython => "python-host-environment",
+            Self::LanguagePackages => "languages-environment",
             Self::LanguageHosts => "pulumi-language-hosts",
             Self::PulumiJava => "pulumi-language-java",
             Self::TimeProvider => "terraform-provider-time",
@@ -185,6 +204,8 @@ impl Tool {
             Self::OldestDeno => Source::OldestDeno,
             Self::CondaEnvironment => Source::CondaEnvironment(SERVERS),
             Self::CrossToolchain => Source::CondaEnvironment(CROSS_TOOLCHAIN),
+            Self::PulumiPython => Source::CondaEnvironment(PYTHON_HOST),
+            Self::LanguagePackages => Source::LanguagePackages,
             Self::Actionlint => conda("actionlint", "1.7.12", "actionlint", "bin"),
             Self::Python => Source::Python(python::TESTS),
             Self::PulumiSdk => Source::Python(python::PULUMI_SDK),

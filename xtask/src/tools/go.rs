@@ -160,7 +160,7 @@ pub fn build(project: &Project, store: &Store, tool: Tool, recipe: &Recipe) -> R
     let mut build = Command::new("go");
     build.current_dir(project.path(program.pin));
     build.arg("build").env("GOGC", "400");
-    if matches!(tool, Tool::Pulumi | Tool::PulumiYaml) {
+    if matches!(tool, Tool::Pulumi | Tool::PulumiYaml | Tool::LanguageHosts) {
         build.args(FAST_COMPILATION);
     }
     // Fail if the modules do not match the committed checksums.

@@ -1,0 +1,1 @@
+"""Python and TypeScript programs that import generated SDKs."""

@@ -238,7 +238,6 @@ async fn a_provider_must_be_the_recorded_one_wherever_the_sdk_is_used() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow: run `cargo xtask test --all`"]
 async fn many_ask_at_once_for_what_nobody_has_yet_and_one_of_them_is_killed() {
     let machine = Machine::new().await;
     machine.publish(&time_provider());

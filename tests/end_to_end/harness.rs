@@ -32,9 +32,6 @@ const OLDEST_TERRAFORM_CASES: [&str; 7] = [
     "terraform/write_only",
 ];
 
-/// The cases whose re-encoded variant runs by default. `cargo xtask test --all` runs the others.
-const DEFAULT_REENCODED_CASES: [&str; 3] = ["terraform/life_cycle", "terraform/odd_values", "terraform/write_only"];
-
 /// Matches the lines that Terraform prints only when a step is slow. `tidy_terraform.py` reads the same file.
 const TIMING_LINES: &str = include_str!("../support/timing_lines.regex");
 
@@ -70,11 +67,6 @@ impl Case {
         let reencoded = self.is_about_the_embedded_provider().then_some(Mode::Reencoded);
         let oldest = OLDEST_TERRAFORM_CASES.contains(&self.name.as_str()).then_some(Mode::OldestTerraform);
         [Mode::Plain].into_iter().chain(reencoded).chain(oldest)
-    }
-
-    /// Whether a variant runs without `--include-ignored`.
-    pub fn runs_by_default(&self, mode: Mode) -> bool {
-        mode != Mode::Reencoded || DEFAULT_REENCODED_CASES.contains(&self.name.as_str())
     }
 
     /// The provider of `framework/examples/` that the case is about: `sqlite` for `framework/sqlite/life_cycle`.

@@ -14,8 +14,7 @@
 //! | any other | `tests/cases` | the area in the name |
 //!
 //! The `re-encoded` variant of a case encodes and decodes each value at the `Provider` trait, to check that nothing relies on
-//! data that the protocol does not carry. Most of these variants need `--include-ignored`. A few cases also run on the oldest
-//! supported Terraform (`Terraform 1.11`). The cases in `slow.txt` need `--include-ignored`, a name filter or `UPDATE_EXPECT`.
+//! data that the protocol does not carry. A few cases also run on the oldest supported Terraform (`Terraform 1.11`).
 
 mod compat;
 mod harness;
@@ -27,17 +26,13 @@ mod shell;
 mod traffic;
 mod transcript;
 
-use std::path::Path;
+use std::env;
 use std::process::ExitCode;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
-use std::{env, fs};
 
-use anyhow::{Context as _, Result};
-use denobridge_test_support::project;
+use anyhow::Result;
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
-
-const SLOW_LIST: &str = "tests/end_to_end/slow.txt";
 
 /// The number of slowest cases that a run prints.
 const SLOWEST: usize = 20;
@@ -59,11 +54,8 @@ fn run(arguments: &Arguments) -> Result<ExitCode> {
     let mut trials = shell::tests::trials();
     trials.extend(compat_trials()?);
     trials.extend(case_trials()?);
-    if arguments.filter.is_none() && env::var_os("UPDATE_EXPECT").is_none() {
-        ignore_slow(&mut trials)?;
-    }
     let conclusion = libtest_mimic::run(arguments, trials);
-    report_durations()?;
+    report_durations();
     Ok(conclusion.exit_code())
 }
 
@@ -83,26 +75,14 @@ fn case_trials() -> Result<Vec<Trial>> {
         for mode in case.modes() {
             let (harness, case) = (Arc::clone(&harness), case.clone());
             let name = format!("{}{}", case.name, mode.suffix());
-            let is_ignored = !case.runs_by_default(mode);
             let trial = Trial::ignorable_test(name.clone(), move || match harness.missing_tool(&case) {
                 Some(reason) => Ok(Completion::ignored_with(reason)),
                 None => timed(name, || harness.run(&case, mode)).map(|()| Completion::Completed),
             });
-            trials.push(trial.with_ignored_flag(is_ignored));
+            trials.push(trial);
         }
     }
     Ok(trials)
-}
-
-fn ignore_slow(trials: &mut Vec<Trial>) -> Result<()> {
-    let list = fs::read_to_string(project().join(SLOW_LIST)).with_context(|| format!("failed to read {SLOW_LIST}"))?;
-    for name in list.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
-        let index = trials.iter().position(|trial| trial.name() == name);
-        let index = index.with_context(|| format!("{SLOW_LIST} lists the unknown case `{name}`"))?;
-        let trial = trials.remove(index).with_ignored_flag(true);
-        trials.insert(index, trial);
-    }
-    Ok(())
 }
 
 fn timed(name: String, case: impl FnOnce() -> Result<()>) -> Result<(), Failed> {
@@ -112,17 +92,15 @@ fn timed(name: String, case: impl FnOnce() -> Result<()>) -> Result<(), Failed> 
     outcome.map_err(|error| format!("{error:#}").into())
 }
 
-/// After a large run, prints the slowest cases and writes the duration of every case to a file.
-fn report_durations() -> Result<()> {
+/// After a large run, prints the slowest cases.
+fn report_durations() {
     let mut durations = DURATIONS.lock().unwrap_or_else(PoisonError::into_inner);
     if durations.len() < 2 * SLOWEST {
-        return Ok(());
+        return;
     }
     durations.sort_by(|one, other| other.cmp(one));
-    let lines: Vec<_> =
-        durations.iter().map(|(time, name)| format!("{:>7.1} s  {name}\n", time.as_secs_f64())).collect();
-    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("end-to-end-durations.txt");
-    fs::write(&file, lines.concat()).with_context(|| format!("failed to write {}", file.display()))?;
-    println!("slowest cases (all durations are in {}):\n{}", file.display(), lines[..SLOWEST].concat());
-    Ok(())
+    println!("slowest cases:");
+    for (time, name) in &durations[..SLOWEST] {
+        println!("{:>7.1} s  {name}", time.as_secs_f64());
+    }
 }

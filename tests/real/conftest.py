@@ -7,21 +7,24 @@ from harness.servers.kubernetes import Kubernetes
 from harness.session import Session
 from harness.workspace import Workspace
 
+# Prefixes of the tests for lost data and leaked secrets, which `cargo xtask test` runs first.
+CRITICAL = (
+    "migrate/test_round_trip.py::test_secrets",
+    "migrate/test_safety.py",
+    "programs/test_replacement.py",
+    "regressions/",
+)
+
 
 def pytest_addoption(parser):
     parser.addoption("--aws-stack", metavar="FILE", help="reuse the stack of `python3 -m regressions.aws_stack FILE`")
 
 
 @pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(config, items):
-    """Marks the tests in slow.txt, unless the command line selects tests by path or keyword."""
-    if config.option.keyword or config.option.file_or_dir:
-        return
-    for prefix in (config.rootpath / "slow.txt").read_text().splitlines():
-        if prefix and not prefix.startswith("#"):
-            for item in items:
-                if item.nodeid.startswith(prefix):
-                    item.add_marker(pytest.mark.slow)
+def pytest_collection_modifyitems(items):
+    for item in items:
+        if item.nodeid.startswith(CRITICAL) and not item.get_closest_marker("slow"):
+            item.add_marker(pytest.mark.critical)
 
 
 @pytest.fixture(scope="session")

@@ -20,18 +20,15 @@ pub struct Options {
 
 /// Installs the tools and runs the selected sequences.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
-    let wanted: Vec<Tool> = Tool::for_tests().chain(Tool::real_infrastructure()).collect();
+    let wanted: Vec<Tool> = Tool::for_tests().chain(Tool::real_infrastructure()).chain([Tool::GoBridge]).collect();
     let tools = tools::install(project, &wanted)?;
     process::run(python_module(project, &tools, "differential")?.args(&options.arguments))
 }
 
-/// The command that runs the fixed seeds and the real-provider regression tests.
-pub fn tests(project: &Project, tools: &Paths, include_slow: bool) -> Result<Command> {
+/// The command that runs the tests in `tests/real` that match a pytest marker expression.
+pub fn tests(project: &Project, tools: &Paths, markers: &str) -> Result<Command> {
     let mut pytest = python_module(project, tools, "pytest")?;
-    if include_slow {
-        pytest.args(["-m", "slow or not slow"]);
-    }
-    pytest.args(["--durations=0", "--durations-min=1"]);
+    pytest.args(["-m", markers, "--durations=0", "--durations-min=1"]);
     Ok(pytest)
 }
 

@@ -122,6 +122,11 @@ impl Program {
         self.label.contains(" test ")
     }
 
+    /// The names of its tests.
+    pub fn tests(&self) -> impl Iterator<Item = &str> {
+        self.tests.iter().map(String::as_str)
+    }
+
     /// Returns the tests that passed.
     fn run<'n>(&self, project: &Project, tools: &Paths, names: &[&'n str]) -> Result<BTreeSet<&'n str>> {
         println!("{}: {} tests", self.label, names.len());

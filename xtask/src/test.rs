@@ -1,5 +1,4 @@
-//! `cargo xtask test`: the checks that must pass before a change lands. A missing tool fails the run. Slow tests are reported
-//! as ignored unless `--all` is given.
+//! `cargo xtask test`: the checks that must pass before a change lands. A missing tool fails the run.
 
 mod jobs;
 mod licences;
@@ -13,12 +12,12 @@ use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use clap::Args;
 
 use self::jobs::{Finished, Job};
 use crate::project::Project;
-use crate::suite::Suite;
+use crate::suite::{Program, Suite};
 use crate::tools::{self, Paths, Tool};
 use crate::{checklist, differential, process, released};
 
@@ -28,17 +27,37 @@ const SYSTEM_PROGRAMS: [&str; 4] = ["pgrep", "pkill", "ps", "strip"];
 /// The test that mounts a small file system, which many containers forbid.
 const FULL_DISK_TEST: &str = "faults::a_full_disk_is_told_and_leaves_nothing";
 
-/// The test harness arguments for `--all`.
-const INCLUDE_SLOW: [&str; 3] = ["--include-ignored", "--skip", FULL_DISK_TEST];
-
-/// The longest test executable, which starts first.
+/// The longest test executable.
 const END_TO_END: &str = "denobridge test end_to_end";
+
+/// An end-to-end case runs first if its name contains one of these words, which indicate lost data or leaked secrets.
+const CRITICAL_WORDS: [&str; 13] = [
+    "canary",
+    "credentials",
+    "damaged",
+    "delete",
+    "interrupted",
+    "killed",
+    "move",
+    "partial",
+    "replace",
+    "secret",
+    "sensitive",
+    "upgrade",
+    "write_only",
+];
 
 /// Selects the end-to-end cases of `--quick`, without their variants, whose names have a suffix in parentheses.
 const QUICK_CASES: [&str; 3] = ["/life_cycle", "--skip", "("];
 
-/// Skips the slowest unit test under `--quick`.
-const QUICK_SKIPPED_TEST: [&str; 2] = ["--skip", "secrets_of_any_length_and_position_are_redacted"];
+/// The slowest unit tests, which `--quick` skips.
+const QUICK_SKIPPED_TESTS: [&str; 5] = [
+    "a_hundred_scripts_are_one_start_and_none_when_they_are_known",
+    "a_real_deno_is_downloaded_once_by_sixteen_that_start_together",
+    "a_script_that_keeps_deno_busy_costs_another_start",
+    "an_answer_of_a_hundred_megabytes",
+    "secrets_of_any_length_and_position_are_redacted",
+];
 
 /// Command-line options.
 #[derive(Args)]
@@ -49,8 +68,7 @@ pub struct Options {
     /// Run only the Rust formatting, link and licence checks, most unit tests and the end-to-end lifecycle cases.
     #[arg(long, conflicts_with_all = ["all", "cargo_test"])]
     quick: bool,
-    /// Also run the slow tests: those in `tests/*/slow.txt`, every re-encoded case, the slow Rust tests, and the large AWS
-    /// import.
+    /// Has no effect: every test runs by default.
     #[arg(long)]
     all: bool,
     /// Arguments for `cargo test`, such as a filter or `-p PACKAGE`.
@@ -68,20 +86,20 @@ impl Options {
     }
 
     fn tools(&self) -> Vec<Tool> {
-        let mut wanted = Vec::new();
         if self.runs_every_suite() {
-            wanted.extend(Tool::real_infrastructure());
-        } else if self.runs_linters() {
-            wanted.extend([Tool::Python, Tool::CondaEnvironment]);
+            return Tool::for_all_suites().collect();
         }
-        wanted.extend(self.runs_linters().then_some(Tool::Actionlint));
+        let mut wanted = Vec::new();
+        if self.runs_linters() {
+            wanted.extend([Tool::Python, Tool::CondaEnvironment, Tool::Actionlint]);
+        }
         wanted.extend(Tool::for_tests());
-        wanted.extend(self.all.then_some(Tool::GoBridge));
+        wanted.extend((!self.quick).then_some(Tool::GoBridge));
         wanted
     }
 }
 
-/// Runs the checks, the cheapest first.
+/// Runs the static checks, then the tests.
 pub fn run(project: &Project, options: &Options) -> Result<()> {
     for program in SYSTEM_PROGRAMS {
         ensure!(
@@ -97,7 +115,12 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
             links::check(project)
         })?;
     }
-    let tools = parts.run("tools", || tools::install(project, &options.tools()))?;
+    // Compiling while the tools install keeps the CPU busy during downloads.
+    let tools = thread::scope(|scope| {
+        let installation = scope.spawn(|| tools::install(project, &options.tools()));
+        compile(project, options, &mut parts)?;
+        parts.run("remaining tools", || installation.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    })?;
     if options.runs_linters() {
         parts.run("TypeScript, Python, shell, Go and workflows", || {
             thread::scope(|scope| {
@@ -106,17 +129,9 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
                 typescript.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)).and(others)
             })
         })?;
-        parts.run("clippy", || {
-            let clippy = ["clippy", "--workspace", "--all-targets", "--", "--deny", "warnings"];
-            process::run(project.cargo().args(clippy))
-        })?;
-        parts.run("rustdoc", || {
-            let doc = ["doc", "--workspace", "--lib", "--no-deps", "--keep-going"];
-            process::run(project.cargo().args(doc).env("RUSTDOCFLAGS", "--deny warnings"))
-        })?;
     }
     if options.cargo_test.is_empty() {
-        let suite = parts.run("build", || Suite::build(project))?;
+        let suite = parts.run("test list", || Suite::build(project))?;
         parts.run("test names in checklists", || checklist::check_names(project, &suite))?;
         parts.run("tests", || report(jobs::run(select_jobs(project, &tools, &suite, options)?)))?;
     } else {
@@ -128,37 +143,70 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     parts.print();
     if options.quick {
         println!(
-            "not run: linters, TypeScript tests, doctests, Rust tests in `tests` directories, the slowest unit test, \
+            "not run: linters, TypeScript tests, doctests, Rust tests in `tests` directories, the slowest unit tests, \
              most end-to-end cases, release compatibility and real providers\nhint: run `cargo xtask test` before you commit"
         );
-    } else if !options.all {
-        println!("not run: the slow tests, shown above as ignored or deselected\nhint: add `--all` to run them");
     }
     Ok(())
 }
 
-/// The suites to run. The longest come first, so that the workers finish at about the same time.
+/// Runs the steps that need only the Rust toolchain.
+fn compile(project: &Project, options: &Options, parts: &mut Parts) -> Result<()> {
+    if options.runs_linters() {
+        parts.run("clippy", || {
+            let clippy = ["clippy", "--workspace", "--all-targets", "--", "--deny", "warnings"];
+            process::run(project.cargo().args(clippy))
+        })?;
+        parts.run("rustdoc", || {
+            let doc = ["doc", "--workspace", "--lib", "--no-deps", "--keep-going"];
+            process::run(project.cargo().args(doc).env("RUSTDOCFLAGS", "--deny warnings"))
+        })?;
+    }
+    if options.cargo_test.is_empty() {
+        parts.run("build", || process::run(project.cargo().args(["test", "--workspace", "--no-run"])))?;
+    }
+    Ok(())
+}
+
+/// The suites to run. Tests for lost data and leaked secrets come first. The longest suites follow, so that the workers
+/// finish at about the same time.
 fn select_jobs(project: &Project, tools: &Paths, suite: &Suite, options: &Options) -> Result<Vec<Job>> {
-    let mut jobs = Vec::new();
-    if !options.quick {
-        jobs.push(Job::new("real providers", differential::tests(project, tools, options.all)?));
-        jobs.push(Job::new("compatibility with releases", released::tests(project, tools)?));
-        let mut doctests = project.cargo();
-        environment(doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]), tools)?;
-        jobs.push(Job::new("doctests", doctests));
+    let job = |name: &str, program: &Program, arguments: &[&str]| {
+        program.command(project, Some(tools), arguments).map(|command| Job::new(name, command))
+    };
+    let end_to_end = suite.programs().find(|program| program.label == END_TO_END);
+    let end_to_end = end_to_end.context("Cargo did not build the end-to-end tests")?;
+    let others = suite.programs().filter(|program| program.label != END_TO_END);
+    if options.quick {
+        let skipped = skipping(QUICK_SKIPPED_TESTS);
+        let units = others.filter(|program| !program.is_integration_test());
+        let units = units.map(|program| job(&program.label, program, &skipped));
+        return [job(END_TO_END, end_to_end, &QUICK_CASES)].into_iter().chain(units).collect();
     }
-    for program in suite.programs() {
-        let arguments: &[&str] = match program.label.as_str() {
-            END_TO_END if options.quick => &QUICK_CASES,
-            _ if options.quick && program.is_integration_test() => continue,
-            _ if options.quick => &QUICK_SKIPPED_TEST,
-            _ if options.all => &INCLUDE_SLOW,
-            _ => &[],
-        };
-        let position = if program.label == END_TO_END { 0 } else { jobs.len() };
-        jobs.insert(position, Job::new(&program.label, program.command(project, Some(tools), arguments)?));
-    }
-    Ok(jobs)
+    let [critical_cases, other_cases] = split_cases(end_to_end.tests());
+    let mut doctests = project.cargo();
+    environment(doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]), tools)?;
+    let first = [
+        job("end-to-end cases: data loss and secrets", end_to_end, &critical_cases)?,
+        Job::new("real providers: data loss and secrets", differential::tests(project, tools, "critical")?),
+        Job::new("compatibility with releases", released::tests(project, tools)?),
+        Job::new("real providers: other tests", differential::tests(project, tools, "not critical")?),
+        job("end-to-end cases: other cases", end_to_end, &other_cases)?,
+        Job::new("doctests", doctests),
+    ];
+    first.into_iter().map(Ok).chain(others.map(|program| job(&program.label, program, &[]))).collect()
+}
+
+/// The arguments that select the critical cases, and those that select all others. The harness accepts only one filter,
+/// so each selection skips the other's cases.
+fn split_cases<'a>(names: impl Iterator<Item = &'a str>) -> [Vec<&'a str>; 2] {
+    let (critical, others): (Vec<_>, Vec<_>) =
+        names.partition(|name| CRITICAL_WORDS.iter().any(|word| name.contains(word)));
+    [others, critical].map(|skipped| [vec!["--exact"], skipping(skipped)].concat())
+}
+
+fn skipping<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
+    names.into_iter().flat_map(|name| ["--skip", name]).collect()
 }
 
 /// Prints the durations, then the failures. Failures come last so that a truncated log still shows them.
@@ -196,12 +244,6 @@ fn cargo_test(project: &Project, tools: &Paths, options: &Options) -> Result<()>
         test.arg("--workspace");
     }
     test.args(arguments);
-    if options.all {
-        if !arguments.iter().any(|word| word == "--") {
-            test.arg("--");
-        }
-        test.args(INCLUDE_SLOW);
-    }
     environment(&mut test, tools)?;
     process::run(&mut test)
 }
@@ -266,5 +308,17 @@ impl Parts {
             print_duration(name, *took);
         }
         print_duration("total", self.0.iter().map(|(_, took)| took).sum());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::split_cases;
+
+    #[test]
+    fn each_case_runs_in_one_selection() {
+        let [critical, others] = split_cases(["pulumi/http", "pulumi/secrets"].into_iter());
+        assert_eq!(critical, ["--exact", "--skip", "pulumi/http"]);
+        assert_eq!(others, ["--exact", "--skip", "pulumi/secrets"]);
     }
 }

@@ -89,7 +89,6 @@ fn folders() -> (tempfile::TempDir, tempfile::TempDir) {
 }
 
 #[tokio::test]
-#[ignore = "slow: run `cargo xtask test --all`"]
 async fn a_real_deno_is_downloaded_once_by_sixteen_that_start_together() {
     let (files, cache) = folders();
     let real = super::super::version::version_of(&deno()).await.unwrap();

@@ -94,7 +94,6 @@ async fn floods_on_both_outputs_and_the_answer_behind_them() {
 }
 
 #[tokio::test]
-#[ignore = "slow: run `cargo xtask test --all`"]
 async fn an_answer_of_a_hundred_megabytes() {
     let bench = Bench::new(limits());
     let spec = bench.script("case \"create\": return { id: \"made\", state: { text: \"x\".repeat(100_000_000) } };");

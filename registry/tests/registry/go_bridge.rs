@@ -35,7 +35,6 @@ async fn schema(machine: &Machine, [pulumi, bridge, _]: &[PathBuf; 3], address: 
 }
 
 #[tokio::test]
-#[ignore = "needs the Go bridge: run `cargo xtask test --all`"]
 async fn either_runs_what_the_other_has_installed() {
     let tools = tools();
     let (_authority, registry, machine) = world().await;

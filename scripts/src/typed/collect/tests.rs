@@ -194,7 +194,6 @@ async fn what_is_wrong_with_one_script_is_its_own_affair() {
 }
 
 #[tokio::test]
-#[ignore = "slow: run `cargo xtask test --all`"]
 async fn a_script_that_keeps_deno_busy_costs_another_start() {
     let mut bench = Bench::new(&[("busy.ts", "for (;;);"), ("good.ts", ACTION)]);
     bench.limit = Duration::from_secs(8);
@@ -208,7 +207,6 @@ async fn a_script_that_keeps_deno_busy_costs_another_start() {
 }
 
 #[tokio::test]
-#[ignore = "slow: run `cargo xtask test --all`"]
 async fn a_hundred_scripts_are_one_start_and_none_when_they_are_known() {
     let names: Vec<String> = (0..100).map(|number| format!("script{number}.ts")).collect();
     let bench = Bench::new(&names.iter().map(|name| (name.as_str(), ACTION)).collect::<Vec<_>>());

@@ -1,4 +1,4 @@
-"""Run seeded sequences under Terraform and Pulumi and compare the results. DENOBRIDGE names the binary to test."""
+"""Run seeded sequences and compare denobridge with Terraform and the Go bridge. DENOBRIDGE names the binary to test."""
 
 import argparse
 import os
@@ -13,7 +13,7 @@ from differential.generate import generate
 from differential.rules import RULES
 from differential.scenarios import SCENARIOS
 from differential.sequence import Sequence
-from differential.verdict import Verdict, judge
+from differential.verdict import Verdict, fill_caches, judge
 from harness.session import Session
 
 
@@ -28,7 +28,8 @@ def main() -> int:
     parser.add_argument("--scenario", choices=[s.name for s in SCENARIOS], help="skip the seeds of other scenarios")
     parser.add_argument("--jobs", type=int, default=min(2 * (os.cpu_count() or 1), 8), help="concurrent sequences")
     parser.add_argument("--list", action="store_true", help="print the sequences without running them")
-    parser.add_argument("--no-cache", action="store_true", help="run Terraform even if its results are cached")
+    parser.add_argument("--no-cache", action="store_true", help="run the oracles even if their results are cached")
+    parser.add_argument("--fill-cache", action="store_true", help="run only the oracles, and cache their results")
     parser.add_argument("--verbose", action="store_true", help="also print the steps of passing sequences")
     options = parser.parse_args()
     generated = (generate(seed) for seeds in options.seeds for seed in seeds)
@@ -40,7 +41,8 @@ def main() -> int:
         return 0
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     verdicts = _run(sequences, options)
-    _summarise(verdicts)
+    if not options.fill_cache:
+        _summarise(verdicts)
     return int(any(verdict.unexplained for verdict in verdicts))
 
 
@@ -48,7 +50,8 @@ def _run(sequences: list[Sequence], options: argparse.Namespace) -> list[Verdict
     verdicts = []
     with Session() as session:
         pool = ThreadPoolExecutor(options.jobs)
-        jobs = {pool.submit(judge, session, s, use_cache=not options.no_cache): s for s in sequences}
+        task = fill_caches if options.fill_cache else judge
+        jobs = {pool.submit(task, session, s, use_cache=not options.no_cache): s for s in sequences}
         try:
             for job in as_completed(jobs):
                 if error := job.exception():
@@ -76,6 +79,8 @@ def _summarise(verdicts: list[Verdict]) -> None:
     print(
         f"\n{len(verdicts)} sequences, {len(results)} steps compared, {faults} of them failed or interrupted on purpose"
     )
+    episodes, references = sum(v.go_bridge_episodes for v in verdicts), sum(v.go_bridge_references for v in verdicts)
+    print(f"{episodes} episodes run under the Go bridge, {references} of them with a correct result to compare with")
     explained = sum((verdict.explained for verdict in verdicts), Counter[str]())
     for rule in RULES:
         print(f"steps with a difference explained by {rule.__name__}: {explained[rule.__name__]}")

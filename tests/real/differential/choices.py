@@ -35,6 +35,7 @@ class Name(Key):
 
     def __init__(self, stem: str) -> None:
         super().__init__(f"@-{stem}-a", f"@-{stem}-b")
+        self.stem = stem
 
 
 class Items(OneOf):
@@ -57,12 +58,25 @@ class Items(OneOf):
         return rng.choice([edit for edit in edits if edit != items and (edit or not self._required)]) or None
 
 
+class KeyItems(Items, Key):
+    """A list or set whose changes replace resources."""
+
+
 def find(template: Any, path: Path) -> Iterator[tuple[Path, OneOf]]:
     if isinstance(template, OneOf):
         yield path, template
     elif isinstance(template, dict | list):
         for key, item in template.items() if isinstance(template, dict) else enumerate(template):
             yield from find(item, (*path, key))
+
+
+def substitute(template: Any, path: Path, choice: OneOf) -> Any:
+    """Return a copy of `template` with `choice` at `path`."""
+    if not path:
+        return choice
+    copy = template.copy()
+    copy[path[0]] = substitute(template[path[0]], path[1:], choice)
+    return copy
 
 
 def fill(template: Any, path: Path, values: dict[Path, Any]) -> Any:

@@ -1,7 +1,7 @@
-"""Finds the differences between the two tools, and between a preview and its update."""
+"""Finds the differences between Terraform and Pulumi, and between a preview and its update."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum
 
 from differential import detailed_diff
@@ -20,6 +20,11 @@ class Kind(Enum):
     ORDER = "deletion order"
     PREVIEW = "previewed action"
     DETAILED_DIFF = "previewed properties"
+    UNANNOUNCED = "lost without a warning in the preview"
+    UNSELECTED = "changed despite --target or --exclude"
+    GO_BRIDGE_STATUS = "failed unlike the Go bridge"
+    DELETED_MORE = "deleted unlike the Go bridge"
+    DELETED_EARLIER = "deleted earlier than by the Go bridge"
 
 
 @dataclass(frozen=True)
@@ -35,6 +40,10 @@ class StepResult:
     terraform: Record
     pulumi: Record
     previous: "StepResult | None" = None
+    # `None` if the Go bridge did not run this step.
+    go_bridge: Record | None = None
+    # The dependents that the server removes together with their parent, each with the name of that parent.
+    contained: dict[str, str] = field(default_factory=dict)
 
     @property
     def ok(self) -> bool:
@@ -46,16 +55,27 @@ class StepResult:
         return self.previous if self.previous and not self.previous.ok else None
 
     @property
+    def finished(self) -> bool:
+        return self.ok and not self.step.partial
+
+    @property
     def attempts(self) -> "list[StepResult]":
-        return [self.failure, self] if self.failure else [self]
+        """This step, after the failed or partial step that it finishes."""
+        return [self.previous, self] if self.previous and not self.previous.finished else [self]
+
+    def warned_of_loss(self, name: str) -> bool:
+        """Whether the preview warned that the server may remove the resource."""
+        return any(f'"{name}" may be lost' in message for message in self.pulumi.outcome.previewed_messages)
 
 
 def differences(result: StepResult) -> Iterator[Difference]:
-    """The tools stop at different points of a failed step, so its effects are compared after the recovery."""
+    """The tools stop at different points of a failed or partial step, so its effects are compared after the next."""
     yield from _status(result)
     yield from _preview(result)
-    if result.ok:
-        yield from _contents(result.terraform.objects, result.pulumi.objects)
+    yield from _unannounced(result)
+    yield from _unselected(result)
+    if result.finished:
+        yield from content_differences(result.terraform.objects, result.pulumi.objects)
         yield from _identities(result)
         yield from _actions(result)
         yield from _order(result)
@@ -64,17 +84,17 @@ def differences(result: StepResult) -> Iterator[Difference]:
 def _status(result: StepResult) -> Iterator[Difference]:
     terraform, pulumi = result.terraform, result.pulumi
     if not pulumi.outcome.ok:
-        if not pulumi.fault_triggered and (terraform.outcome.ok or not result.step.conflict):
+        if not pulumi.fault_triggered and (terraform.outcome.ok or not result.step.may_be_refused):
             yield Difference(Kind.STATUS, "stack", "Pulumi failed without an injected cause")
     elif not terraform.outcome.ok:
         rejected = pulumi.fault_triggered and not isinstance(result.step.fault, Interrupt)
-        if rejected or result.step.conflict:
+        if rejected or result.step.may_be_refused:
             yield Difference(Kind.STATUS, "stack", "Pulumi succeeded where Terraform reported the failure")
 
 
 def _preview(result: StepResult) -> Iterator[Difference]:
     outcome = result.pulumi.outcome
-    if result.step.config is None:
+    if result.step.config is None or not result.step.preview:
         return
     for name in sorted(outcome.planned | outcome.applied):
         planned, applied = outcome.planned.get(name), outcome.applied.get(name)
@@ -86,26 +106,45 @@ def _preview(result: StepResult) -> Iterator[Difference]:
             yield Difference(Kind.DETAILED_DIFF, name, error)
 
 
-def _contents(terraform: Snapshot, pulumi: Snapshot) -> Iterator[Difference]:
+def _unannounced(result: StepResult) -> Iterator[Difference]:
+    outcome = result.pulumi.outcome
+    existed = {name for name, _ in result.previous.pulumi.objects} if result.previous else set()
+    for name, parent in result.contained.items():
+        kept = name in existed and name in (result.step.config or {}) and name not in outcome.planned
+        if kept and outcome.deleted_first(parent) and not result.warned_of_loss(name):
+            yield Difference(Kind.UNANNOUNCED, name, f"the server removed it with {parent}")
+
+
+def _unselected(result: StepResult) -> Iterator[Difference]:
+    for name, action in result.pulumi.outcome.applied.items():
+        if name in (result.step.config or {}) and not result.step.flags.selects(name):
+            yield Difference(Kind.UNSELECTED, name, action)
+
+
+def content_differences(terraform: Snapshot, pulumi: Snapshot) -> Iterator[Difference]:
     for key in sorted(terraform | pulumi):
         resource, name = key
         if key not in terraform or key not in pulumi:
             tool = "Pulumi" if key in pulumi else "Terraform"
             yield Difference(Kind.CONTENTS, resource, f"{name} exists only under {tool}")
             continue
-        for field in sorted(terraform[key].content | pulumi[key].content):
-            expected, actual = terraform[key].content.get(field), pulumi[key].content.get(field)
+        for part in sorted(terraform[key].content | pulumi[key].content):
+            expected, actual = terraform[key].content.get(part), pulumi[key].content.get(part)
             if expected != actual:
-                yield Difference(Kind.CONTENTS, resource, f"{name}.{field}: Terraform {expected!r}, Pulumi {actual!r}")
+                yield Difference(Kind.CONTENTS, resource, f"{name}.{part}: Terraform {expected!r}, Pulumi {actual!r}")
+
+
+def destroyed(before: Record, after: Record) -> set[tuple[str, str]]:
+    """The objects whose server-assigned identity exists neither under their name nor under a new one."""
+    renamed = {item.identity for key, item in after.objects.items() if key not in before.objects}
+    kept = {(key, item.identity) for key, item in after.objects.items()}
+    identities = {(key, item.identity) for key, item in before.objects.items() if item.identity is not None}
+    return {key for key, identity in identities - kept if identity not in renamed}
 
 
 def _identities(result: StepResult) -> Iterator[Difference]:
-    def lost(before: Record, after: Record) -> set[tuple[str, str]]:
-        surviving = {None, *(item.identity for item in after.objects.values())}
-        return {key for key, item in before.objects.items() if item.identity not in surviving}
-
     if start := result.attempts[0].previous:
-        terraform, pulumi = lost(start.terraform, result.terraform), lost(start.pulumi, result.pulumi)
+        terraform, pulumi = destroyed(start.terraform, result.terraform), destroyed(start.pulumi, result.pulumi)
         for key in sorted(terraform ^ pulumi):
             yield Difference(Kind.DESTROYED if key in pulumi else Kind.KEPT, key[0], f"server object {key[1]}")
 
@@ -127,7 +166,7 @@ def _order(result: StepResult) -> Iterator[Difference]:
     def deletes_in_order(record: Record, *names: str) -> bool:
         return tuple(name for name in record.outcome.deleted if name in names) == names
 
-    if result.previous and not result.failure:
+    if result.previous and result.previous.finished:
         for name, resource in (result.previous.step.config or {}).items():
             for parent in sorted(dependencies(resource)):
                 if deletes_in_order(result.terraform, name, parent) and deletes_in_order(result.pulumi, parent, name):

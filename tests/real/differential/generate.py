@@ -5,134 +5,230 @@ from collections.abc import Iterator
 from random import Random
 from typing import Any
 
-from differential import choices
 from differential.choices import Key, Name, Path
 from differential.probes import PROBES
-from differential.scenarios import SCENARIOS, Scenario, dependents
+from differential.program import CREDENTIAL_SETTINGS, Program
+from differential.scenarios import SCENARIOS, Scenario
 from differential.sequence import TAKEN_NAME, Sequence, Step
-from harness.config import UNKNOWN_SOURCE, Config, Resource, Unknown, dependencies, provider_of
+from differential.variants import DEPENDENT, chance, vary
+from harness.config import Config, Flags, Unknown, dependencies
 from harness.faults import Fault, Interrupt, Reject
 
-# Steps before the final destroy. Recovery from a failure in the last one adds another.
+# Steps before the final destroy. Recovery from the last one adds another.
 _LENGTH = 4
-_DESTROY = Step(("destroy",), None)
+# Consecutive seeds cycle through this list, so that each scenario gets its exact share.
+_ROTATION = [scenario for scenario in SCENARIOS for _ in range(scenario.weight)]
+Random(0).shuffle(_ROTATION)
 
 
 def generate(seed: int) -> Sequence:
     rng = Random(seed)
-    [scenario] = rng.choices(SCENARIOS, [scenario.weight for scenario in SCENARIOS])
-    return Sequence(seed, scenario.name, _Generator(rng, scenario).steps())
+    scenario = _ROTATION[seed % len(_ROTATION)]
+    # Only the AWS provider uses its credentials as soon as it starts.
+    expiring = bool(scenario.providers & CREDENTIAL_SETTINGS.keys()) and chance(rng, 100 if scenario.settings else 30)
+    scenario = vary(rng, scenario, expiring_credentials=expiring)
+    steps = _Generator(rng, scenario, expiring_credentials=expiring).steps()
+    return Sequence(seed, scenario.name, steps, scenario.contained, bool(scenario.contained or scenario.resource_list))
+
+
+def _ancestors(config: Config, name: str) -> set[str]:
+    """The resource and everything that Terraform's `-target` selects with it."""
+    return {name}.union(*(_ancestors(config, parent) for parent in dependencies(config[name])))
 
 
 class _Generator:
-    def __init__(self, rng: Random, scenario: Scenario) -> None:
+    def __init__(self, rng: Random, scenario: Scenario, *, expiring_credentials: bool) -> None:
         self._rng = rng
-        self._templates = dict(scenario.resources)
-        types = {template.type for template in self._templates.values()}
-        self._has_server = any(provider_of(name) not in ("local", "random") for name in types)
-        if self._chance(50):
-            self._templates["dependent"] = rng.choice([r for r in dependents(scenario.export) if r.type not in types])
-        self._choices = {
-            path: choice
-            for name, template in self._templates.items()
-            for path, choice in choices.find(template.attributes, (name,))
-        }
-        self._values = {path: choice.initial(rng) for path, choice in self._choices.items()}
-        self._removed: set[str] = set()
+        self._scenario = scenario
+        self._program = Program(rng, scenario)
+        self._expiring_credentials = expiring_credentials
+        self._has_server = bool(scenario.providers - {"local", "random"})
         self._sources = (f"unknown{number}" for number in itertools.count(1))
 
     def steps(self) -> tuple[Step, ...]:
-        steps = list(self._create())
-        episodes = {self._edits: 5, self._drift: 2, self._add_or_remove: 1, self._failure: 5 * self._has_server}
-        while len(steps) < _LENGTH and steps[-1] is not _DESTROY:
+        protects = bool(self._program.templates) and self._chance(20 if self._scenario.contained else 8)
+        steps = list(self._protection() if protects else self._create())
+        episodes = {
+            self._replacement: 18,
+            self._edits: 7,
+            self._drift: 3,
+            self._add_or_remove: 2,
+            self._failure: 8 * self._has_server,
+            self._conflict: 5,
+        }
+        while len(steps) < _LENGTH and steps[-1].config is not None:
             [episode] = self._rng.choices(list(episodes), list(episodes.values()))
             steps += episode()
-        return (*steps,) if steps[-1] is _DESTROY else (*steps, _DESTROY)
+        return (*steps,) if steps[-1].config is None else (*steps, self._destroy())
 
-    def _create(self) -> Iterator[Step]:
-        config = self._config()
-        changes = tuple(f"create {name}: {item.type} {item.attributes}" for name, item in config.items())
-        fault = self._fault(max_writes=2) if self._has_server and self._chance(20) else None
-        yield Step(changes, config, fault=fault)
+    def _step(self, *changes: str, **details: Any) -> Step:
+        # A refresh runs with the stored credentials, so they must still be valid in a step with drift.
+        if self._expiring_credentials and not details.get("drift"):
+            self._program.renew_credentials()
+            changes += ("new credentials",)
+        return Step(changes, self._program.config(), self._program.environment(), **details)
+
+    def _destroy(self) -> Step:
+        return Step(("destroy",), None, self._program.environment(), preview=False)
+
+    def _create(self, *, may_fail: bool = True) -> Iterator[Step]:
+        config = self._program.config()
+        changes = []
+        for name, item in config.items():
+            options = item.pulumi_options | ({"provider": item.provider} if item.provider else {})
+            changes.append(f"create {name}: {item.type} {item.attributes} {options or ''}".rstrip())
+        fault = self._fault((0, 1, 2)) if may_fail and self._has_server and self._chance(12) else None
+        # The first preview is mostly trivial, unless a provider's settings are unknown in it.
+        preview = any(item.is_provider for item in config.values()) or self._chance(20) or bool(fault)
+        yield self._step(*changes, fault=fault, flags=self._failure_flags() if fault else Flags(), preview=preview)
         if fault:
-            yield _DESTROY if self._chance(25) else Step(("retry",), config)
+            yield self._destroy() if self._chance(25) else self._step("retry")
+
+    def _protection(self) -> Iterator[Step]:
+        """Create the stack with a protected resource, then try to replace that resource or one of its parents."""
+        program = self._program
+        config = program.config()
+        name = self._rng.choice(list(self._scenario.contained or program.leaves()))
+        program.protected = name
+        yield from self._create(may_fail=False)
+        before = dict(program.values)
+        keys = [path for path in self._keys() if path[0] in _ancestors(config, name)] or self._keys()
+        yield self._step(self._edit(self._rng.choice(keys)), protected=True)
+        program.values, program.protected = before, None
+        yield self._step("revert", f"unprotect {name}")
+
+    def _replacement(self) -> Iterator[Step]:
+        """Replace or rename a resource, usually with one of Pulumi's flags or options."""
+        program = self._program
+        keys = self._keys()
+        if not keys:
+            return
+        preferred = (*self._scenario.contained.values(), self._scenario.overwrites, "suffix")
+        [path] = self._rng.choices(keys, [3 if path[0] in preferred else 1 for path in keys])
+        change = self._edit(path, unknown=False)
+        config, edited = program.config(), str(path[0])
+        resources = [name for name, item in config.items() if not item.is_provider]
+        affected = [name for name in resources if edited in _ancestors(config, name)]
+        leaves = [name for name in affected if name != edited and name in program.leaves()]
+        variants = {
+            "plain": 3,
+            "alias": 4,
+            "plan": 2,
+            # After an upgrade, the engine deletes old objects with the previous provider and its stored credentials.
+            "upgrade": 0 if self._expiring_credentials else 2,
+            "target": 3 * bool(leaves),
+            "exclude": 3 * bool(leaves),
+        }
+        match self._rng.choices(list(variants), list(variants.values())):
+            case ["alias"]:
+                candidates = [name for name in affected if name in (*self._scenario.contained, edited)] or resources
+                renamed = self._rng.choice(affected if affected and self._chance(25) else candidates)
+                program.renames[renamed] += 1
+                yield self._step(change, f"rename {renamed} with an alias")
+            case ["upgrade"]:
+                program.upgrades += 1
+                yield self._step(change, "upgrade the providers")
+            case ["plan"]:
+                # A saved plan cannot include the repair of a side effect.
+                partial = bool(self._scenario.contained)
+                yield self._step(change, flags=Flags(saved_plan=True), partial=partial)
+                if partial:
+                    yield self._step("finish")
+            case ["target"]:
+                target = tuple(name for name in resources if name in _ancestors(config, edited))
+                yield self._step(change, flags=Flags(target=target), partial=True)
+                yield self._step("finish")
+            case ["exclude"]:
+                yield self._step(change, flags=Flags(exclude=(self._rng.choice(leaves),)), partial=True)
+                yield self._step("finish")
+            case _:
+                yield self._step(change)
 
     def _edits(self) -> Iterator[Step]:
-        changes = tuple(self._edit(path) for path in self._paths(self._rng.randint(1, 4)))
-        yield Step(changes, self._config())
+        yield self._step(*(self._edit(path) for path in self._paths(self._rng.randint(1, 4))))
 
     def _drift(self) -> Iterator[Step]:
-        types = [item.type for item in self._config().values() if item.type in PROBES]
+        types = [item.type for item in self._program.config().values() if item.type in PROBES]
         if drifts := [(name, kind) for name in types for kind in PROBES[name].drift]:
-            changes = tuple(self._edit(path) for path in self._paths(self._rng.randint(0, 1)))
-            yield Step(changes, self._config(), drift=self._rng.choice(drifts))
+            changes = [self._edit(path) for path in self._paths(self._rng.randint(0, 1))]
+            yield self._step(*changes, drift=self._rng.choice(drifts))
 
     def _add_or_remove(self) -> Iterator[Step]:
-        yield Step((self._toggle(self._leaves()),), self._config())
+        if leaves := self._program.leaves():
+            yield self._step(self._toggle(leaves))
 
     def _failure(self) -> Iterator[Step]:
-        before = dict(self._values), set(self._removed)
+        program = self._program
+        before = dict(program.values), set(program.removed)
         [path] = self._paths(1)
-        resource_type = self._templates[str(path[0])].type
-        recoveries = ["revert", "destroy"]
-        if isinstance(self._choices[path], Name) and PROBES[resource_type].create and self._chance(50):
-            yield Step((self._set(path, TAKEN_NAME),), self._config(), conflict=resource_type)
-        else:
-            leaves = [name for name in self._leaves() if name != "dependent"]  # That one sends no requests.
-            change = self._toggle(leaves) if leaves and self._chance(15) else self._edit(path)
-            # Most updates are a single request, so a fault after the first write would not trigger.
-            several_writes = isinstance(self._choices[path], Key) or resource_type == "postgresql_role"
-            yield Step((change,), self._config(), fault=self._fault(max_writes=int(several_writes)))
-            recoveries += ["retry", "retry"]
-        recovery = self._rng.choice(recoveries)
-        if recovery == "revert":
-            self._values, self._removed = before
-        yield _DESTROY if recovery == "destroy" else Step((recovery,), self._config())
+        leaves = [name for name in program.leaves() if name != DEPENDENT]  # That one sends no requests.
+        change = self._toggle(leaves) if leaves and self._chance(15) else self._edit(path)
+        # Most updates are a single request, so a fault after the first write would not trigger.
+        several_writes = isinstance(program.choices[path], Key) or self._type(path) == "postgresql_role"
+        after_writes: tuple[int, ...] = (0, 1) if several_writes else (0,)
+        if several_writes and self._scenario.contained:
+            # Also fail after the parent's replacement. Failing after one write locks Terraform out of a database.
+            after_writes = (0, 2, 3)
+        yield self._step(change, fault=self._fault(after_writes), flags=self._failure_flags())
+        yield self._recover(self._rng.choice(["retry", "retry", "revert", "destroy"]), before)
 
-    def _fault(self, max_writes: int) -> Fault:
-        after_writes = self._rng.randint(0, max_writes)
+    def _conflict(self) -> Iterator[Step]:
+        program = self._program
+        before = dict(program.values), set(program.removed)
+        names = [path for path in self._keys() if isinstance(program.choices[path], Name)]
+        if paths := [path for path in names if PROBES[self._type(path)].create]:
+            path = self._rng.choice(paths)
+            yield self._step(
+                program.set_value(path, TAKEN_NAME), conflict=self._type(path), flags=self._failure_flags()
+            )
+            yield self._recover(self._rng.choice(["revert", "revert", "destroy"]), before)
+
+    def _recover(self, recovery: str, before: tuple[dict[Path, Any], set[str]]) -> Step:
+        if recovery == "revert":
+            self._program.values, self._program.removed = before
+        return self._destroy() if recovery == "destroy" else self._step(recovery)
+
+    def _type(self, path: Path) -> str:
+        template = self._program.templates.get(str(path[0]))
+        return template.type if template else ""
+
+    def _failure_flags(self) -> Flags:
+        return Flags(continue_on_error=self._chance(35))
+
+    def _fault(self, options: tuple[int, ...]) -> Fault:
+        after_writes = self._rng.choice(options)
         if self._chance(25):
             return Interrupt(after_writes, delay_seconds=self._rng.choice([3, 12]))
         return Reject(after_writes, outage=self._chance(35))
 
-    def _leaves(self) -> list[str]:
-        referenced = set().union(*map(dependencies, self._templates.values()))
-        return [name for name in self._templates if name not in referenced]
-
     def _toggle(self, leaves: list[str]) -> str:
         """Restore the removed resource, or remove one of `leaves`."""
-        name = self._rng.choice(sorted(self._removed) or leaves)
-        self._removed ^= {name}
-        return f"remove {name}" if name in self._removed else f"add {name}"
+        removed = self._program.removed
+        name = self._rng.choice(sorted(removed) or leaves)
+        removed ^= {name}
+        return f"remove {name}" if name in removed else f"add {name}"
+
+    def _editable(self) -> list[Path]:
+        return [path for path in self._program.choices if path[0] not in self._program.removed]
+
+    def _keys(self) -> list[Path]:
+        return [path for path in self._editable() if isinstance(self._program.choices[path], Key)]
 
     def _paths(self, count: int) -> list[Path]:
-        paths = [path for path in self._choices if path[0] not in self._removed]
-        weights = [2 if isinstance(self._choices[path], Key) else 1 for path in paths]
-        return list(dict.fromkeys(self._rng.choices(paths, weights, k=count)))
+        paths, keys = self._editable(), self._keys()
+        return list(dict.fromkeys(self._rng.choices(paths, [2 if path in keys else 1 for path in paths], k=count)))
 
-    def _edit(self, path: Path) -> str:
-        current = self._values[path]
+    def _edit(self, path: Path, *, unknown: bool = True) -> str:
+        program = self._program
+        current = program.values[path]
         current = current.value if isinstance(current, Unknown) else current
-        value = self._choices[path].edit(self._rng, current)
+        value = program.choices[path].edit(self._rng, current)
         # With SDKv2, Terraform itself can fail to apply an unknown entry in a new map.
         new_map_entry = current is None and len(path) > 2
-        if value is not None and self._chance(15) and not new_map_entry:
+        if unknown and path[0] in program.templates and value is not None and self._chance(20) and not new_map_entry:
             unchanged = current is not None and self._chance(25)
             value = Unknown(current if unchanged else value, next(self._sources))
-        return self._set(path, value)
-
-    def _set(self, path: Path, value: Any) -> str:
-        change = f"{'.'.join(map(str, path))}: {self._values[path]!r} -> {value!r}"
-        self._values[path] = value
-        return change
-
-    def _config(self) -> Config:
-        sources = {value.source: UNKNOWN_SOURCE for value in self._values.values() if isinstance(value, Unknown)}
-        return sources | {
-            name: Resource(template.type, choices.fill(template.attributes, (name,), self._values))
-            for name, template in self._templates.items()
-            if name not in self._removed
-        }
+        return program.set_value(path, value)
 
     def _chance(self, percent: int) -> bool:
-        return self._rng.randrange(100) < percent
+        return chance(self._rng, percent)

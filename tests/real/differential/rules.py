@@ -8,7 +8,7 @@ import re
 
 from differential.compare import Difference, Kind, StepResult
 from differential.execute import Record
-from harness.config import REFERENCE
+from harness.config import REFERENCE, dependencies
 from harness.engine_events import UNKNOWN
 from harness.outcome import Outcome
 from harness.package import property_path
@@ -81,15 +81,74 @@ def update_after_failure(difference: Difference, result: StepResult) -> bool:
     return failed_update and bool(result.pulumi.outcome.previewed_steps[difference.resource]["old"].get("initErrors"))
 
 
-def ambiguous_dependency(difference: Difference, result: StepResult) -> bool:
-    """The engine does not say which output a dependent uses, so the dependent is kept at first, with a warning."""
-    warning = f'"{difference.resource}" will not be deleted before its dependency'
-    return difference.kind is Kind.ORDER and warning in result.pulumi.outcome.diagnostics
+def lost_dependent_recreated(difference: Difference, result: StepResult) -> bool:
+    """The server removed a dependent with its parent. Pulumi reports the repair as a replacement."""
+    name = difference.resource
+    parent = result.contained.get(name)
+    if difference.kind is Kind.PREVIEW:
+        outcome = result.pulumi.outcome
+        return parent in outcome.deleted and outcome.applied.get(name) == "replace" and result.warned_of_loss(name)
+    lost_under_terraform = any(parent in attempt.terraform.outcome.deleted for attempt in result.attempts)
+    return difference == Difference(Kind.DESTROYED, name, "reported by the tool") and lost_under_terraform
+
+
+def recreation_refused(difference: Difference, result: StepResult) -> bool:
+    """The engine refuses to recreate a lost dependent that is protected, or that the saved plan shows as unchanged."""
+    outcome = result.pulumi.outcome
+    if difference.kind is not Kind.STATUS or outcome.failed:
+        return False
+    refusal = "unable to replace resource" if result.step.protected else r"\S+ is not allowed by the plan"
+    return any(
+        parent in outcome.deleted
+        and result.warned_of_loss(name)
+        and re.search(rf"^error: {name}: {refusal}", outcome.diagnostics, re.MULTILINE)
+        for name, parent in result.contained.items()
+    )
+
+
+def create_first_conflict(difference: Difference, result: StepResult) -> bool:
+    """The new object conflicts with the old one, under the Go bridge too. The error suggests deleting first."""
+    outcome, go_bridge = result.pulumi.outcome, result.go_bridge
+    if difference.kind is not Kind.STATUS or go_bridge is None or go_bridge.fault_triggered or not outcome.failed:
+        return False
+
+    def conflicts(name: str, operation: str) -> bool:
+        if operation != "create" or name in outcome.deleted or (name, operation) not in go_bridge.outcome.failed:
+            return False
+        # denobridge cannot see the option, so it gives no hint if its own default is to delete first.
+        requested = (result.step.config or {})[name].pulumi_options.get("deleteBeforeReplace") is False
+        return requested or f'`deleteBeforeReplace: true` on "{name}"' in outcome.diagnostics
+
+    return all(conflicts(*failure) for failure in outcome.failed)
+
+
+def unknown_provider_setting(difference: Difference, result: StepResult) -> bool:
+    """If a provider has an unknown setting, the engine previews an update with unknown outputs without calling it."""
+    name, outcome, config = difference.resource, result.pulumi.outcome, result.step.config or {}
+
+    def not_previewed(resource: str) -> bool:
+        warning = f"warning: {resource}: The provider for this resource has inputs that are not known during preview"
+        return warning in outcome.diagnostics
+
+    if difference.kind is not Kind.PREVIEW or name not in config:
+        return False
+    inherited = _unknown_inflated_preview(name, outcome) and any(map(not_previewed, dependencies(config[name])))
+    return not_previewed(name) or inherited
+
+
+def update_after_partial_rename(difference: Difference, result: StepResult) -> bool:
+    """The server applied a parent's new name to a skipped dependent. Only Terraform's refresh sees that."""
+    name, previous = difference.resource, result.previous
+    if difference.kind is not Kind.UPDATED or previous is None or previous.step.flags.selects(name):
+        return False
+    parents = dependencies((result.step.config or {})[name])
+    before, after = ({k: v for k, v in side.pulumi.objects.items() if k[0] == name} for side in (previous, result))
+    return before == after and any(previous.pulumi.outcome.applied.get(parent) == "update" for parent in parents)
 
 
 def pending_deletion_runs_last(difference: Difference, result: StepResult) -> bool:
     """The engine deletes the old object of an unfinished rename last, so a revert finds the old name still taken."""
-    if difference.kind is not Kind.STATUS or result.failure is None or result.step.changes != ("revert",):
+    if difference.kind is not Kind.STATUS or result.failure is None or result.step.changes[0] != "revert":
         return False
     failed, diagnostics = result.failure.pulumi.outcome, result.pulumi.outcome.diagnostics
     pending = (name for name, action in failed.planned.items() if action == "replace" and name not in failed.deleted)
@@ -114,7 +173,11 @@ RULES = (
     dependent_edited_too,
     progress_before_failure,
     update_after_failure,
-    ambiguous_dependency,
+    lost_dependent_recreated,
+    recreation_refused,
+    create_first_conflict,
+    unknown_provider_setting,
+    update_after_partial_rename,
     pending_deletion_runs_last,
     terraform_lost_object,
 )

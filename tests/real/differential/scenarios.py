@@ -4,22 +4,45 @@ Every combination of choices should apply under Terraform. Avoid resources for w
 """
 
 import json
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
-from differential.choices import Items, Key, Maybe, Name, OneOf
-from harness.config import Config, Resource, resource
+from differential.choices import Items, Key, KeyItems, Maybe, Name, OneOf
+from harness.config import Config, Resource, provider_of, resource
+
+# Stands for one element in the attributes of `ResourceList.template`.
+ELEMENT = "<element>"
+
+
+@dataclass(frozen=True)
+class ResourceList:
+    """One resource per element, named by its index, so that an insertion or removal shifts objects between names."""
+
+    elements: KeyItems
+    template: Resource
 
 
 @dataclass(frozen=True)
 class Scenario:
     name: str
-    # Relative frequency. Providers that are cheap to start have more weight.
+    # The number of seeds out of 200. Providers that are cheap to start have more weight.
     weight: int
     # The value that a dependent in another provider uses.
-    export: str
-    # Each type occurs at most once, so that server objects can be attributed to resources.
+    export: str | None
+    # If a type occurs twice, see `Sequence.owner` for how server objects are attributed to resources.
     resources: Config
+    # The dependents that the server removes together with their parent, each with the name of that parent.
+    contained: dict[str, str] = field(default_factory=dict)
+    # A resource whose old and new object can be the same one. It often gets `deleteBeforeReplace: false`.
+    overwrites: str | None = None
+    resource_list: ResourceList | None = None
+    # The settings of the default providers.
+    settings: dict[str, dict[str, Any]] = field(default_factory=dict)
+
+    @property
+    def providers(self) -> set[str]:
+        listed = [self.resource_list.template] if self.resource_list else []
+        return {provider_of(item.type) for item in (*self.resources.values(), *listed)}
 
 
 def dependents(value: str) -> list[Resource]:
@@ -90,21 +113,44 @@ _GRANTS = {
         schema="tables-@",
         role="${role.name}",
         object_type="table",
-        objects=Items("one", "two", "three", required=True),
+        objects=KeyItems("one", "two", "three", required=True),
         privileges=Items("SELECT", "INSERT", "UPDATE", required=True),
         with_grant_option=Key(None, True),
     ),
 }
 
+_SCHEMAS = {
+    "database": resource(
+        "postgresql_database", name="@-database", encoding=Key("UTF8", "LATIN1"), connection_limit=Maybe(30, 70)
+    ),
+    "schema": resource("postgresql_schema", name="@-schema", database="${database.name}", owner=Maybe("pg_monitor")),
+    # An unrelated resource with the same type and name.
+    "postgres_schema": resource("postgresql_schema", name="@-schema", database="postgres"),
+}
+
+_FILE_LIST = ResourceList(
+    KeyItems("a", "b", "c", "d", required=True), resource("local_file", filename=f"files/@-{ELEMENT}", content=ELEMENT)
+)
+
+_MEMBERSHIP_LIST = ResourceList(
+    KeyItems("pg_monitor", "pg_read_all_data", "pg_signal_backend", "pg_checkpoint", required=True),
+    resource("postgresql_grant_role", role="member-@", grant_role=ELEMENT),
+)
+
+_POLICY_LIST = ResourceList(
+    KeyItems("a", "b", "c", "d", required=True), resource("vault_policy", name=f"@-{ELEMENT}", policy=f"# {ELEMENT}")
+)
+
+# The policy and the group often have the same name.
 _VAULT_IDENTITY = {
     "policy": resource(
         "vault_policy",
-        name=Name("policy"),
+        name=Name("team"),
         policy=OneOf('path "a" { capabilities = ["read"] }', 'path "b" { capabilities = ["list"] }'),
     ),
     "group": resource(
         "vault_identity_group",
-        name=Name("group"),
+        name=Name("team"),
         type=Key("internal", "external"),
         policies=Items("${policy.name}", "audit", "deploy"),
         metadata=_labels(),
@@ -117,11 +163,18 @@ _VAULT_PKI = {
     ),
     "role": resource(
         "vault_pki_secret_backend_role",
-        backend="${mount.id}",
+        backend=OneOf("${mount.id}", "${mount.path}"),
         name=Name("role"),
         allowed_domains=Items("a.test", "b.test", "c.test", "d.test"),
         allow_localhost=Maybe(False),
         ttl=Maybe("3600", "7200"),
+    ),
+}
+
+_VAULT_AUTH = {
+    "backend": resource("vault_auth_backend", path="@-apps", type="approle", local=Key(None, True)),
+    "role": resource(
+        "vault_approle_auth_backend_role", backend="${backend.path}", role_name="@-ci", token_ttl=Maybe(60, 120)
     ),
 }
 
@@ -150,6 +203,22 @@ _KUBERNETES_CONFIG = {
     ),
 }
 
+# The config map's constant name often equals an output that its annotations use.
+_KUBERNETES_NAMES = {
+    "owner": resource("random_shuffle", input=["a"], seed=Key("@-orders", "@-orders-api")),
+    "secret": Resource(
+        "kubernetes_secret_v1", {"metadata": [{"name": Key("@-orders", "@-orders-api")}]}, {"deleteBeforeReplace": True}
+    ),
+    "settings": resource(
+        "kubernetes_config_map_v1",
+        metadata=[
+            {"name": "@-orders", "annotations": {"owner": "${owner.seed}", "secret": "${secret.metadata.0.name}"}}
+        ],
+        data={"log_level": Maybe("info", "debug")},
+    ),
+}
+
+# Everything depends on the role, so the engine configures the provider only after the random parent of the role.
 _AWS = {
     "role": resource(
         "aws_iam_role",
@@ -168,7 +237,7 @@ _AWS = {
     "logs": resource("aws_cloudwatch_log_group", name="${role.name}-logs", retention_in_days=Maybe(7, 14)),
     "firewall": resource(
         "aws_security_group",
-        name="@-firewall",
+        name="${role.name}-firewall",
         description=Key("first", "second"),
         ingress=Items(
             _ingress(22, "10.9.0.0/16"), _ingress(80, "10.1.0.0/16", "10.0.0.0/16"), _ingress(443, "10.0.0.0/8")
@@ -176,13 +245,23 @@ _AWS = {
     ),
 }
 
+_AWS_SETTINGS = {
+    "aws": {"skip_credentials_validation": False, "default_tags": Key(None, [{"tags": {"stack": "payments"}}])}
+}
+
 SCENARIOS = [
-    Scenario("files", 15, "${order.seed}", _FILES),
-    Scenario("postgresql-database", 25, "${database.name}", _DATABASE),
-    Scenario("postgresql-grants", 17, "${schema.owner}", _GRANTS),
+    Scenario("files", 30, "${order.seed}", _FILES, overwrites="file"),
+    Scenario("files-list", 12, None, {}, resource_list=_FILE_LIST),
+    Scenario("postgresql-database", 34, "${database.name}", _DATABASE),
+    Scenario("postgresql-grants", 26, "${schema.owner}", _GRANTS, overwrites="grant"),
+    Scenario("postgresql-schemas", 32, "${database.name}", _SCHEMAS, contained={"schema": "database"}),
+    Scenario("postgresql-list", 12, None, {}, resource_list=_MEMBERSHIP_LIST),
     Scenario("vault-identity", 12, "${group.name}", _VAULT_IDENTITY),
-    Scenario("vault-pki", 10, "${mount.path}", _VAULT_PKI),
-    Scenario("kubernetes-rbac", 9, "${binding.metadata.0.name}", _KUBERNETES_RBAC),
-    Scenario("kubernetes-config", 8, "${secret.metadata.0.name}", _KUBERNETES_CONFIG),
-    Scenario("aws", 4, "${role.name}", _AWS),
+    Scenario("vault-pki", 8, "${mount.path}", _VAULT_PKI, contained={"role": "mount"}),
+    Scenario("vault-auth", 12, "${backend.path}", _VAULT_AUTH, contained={"role": "backend"}),
+    Scenario("vault-list", 3, None, {}, resource_list=_POLICY_LIST),
+    Scenario("kubernetes-rbac", 6, "${binding.metadata.0.name}", _KUBERNETES_RBAC),
+    Scenario("kubernetes-config", 5, "${secret.metadata.0.name}", _KUBERNETES_CONFIG),
+    Scenario("kubernetes-names", 5, None, _KUBERNETES_NAMES),
+    Scenario("aws", 3, "${role.name}", _AWS, settings=_AWS_SETTINGS),
 ]

@@ -1,8 +1,9 @@
-"""The steps that both tools run."""
+"""The steps that every tool runs."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from typing import Any
 
-from harness.config import Config
+from harness.config import NO_FLAGS, Config, Flags
 from harness.faults import Fault
 
 # The name of an object that no stack manages.
@@ -10,24 +11,48 @@ TAKEN_NAME = "@-taken"
 
 
 @dataclass(frozen=True)
+class Environment:
+    """Everything outside the program that can change between steps."""
+
+    # The settings of the default providers.
+    settings: dict[str, dict[str, Any]] = field(default_factory=dict)
+    expired_credentials: tuple[str, ...] = ()
+    # How often the providers have been upgraded.
+    upgrades: int = 0
+
+
+@dataclass(frozen=True)
 class Step:
     changes: tuple[str, ...]
     # `None` destroys the stack.
     config: Config | None
+    environment: Environment = field(default_factory=Environment)
+    flags: Flags = NO_FLAGS
     # A resource type and one of its probe's kinds of drift, applied before the step.
     drift: tuple[str, str] | None = None
     fault: Fault | None = None
     # A resource type of which an object called `TAKEN_NAME` is created before the step.
     conflict: str | None = None
+    # Whether the step may replace a protected resource.
+    protected: bool = False
+    # Whether the step may leave work for the next one, although it succeeds.
+    partial: bool = False
+    preview: bool = True
+
+    @property
+    def may_be_refused(self) -> bool:
+        """Whether the step can fail for a reason that is the same under every tool."""
+        return bool(self.conflict or self.protected)
 
     @property
     def may_fail(self) -> bool:
-        return bool(self.fault or self.conflict)
+        return bool(self.fault or self.may_be_refused)
 
     def describe(self) -> list[str]:
         drift = [f"drift: {' '.join(self.drift)}"] if self.drift else []
+        flags = [f"flag: {name} {value}" for name, value in vars(self.flags).items() if value]
         fault = [f"fault: {self.fault}"] if self.fault else []
-        return [*drift, *self.changes, *fault]
+        return [*drift, *self.changes, *flags, *fault]
 
 
 @dataclass(frozen=True)
@@ -35,10 +60,25 @@ class Sequence:
     seed: int
     scenario: str
     steps: tuple[Step, ...]
+    # The dependents that the server removes together with their parent, each with the name of that parent.
+    contained: dict[str, str] = field(default_factory=dict)
+    # Whether a deletion can remove the object of another resource. Terraform then needs a second apply.
+    has_side_effects: bool = False
 
     @property
-    def names_by_type(self) -> dict[str, str]:
-        return {resource.type: name for step in self.steps for name, resource in (step.config or {}).items()}
+    def names_by_type(self) -> dict[str, list[str]]:
+        types = {name: item.type for step in self.steps for name, item in (step.config or {}).items()}
+        return {kind: [name for name in types if types[name] == kind] for kind in types.values() if "_" in kind}
+
+    def owner(self, resource_type: str, object_name: str) -> str:
+        """The first resource of the type, unless the first word of a later one's name occurs in the object's name."""
+        first, *others = self.names_by_type[resource_type]
+        return next((name for name in others if name.partition("_")[0] in object_name), first)
+
+    def episodes(self) -> list[range]:
+        """The indices of the steps, grouped so that a step that may not finish stays with its recovery step."""
+        ends = [index + 1 for index, step in enumerate(self.steps) if not (step.may_fail or step.partial)]
+        return [range(start, end) for start, end in zip([0, *ends], ends, strict=False)]
 
     def describe(self) -> str:
         steps = (f"  {number}. " + "\n     ".join(step.describe()) for number, step in enumerate(self.steps, 1))

@@ -1,4 +1,4 @@
-"""The fixed seeds. Those in slow.txt need `cargo xtask test --all`."""
+"""The fixed seeds."""
 
 from concurrent.futures import ThreadPoolExecutor
 
@@ -7,10 +7,44 @@ import pytest
 from differential.generate import generate
 from differential.verdict import judge
 from harness.config import UNKNOWN_SOURCE, provider_of
-from harness.faults import Interrupt, Reject
 
-# The slowest, AWS, comes first.
-SEEDS = [15, 1, 23, 26, 41, 48, 74]
+# The slowest, AWS, comes first. docs/contributing/differential-testing.md lists the bugs that these seeds detect.
+SEEDS = [88, 2, 3, 24, 25, 32, 34, 35]
+
+FEATURES = {
+    *("aws", "kubernetes", "local", "postgresql", "random", "vault"),
+    *("target", "exclude", "saved_plan", "continue_on_error"),
+    *("Reject", "Interrupt", "retry", "revert", "drift", "conflict", "unknown input"),
+    *("alias", "protect", "upgrade", "provider instance", "expired credentials", "changed settings"),
+    *("random parent", "equal names", "shifted list", "contained dependent", "delete first", "create first"),
+}
+
+
+def features(sequence):
+    for before, step in zip(sequence.steps[:1] + sequence.steps, sequence.steps, strict=False):
+        config, environment = step.config or {}, step.environment
+        resources = config.values()
+        orders = {item.pulumi_options.get("deleteBeforeReplace") for item in resources}
+        old_elements = [item.attributes for name, item in before.config.items() if name.startswith("element")]
+        present = {
+            "drift": step.drift,
+            "conflict": step.conflict,
+            "unknown input": UNKNOWN_SOURCE in resources,
+            "alias": any(item.renames for item in resources),
+            "protect": step.protected,
+            "upgrade": environment.upgrades,
+            "provider instance": any(item.provider for item in resources),
+            "expired credentials": environment.expired_credentials,
+            "changed settings": any(change.startswith("providers.") for change in step.changes),
+            "random parent": any(change.startswith("suffix.") for change in step.changes),
+            "equal names": sequence.scenario == "kubernetes-names",
+            "shifted list": any(item.attributes in old_elements[i + 1 :] for i, item in enumerate(resources)),
+            "contained dependent": sequence.contained,
+            "delete first": True in orders,
+            "create first": False in orders,
+        }
+        yield from (name for name, value in (present | vars(step.flags)).items() if value)
+        yield from (type(step.fault).__name__, *step.changes, *(provider_of(item.type) for item in resources))
 
 
 @pytest.fixture(scope="module")
@@ -20,20 +54,14 @@ def verdicts(request, session):
         yield {seed: pool.submit(judge, session, generate(seed)) for seed in selected}
 
 
-def test_seeds_cover_every_provider_and_kind_of_step():
-    steps = [step for seed in SEEDS for step in generate(seed).steps]
-    resources = [resource for step in steps for resource in (step.config or {}).values()]
+def test_seeds_cover_every_feature():
+    covered = {feature for seed in SEEDS for feature in features(generate(seed))}
 
-    assert {provider_of(r.type) for r in resources} == {"aws", "kubernetes", "local", "postgresql", "random", "vault"}
-    assert UNKNOWN_SOURCE in resources
-    assert {type(step.fault) for step in steps} >= {Reject, Interrupt}
-    assert {step.changes for step in steps} >= {("retry",), ("revert",)}
-    assert any(step.drift for step in steps)
-    assert any(step.conflict for step in steps)
+    assert FEATURES - covered == set()
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_pulumi_matches_terraform(verdicts, seed):
+def test_denobridge_matches_oracles(verdicts, seed):
     verdict = verdicts[seed].result()
 
     if verdict.unexplained:

@@ -4,13 +4,15 @@ from collections import Counter
 from dataclasses import dataclass, field
 from textwrap import indent
 
-from differential.cache import terraform_records
-from differential.compare import StepResult, differences
-from differential.execute import execute
+from differential import go_bridge
+from differential.cache import oracle_records
+from differential.compare import Difference, StepResult, differences
+from differential.execute import Record, execute
 from differential.rules import explain
 from differential.sequence import Sequence
 from harness.pulumi import Pulumi
 from harness.session import Session
+from harness.terraform import Terraform
 
 
 @dataclass
@@ -21,40 +23,81 @@ class Verdict:
     unexplained: list[str] = field(default_factory=list)
     # Terraform's error, if it failed without an injected cause. The steps from there on have no reference.
     cut_short: str | None = None
+    # The episodes that the Go bridge ran, and those among them in which it was a reference.
+    go_bridge_episodes: int = 0
+    go_bridge_references: int = 0
 
     def report(self) -> str:
         lines = [self.sequence.describe()]
         for number, result in enumerate(self.results, 1):
-            for tool, outcome in (("Terraform", result.terraform.outcome), ("Pulumi", result.pulumi.outcome)):
-                completed = ", ".join(f"{operation} {name}" for name, operation in outcome.completed) or "nothing"
-                lines.append(f"  step {number}, {tool}: {completed}{'' if outcome.ok else ' (failed)'}")
-                if outcome.diagnostics:
-                    lines.append(indent(outcome.diagnostics.strip(), "    | "))
+            records = {"Terraform": result.terraform, "Go bridge": result.go_bridge, "denobridge": result.pulumi}
+            for tool, record in records.items():
+                lines += _describe(f"step {number}, {tool}", record) if record else ()
         lines += [f"  error: {difference}" for difference in self.unexplained]
         lines.append(f"  hint: rerun with `cargo xtask differential {self.sequence.seed}`")
         return "\n".join(lines)
 
 
-def judge(session: Session, sequence: Sequence, *, use_cache: bool = True) -> Verdict:
-    """Compare the tools step by step, up to the first step with an unexplained difference."""
+def _describe(label: str, record: Record) -> list[str]:
+    outcome = record.outcome
+    operations = [f"{operation} {name}" for name, operation in outcome.completed]
+    operations += [f"repair {name} in a second apply" for name in sorted(record.repaired)]
+    summary = f"  {label}: {', '.join(operations) or 'nothing'}{'' if outcome.ok else ' (failed)'}"
+    return [summary, indent(outcome.diagnostics.strip(), "    | ")] if outcome.diagnostics else [summary]
+
+
+def fill_caches(session: Session, sequence: Sequence, *, use_cache: bool = True) -> Verdict:
+    """Run the oracles for the episodes that `judge` is likely to need."""
     verdict = Verdict(sequence)
-    expected = terraform_records(session, sequence, reuse=use_cache)
-    if not expected[-1].outcome.ok:
-        verdict.cut_short = expected.pop().outcome.diagnostics
-        if not expected:
-            verdict.unexplained.append(f"Terraform cannot create the scenario: {verdict.cut_short}")
-    result = None
-    for step, terraform, pulumi in zip(sequence.steps, expected, execute(session, sequence, Pulumi), strict=False):
-        result = StepResult(step, terraform, pulumi, previous=result)
-        verdict.results.append(result)
-        explained = set()
-        for difference in differences(result):
-            if rule := explain(difference, result):
-                explained.add(rule)
-            else:
-                location = f"step {len(verdict.results)}, {difference.resource}"
-                verdict.unexplained.append(f"{location}: {difference.kind.value}: {difference.detail}")
-        verdict.explained.update(explained)
-        if verdict.unexplained:
-            break
+    expected = _expected(session, verdict, use_cache=use_cache)
+    for episode in sequence.episodes():
+        if episode.stop <= len(expected) and go_bridge.is_needed(sequence, episode, expected):
+            go_bridge.run(session, sequence, episode, reuse=use_cache)
     return verdict
+
+
+def judge(session: Session, sequence: Sequence, *, use_cache: bool = True) -> Verdict:
+    verdict = Verdict(sequence)
+    expected = _expected(session, verdict, use_cache=use_cache)
+    actual = [record for _, record in zip(expected, execute(session, sequence, Pulumi), strict=False)]
+    go_records: dict[int, Record] = {}
+    go_differences: list[tuple[int, Difference]] = []
+    for episode in sequence.episodes():
+        if episode.stop > len(expected) or not go_bridge.is_needed(sequence, episode, actual):
+            continue
+        records = go_bridge.run(session, sequence, episode, reuse=use_cache)
+        go_records.update(zip(episode, records[1:], strict=False))
+        verdict.go_bridge_episodes += 1
+        if go_bridge.is_reference(records, expected[episode.start : episode.stop]):
+            verdict.go_bridge_references += 1
+            found = go_bridge.differences(records, actual[episode.start - 1 : episode.stop])
+            go_differences += [(episode[offset], difference) for offset, difference in found]
+    result = None
+    for index, (step, terraform, pulumi) in enumerate(zip(sequence.steps, expected, actual, strict=False)):
+        result = StepResult(step, terraform, pulumi, result, go_records.get(index), sequence.contained)
+        _add(verdict, result, [*differences(result), *(found for at, found in go_differences if at == index)])
+    return verdict
+
+
+def _expected(session: Session, verdict: Verdict, *, use_cache: bool) -> list[Record]:
+    """Terraform's records, up to its first unexpected failure."""
+    expected = oracle_records(session, verdict.sequence, Terraform, reuse=use_cache)
+    for index, (step, record) in enumerate(zip(verdict.sequence.steps, expected, strict=False)):
+        if record.failed_unexpectedly(step):
+            verdict.cut_short = record.outcome.diagnostics
+            if index == 0:
+                verdict.unexplained.append(f"Terraform cannot create the scenario: {verdict.cut_short}")
+            return expected[:index]
+    return expected
+
+
+def _add(verdict: Verdict, result: StepResult, found: list[Difference]) -> None:
+    verdict.results.append(result)
+    explained = set()
+    for difference in found:
+        if rule := explain(difference, result):
+            explained.add(rule)
+        else:
+            location = f"step {len(verdict.results)}, {difference.resource}"
+            verdict.unexplained.append(f"{location}: {difference.kind.value}: {difference.detail}")
+    verdict.explained.update(explained)

@@ -29,7 +29,9 @@ def _role_policies(workspace: Workspace) -> Iterator[ServerObject]:
 def _log_groups(workspace: Workspace) -> Iterator[ServerObject]:
     aws = workspace.session.shared(Moto).aws
     for group in aws("logs", "describe_log_groups", logGroupNamePrefix=workspace.prefix)["logGroups"]:
-        yield ServerObject(group["logGroupName"], pick(group, "retentionInDays"), group["creationTime"])
+        tags = aws("logs", "list_tags_log_group", logGroupName=group["logGroupName"]).get("tags", {})
+        content = pick(group, "retentionInDays") | {"tags": tags}
+        yield ServerObject(group["logGroupName"], content, group["creationTime"])
 
 
 def _security_groups(workspace: Workspace) -> Iterator[ServerObject]:

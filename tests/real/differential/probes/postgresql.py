@@ -14,16 +14,28 @@ _ROLES = """
     from pg_roles where rolname like '@%'"""
 _DATABASES = """
     select oid, datname as name, datdba::regrole, encoding, datconnlimit from pg_database where datname like '@%'"""
-_SCHEMAS = "select oid, nspname as name, nspowner::regrole from pg_namespace where nspname like '@%'"
+_SCHEMAS = """
+    select oid, current_database() || '.' || nspname as name, nspowner::regrole
+    from pg_namespace where nspname like '@%'"""
+_MEMBERSHIPS = """select roleid::regrole::text as name from pg_auth_members where member = '"member-@"'::regrole"""
 _GRANTS = """
     select relname as name, array_agg(item::text order by item::text) as privileges
     from pg_class, unnest(relacl) item where item::text like '"@%' group by relname"""
 _TABLES = 'create schema "tables-@" create table one() create table two() create table three()'
 
 
-def _read(query: str, workspace: Workspace) -> Iterator[ServerObject]:
-    for row in workspace.session.shared(PostgreSQL).rows(workspace.expand(query)):
+def _read(query: str, workspace: Workspace, database: str = "postgres") -> Iterator[ServerObject]:
+    for row in workspace.session.shared(PostgreSQL).rows(workspace.expand(query), database):
         yield ServerObject(row.pop("name"), row, row.pop("oid", None))
+
+
+def _schemas(workspace: Workspace) -> Iterator[ServerObject]:
+    for database in ("postgres", *(item.name for item in _read(_DATABASES, workspace))):
+        yield from _read(_SCHEMAS, workspace, database)
+
+
+def _schema_sql(statement: str) -> Action:
+    return lambda workspace, name: workspace.sql(statement.format('"@-schema"'), name.partition(".")[0])
 
 
 def _sql(statement: str) -> Action:
@@ -45,8 +57,16 @@ PROBES = {
         create=_sql("create database {}"),
     ),
     "postgresql_schema": Probe(
-        partial(_read, _SCHEMAS),
-        drift={"modified": _sql("alter schema {} owner to pg_monitor"), "deleted": _sql("drop schema {}")},
+        _schemas,
+        drift={
+            "modified": _schema_sql("alter schema {} owner to pg_monitor"),
+            "deleted": _schema_sql("drop schema {}"),
+        },
+    ),
+    "postgresql_grant_role": Probe(
+        partial(_read, _MEMBERSHIPS),
+        drift={"revoked": _sql('revoke {} from "member-@"')},
+        prepare=lambda workspace: workspace.sql('create role "member-@"'),
     ),
     "postgresql_grant": Probe(
         partial(_read, _GRANTS),

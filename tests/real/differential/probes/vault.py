@@ -1,6 +1,7 @@
-"""Vault policies, groups, mounts and PKI roles."""
+"""Vault policies, groups, mounts, auth backends and their roles."""
 
 from collections.abc import Iterator
+from functools import partial
 from typing import Any
 
 from differential.probes.probe import Action, Probe, ServerObject, pick
@@ -10,6 +11,7 @@ from harness.workspace import Workspace
 _POLICIES = "sys/policies/acl"
 _GROUPS = "identity/group/name"
 _ROLES = "@-pki/roles"
+_APP_ROLES = "auth/@-apps/role"
 
 
 def _get(workspace: Workspace, path: str) -> Any:
@@ -29,8 +31,14 @@ def _groups(workspace: Workspace) -> Iterator[ServerObject]:
         yield ServerObject(name, content, group["id"])
 
 
-def _mounts(workspace: Workspace) -> Iterator[ServerObject]:
-    for path, mount in _get(workspace, "sys/mounts").items():
+def _app_roles(workspace: Workspace) -> Iterator[ServerObject]:
+    if any(_mounts("sys/auth", workspace)):
+        for name, role in _entries(workspace, _APP_ROLES):
+            yield ServerObject(name, role, _get(workspace, f"{_APP_ROLES}/{name}/role-id")["role_id"])
+
+
+def _mounts(collection: str, workspace: Workspace) -> Iterator[ServerObject]:
+    for path, mount in _get(workspace, collection).items():
         if path.startswith(workspace.prefix):
             yield ServerObject(path.rstrip("/"), pick(mount, "type", "local", "description", "config"), mount["uuid"])
 
@@ -51,7 +59,12 @@ PROBES = {
         drift={"modified": _call("POST", _GROUPS, {"policies": ["drift"]}), "deleted": _call("DELETE", _GROUPS)},
         create=_call("POST", _GROUPS, {}),
     ),
-    "vault_mount": Probe(_mounts, drift={"modified": _call("POST", "sys/mounts", {"description": "drift"}, "/tune")}),
+    "vault_mount": Probe(
+        partial(_mounts, "sys/mounts"),
+        drift={"modified": _call("POST", "sys/mounts", {"description": "drift"}, "/tune")},
+    ),
+    "vault_auth_backend": Probe(partial(_mounts, "sys/auth")),
+    "vault_approle_auth_backend_role": Probe(_app_roles, drift={"deleted": _call("DELETE", _APP_ROLES)}),
     "vault_pki_secret_backend_role": Probe(
         lambda workspace: (ServerObject(*entry) for entry in _entries(workspace, _ROLES)),
         drift={"modified": _call("PATCH", _ROLES, {"allow_any_name": True}), "deleted": _call("DELETE", _ROLES)},

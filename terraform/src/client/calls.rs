@@ -6,10 +6,10 @@ use denobridge_core::{Call, CallError};
 use tonic::{Code, Status};
 
 use super::ForeignProvider;
-use crate::launch::Process;
 
-/// How long to wait for the process to exit after a connection failure. A longer wait would only delay the error.
-const EXIT_WAIT: Duration = Duration::from_millis(500);
+/// How long to wait for the process to exit after a connection failure. On a busy machine, the connection can close long
+/// before the exit is reported.
+const EXIT_WAIT: Duration = Duration::from_secs(5);
 
 impl ForeignProvider {
     /// Waits for a response.
@@ -22,7 +22,9 @@ impl ForeignProvider {
         procedure: &'static str,
         work: impl Future<Output = Result<R, Status>>,
     ) -> Result<R, CallError> {
-        if let Some(end) = self.process.as_ref().and_then(Process::end_so_far) {
+        if let Some(process) = &self.process
+            && let Some(end) = process.end_so_far().await
+        {
             let message = format!(
                 "{} exited before the {procedure} call and will not restart until the next run: {end}",
                 self.name
@@ -57,7 +59,9 @@ impl ForeignProvider {
     pub(crate) async fn failure(&self, procedure: &'static str, status: Status) -> CallError {
         let broken = matches!(status.code(), Code::Unavailable | Code::Unknown | Code::Internal | Code::Cancelled);
         if let Some(process) = self.process.as_ref().filter(|_| broken) {
-            let wait = if status.code() == Code::Unavailable { EXIT_WAIT } else { Duration::from_millis(20) };
+            // Only a status that the transport produced has a source, whatever its code.
+            let is_disconnected = status.code() == Code::Unavailable || std::error::Error::source(&status).is_some();
+            let wait = if is_disconnected { EXIT_WAIT } else { Duration::from_millis(20) };
             if let Some(end) = process.ended_within(wait).await {
                 return CallError::Unavailable { message: format!("{} exited during {procedure}: {end}", self.name) };
             }

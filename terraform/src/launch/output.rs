@@ -1,7 +1,6 @@
 //! Forwards a provider's log and stores its recent output for crash errors.
 
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -10,6 +9,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::process::{ChildStderr, ChildStdout};
+use tokio_util::task::TaskTracker;
 use tonic::transport::Channel;
 
 use crate::proto::plugin::grpc_stdio_client::GrpcStdioClient;
@@ -23,16 +23,17 @@ const LONGEST_LINE: usize = 1 << 20;
 /// Longer lines are omitted from errors. Truncating one before it is redacted could expose the start of a secret.
 const LONGEST_KEPT_LINE: usize = 16 << 10;
 
-/// How long to wait for output after exit. A descendant can hold the pipe open indefinitely.
-const SETTLE_LIMIT: Duration = Duration::from_millis(200);
+/// How long an error waits for the output of a provider that has exited. The wait ends as soon as the pipes close, but a
+/// detached descendant can hold them open indefinitely.
+const SETTLE_LIMIT: Duration = Duration::from_secs(5);
 
 /// A provider's output.
 pub(crate) struct Output {
     name: String,
     log: Arc<dyn LogSink>,
     kept: Mutex<Kept>,
-    /// Pipes that are still open.
-    open: AtomicUsize,
+    /// The tasks that read the pipes and the stdio stream.
+    readers: TaskTracker,
 }
 
 #[derive(Default)]
@@ -44,7 +45,7 @@ struct Kept {
 
 impl Output {
     pub(super) fn new(name: String, log: Arc<dyn LogSink>) -> Self {
-        Self { name, log, kept: Mutex::default(), open: AtomicUsize::new(0) }
+        Self { name, log, kept: Mutex::default(), readers: TaskTracker::new() }
     }
 
     /// Reads standard error to its end.
@@ -64,19 +65,17 @@ impl Output {
 
     fn follow(self: &Arc<Self>, mut pipe: impl AsyncBufRead + Send + Unpin + 'static) {
         let output = Arc::clone(self);
-        output.open.fetch_add(1, Ordering::Relaxed);
-        tokio::spawn(async move {
+        self.readers.spawn(async move {
             while let Some(line) = next_line(&mut pipe).await {
                 output.line(&line);
             }
-            output.open.fetch_sub(1, Ordering::Relaxed);
         });
     }
 
     /// Reads go-plugin's stdio stream, which carries everything that a Go provider prints after the handshake.
     pub(super) fn follow_stdio(self: &Arc<Self>, channel: Channel) {
         let output = Arc::clone(self);
-        tokio::spawn(async move {
+        self.readers.spawn(async move {
             // The stdio service is optional.
             let Ok(stream) = GrpcStdioClient::new(channel).stream_stdio(()).await else { return };
             let mut stream = stream.into_inner();
@@ -97,14 +96,10 @@ impl Output {
         });
     }
 
-    /// Waits briefly for pending output.
+    /// Waits until all output has been read. Call this after the provider has exited.
     pub(super) async fn settle(&self) {
-        let settled = async {
-            while self.open.load(Ordering::Relaxed) > 0 {
-                tokio::time::sleep(Duration::from_millis(2)).await;
-            }
-        };
-        let _ = tokio::time::timeout(SETTLE_LIMIT, settled).await;
+        self.readers.close();
+        let _ = tokio::time::timeout(SETTLE_LIMIT, self.readers.wait()).await;
     }
 
     /// Formats the recent output as an error suffix, which is empty if there was none.
@@ -224,6 +219,19 @@ mod tests {
     fn output() -> (Arc<Seen>, Output) {
         let seen = Arc::new(Seen::default());
         (Arc::clone(&seen), Output::new("x".to_owned(), seen))
+    }
+
+    #[tokio::test]
+    async fn settling_waits_for_slow_output() {
+        let output = Arc::new(output().1);
+        let (mut provider, pipe) = tokio::io::duplex(64);
+        output.follow(BufReader::new(pipe));
+        tokio::spawn(async move {
+            tokio::time::sleep(Duration::from_millis(400)).await;
+            tokio::io::AsyncWriteExt::write_all(&mut provider, b"panic: late").await.unwrap();
+        });
+        output.settle().await;
+        assert_eq!(output.last_words(), "\nRecent output:\n  panic: late");
     }
 
     #[test]

@@ -15,6 +15,9 @@ use crate::proto::plugin::{Empty, grpc_controller_client::GrpcControllerClient};
 /// The shutdown grace period, which matches go-plugin's.
 const END_GRACE: Duration = Duration::from_secs(2);
 
+/// How long a shutdown waits for the provider's last log lines.
+const LOG_GRACE: Duration = Duration::from_millis(200);
+
 /// A running provider. Dropping it kills the process and its descendants.
 pub(crate) struct Process {
     id: u32,
@@ -30,7 +33,6 @@ impl Process {
         let (end, ended) = watch::channel(None);
         let kill = Arc::new(Notify::new());
         let killed = Arc::clone(&kill);
-        let heard = Arc::clone(&output);
         tokio::spawn(async move {
             let Started { mut child, group } = started;
             let status = tokio::select! {
@@ -42,7 +44,6 @@ impl Process {
                     child.wait().await
                 }
             };
-            heard.settle().await;
             end.send_replace(Some(describe(status)));
         });
         Self { id, channel, output, ended, kill }
@@ -55,15 +56,19 @@ impl Process {
 
     /// Returns the exit status and recent output if the process exits within `wait`.
     pub(crate) async fn ended_within(&self, wait: Duration) -> Option<String> {
-        let mut ended = self.ended.clone();
-        tokio::time::timeout(wait, ended.wait_for(Option::is_some)).await.ok()?.ok()?;
-        self.end_so_far()
+        self.exits_within(wait).await;
+        self.end_so_far().await
     }
 
     /// Returns the exit status and recent output if the process has exited.
-    pub(crate) fn end_so_far(&self) -> Option<String> {
+    pub(crate) async fn end_so_far(&self) -> Option<String> {
         let end = self.ended.borrow().clone()?;
+        self.output.settle().await;
         Some(format!("{end}{}", self.output.last_words()))
+    }
+
+    async fn exits_within(&self, wait: Duration) -> bool {
+        tokio::time::timeout(wait, self.ended.clone().wait_for(Option::is_some)).await.is_ok()
     }
 
     /// Requests shutdown and kills the process after the grace period.
@@ -71,10 +76,11 @@ impl Process {
         let mut controller = GrpcControllerClient::new(self.channel.clone());
         // Only the exit matters, not the response.
         let _ = tokio::time::timeout(END_GRACE, controller.shutdown(Empty {})).await;
-        if self.ended_within(END_GRACE).await.is_none() {
+        if !self.exits_within(END_GRACE).await {
             self.kill.notify_one();
-            let _ = self.ended_within(END_GRACE).await;
+            self.exits_within(END_GRACE).await;
         }
+        let _ = tokio::time::timeout(LOG_GRACE, self.output.settle()).await;
     }
 }
 

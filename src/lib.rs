@@ -13,6 +13,7 @@ mod identity;
 mod import_tests;
 pub mod integrations;
 pub mod layers;
+mod lifecycle_flags;
 pub mod packages;
 pub mod plugins;
 mod recorder;

@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use denobridge_core::{Call, Provider};
-use denobridge_pulumi::{OwnPackage, PackageError, PackageSource, Parameter, ServedPackage, plugin};
+use denobridge_pulumi::{LifecycleOptions, OwnPackage, PackageError, PackageSource, Parameter, ServedPackage, plugin};
 use denobridge_registry::{Environment, local_candidates};
 use denobridge_scripts::scripted::PROVIDER_NAME;
 
-use crate::bridged::{AnyProvider, Bridge, Request};
+use crate::bridged::{self, AnyProvider, Bridge, Request};
 use crate::generic_package::describe;
 use crate::identity::PluginIdentity;
+use crate::lifecycle_flags::LifecycleFlags;
 use crate::typed::{ScriptPackages, ScriptParameter};
 
 pub use crate::identity::VERSION;
@@ -75,8 +76,8 @@ impl Packages {
         let words: Vec<_> = words.iter().map(|word| with_portable_separators(word, &environment)).collect();
         match (self.bridge.asked(self.scripts.is_some(), &words)?, &self.scripts) {
             (Request::Provider(wanted), _) => self.bridge.by_arguments(call, wanted).await,
-            (Request::Scripts(wanted), Some(scripts)) => scripts.by_arguments(call, &wanted).await,
-            (Request::Scripts(_), None) => {
+            (Request::Scripts(wanted, flags), Some(scripts)) => scripts.with_flags(call, &wanted, flags).await,
+            (Request::Scripts(..), None) => {
                 Err(PackageError::InvalidParameter("this plugin does not support script packages".to_owned()))
             }
         }
@@ -110,6 +111,22 @@ impl PackageSource for Packages {
                 Unparameterized::AnyProvider(plugin) => AnyProvider::package(plugin),
             },
         }
+    }
+
+    fn lifecycle_options(&self, parameter: &Parameter) -> LifecycleOptions {
+        lifecycle_flags(self.bridge.plugin(), parameter).into()
+    }
+}
+
+/// The options in a valid parameter.
+pub(crate) fn lifecycle_flags(plugin: &PluginIdentity, parameter: &Parameter) -> LifecycleFlags {
+    match parameter {
+        Parameter::None => LifecycleFlags::default(),
+        Parameter::Arguments(words) => bridged::argument_flags(plugin, words),
+        Parameter::Value { value, .. } if ScriptParameter::is_one(value) => {
+            ScriptParameter::read(value).map(|stored| stored.denobridge.lifecycle).unwrap_or_default()
+        }
+        Parameter::Value { value, .. } => bridged::stored_flags(plugin, value),
     }
 }
 

@@ -110,10 +110,13 @@ impl EngineLog {
     /// Logs a warning once per resource. Providers repeat their warnings on each of a deployment's validations and
     /// plans.
     pub fn warn_once(&self, urn: &str, message: impl Into<String>) {
-        let message = message.into();
+        self.log_once(LogSeverity::Warning, urn, message.into());
+    }
+
+    pub(crate) fn log_once(&self, severity: LogSeverity, urn: &str, message: String) {
         let new = self.told().insert((urn.to_owned(), message.clone()));
         if new {
-            self.line(LogSeverity::Warning, urn, message);
+            self.line(severity, urn, message);
         }
     }
 

@@ -62,6 +62,21 @@ pub(crate) enum Failure {
     Bridge(String),
 }
 
+impl Failure {
+    /// Adds a hint to an error that the provider reported.
+    pub(crate) fn with_hint(mut self, hint: &str) -> Self {
+        let message = match &mut self {
+            Self::Provider(message) => Some(message),
+            Self::Incomplete(incomplete) => incomplete.reasons.last_mut(),
+            _ => None,
+        };
+        if let Some(message) = message {
+            message.push_str(&format!("\nhint: {hint}"));
+        }
+        self
+    }
+}
+
 /// A resource that exists although the operation failed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Incomplete {
@@ -69,6 +84,7 @@ pub(crate) struct Incomplete {
     pub(crate) properties: PropertyMap,
     pub(crate) inputs: PropertyMap,
     pub(crate) reasons: Vec<String>,
+    pub(crate) refresh_before_update: bool,
 }
 
 /// A required setting without a value.
@@ -106,7 +122,7 @@ fn incomplete_status(incomplete: &Incomplete, message: String) -> Status {
         properties: Some(wire::encode(&incomplete.properties)),
         reasons: incomplete.reasons.clone(),
         inputs: Some(wire::encode(&incomplete.inputs)),
-        refresh_before_update: false,
+        refresh_before_update: incomplete.refresh_before_update,
     };
     with_detail(Code::FailedPrecondition, message, "ErrorResourceInitFailed", detail.encode_to_vec())
 }

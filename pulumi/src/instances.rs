@@ -13,6 +13,7 @@ use tokio::net::TcpStream;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tonic::transport::server::Connected;
 
+use crate::deployment::Host;
 use crate::package::PackageSource;
 use crate::server::Options;
 use crate::service::Shared;
@@ -22,14 +23,14 @@ pub(crate) enum Instances {
     /// The engine started the plugin. All connections share one instance.
     One(Arc<Shared>),
     /// The plugin was started manually.
-    PerConnection { options: Options, source: Arc<dyn PackageSource>, open: Mutex<Vec<Weak<Shared>>> },
+    PerConnection { host: Host, options: Options, source: Arc<dyn PackageSource>, open: Mutex<Vec<Weak<Shared>>> },
 }
 
 impl Instances {
-    pub(crate) fn new(options: Options, source: Arc<dyn PackageSource>) -> Self {
+    pub(crate) fn new(host: Host, options: Options, source: Arc<dyn PackageSource>) -> Self {
         match options.engine_address {
-            Some(_) => Self::One(Arc::new(Shared::new(options, source))),
-            None => Self::PerConnection { options, source, open: Mutex::default() },
+            Some(_) => Self::One(Arc::new(Shared::new(host, options, source))),
+            None => Self::PerConnection { host, options, source, open: Mutex::default() },
         }
     }
 
@@ -37,8 +38,8 @@ impl Instances {
     pub(crate) fn connect(&self, stream: TcpStream) -> Connection {
         match self {
             Self::One(shared) => Connection { stream, instance: Instance(Arc::clone(shared)), _end: None },
-            Self::PerConnection { options, source, open } => {
-                let shared = Arc::new(Shared::new(options.clone(), Arc::clone(source)));
+            Self::PerConnection { host, options, source, open } => {
+                let shared = Arc::new(Shared::new(host.clone(), options.clone(), Arc::clone(source)));
                 let mut open = open.lock().unwrap_or_else(PoisonError::into_inner);
                 open.retain(|shared| shared.strong_count() > 0);
                 open.push(Arc::downgrade(&shared));

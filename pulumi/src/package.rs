@@ -17,6 +17,7 @@ use thiserror::Error;
 use crate::configured::LastConfiguration;
 use crate::conventions::Conventions;
 use crate::lifecycle::SecretInputs;
+use crate::options::LifecycleOptions;
 use crate::recording::SecretNames;
 
 /// Selects the package that a plugin serves.
@@ -100,12 +101,18 @@ pub trait PackageSource: Send + Sync {
     /// # Errors
     /// The package cannot be resolved. The message is displayed verbatim.
     async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError>;
+
+    /// Returns the options of the package that [`resolve`](Self::resolve) has returned for the same parameter.
+    fn lifecycle_options(&self, _parameter: &Parameter) -> LifecycleOptions {
+        LifecycleOptions::default()
+    }
 }
 
 /// A package with its provider's schema catalog.
 pub(crate) struct LoadedPackage {
     pub(crate) served: ServedPackage,
     pub(crate) schema: SchemaCatalog,
+    pub(crate) options: LifecycleOptions,
     /// The provider is unconfigured because its configuration has unknown values.
     pub(crate) settings_unknown: AtomicBool,
     /// The secrets in the provider's settings, which it may copy to outputs.
@@ -128,8 +135,17 @@ impl LoadedPackage {
         if served.conventions == Conventions::GoBridge {
             served.provider = last_configuration.of(served.provider);
         }
-        let (settings_unknown, secret_settings, state_types) = Default::default();
-        Ok(Self { served, schema, settings_unknown, secret_settings, last_configuration, secret_names, state_types })
+        let (options, settings_unknown, secret_settings, state_types) = Default::default();
+        Ok(Self {
+            served,
+            schema,
+            options,
+            settings_unknown,
+            secret_settings,
+            last_configuration,
+            secret_names,
+            state_types,
+        })
     }
 
     /// The properties that the package schema marks as secret.

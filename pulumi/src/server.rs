@@ -13,6 +13,7 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tonic::transport::server::TcpIncoming;
 
+use crate::deployment::Host;
 use crate::instances::Instances;
 use crate::package::PackageSource;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProviderServer;
@@ -106,9 +107,13 @@ impl PulumiServer {
     /// # Errors
     /// No port is available.
     pub fn bind(options: Options, source: Arc<dyn PackageSource>) -> Result<Self, ServeError> {
+        Self::bind_for(Host::default(), options, source)
+    }
+
+    fn bind_for(host: Host, options: Options, source: Arc<dyn PackageSource>) -> Result<Self, ServeError> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).map_err(ServeError::Listen)?;
         listener.set_nonblocking(true).map_err(ServeError::Listen)?;
-        Ok(Self { listener, instances: Instances::new(options, source) })
+        Ok(Self { listener, instances: Instances::new(host, options, source) })
     }
 
     /// Returns the listening address.
@@ -172,7 +177,7 @@ impl PulumiServer {
 pub async fn serve_packages(options: Options, source: Arc<dyn PackageSource>) -> Result<Ending, ServeError> {
     let attached = options.engine_address.is_none();
     let name = options.plugin_name.clone();
-    let server = PulumiServer::bind(options, source)?;
+    let server = PulumiServer::bind_for(Host::of_process(attached), options, source)?;
     let port = server.address()?.port();
     // The engine blocks until it reads the port, so print it first.
     let mut output = std::io::stdout().lock();

@@ -6,12 +6,14 @@ use clap::{ArgAction, CommandFactory as _, FromArgMatches as _, Parser};
 use denobridge_core::url::redact_urls;
 use denobridge_pulumi::PackageError;
 use denobridge_registry::{Environment, is_local_path, local_candidates};
+use denobridge_scripts::scripted::PROVIDER_NAME;
 use denobridge_scripts::typed::folder::check_permission;
 use denobridge_scripts::typed::{WantedScripts, is_url};
 use denobridge_sdk_gen::Repairs;
 
 use super::value::repairs_named;
 use super::{View, Wanted, WantedProvider};
+use crate::lifecycle_flags::{LifecycleFlags, Order};
 
 /// If set to `1` or `true`, the help also lists the options for generating documentation.
 const SHOW_ALL: &str = "PULUMI_DEV";
@@ -22,7 +24,16 @@ pub(crate) enum Request {
     /// A Terraform provider.
     Provider(Parsed),
     /// A script, or a package of scripts.
-    Scripts(WantedScripts),
+    Scripts(WantedScripts, LifecycleFlags),
+}
+
+impl Request {
+    pub(crate) fn lifecycle(&self) -> LifecycleFlags {
+        match self {
+            Self::Provider(parsed) => parsed.wanted.view.lifecycle,
+            Self::Scripts(_, flags) => *flags,
+        }
+    }
 }
 
 /// A parsed request for a Terraform provider.
@@ -59,6 +70,8 @@ struct Parameters {
     /// The repairs to apply to the generated Pulumi schema: `all`, `none`, or comma-separated names.
     #[arg(long, value_name = "NAMES", value_delimiter = ',', default_value = "all")]
     repairs: Vec<String>,
+    #[command(flatten)]
+    lifecycle: LifecycleFlags,
     /// Ignored; accepted for compatibility. Documentation comes from the provider schema.
     #[arg(long = "fullDocs", num_args = 0..=1, require_equals = true, default_missing_value = "true", action = ArgAction::Set)]
     full_docs: Option<bool>,
@@ -82,11 +95,16 @@ pub(super) fn parse(
 ) -> Result<Request, PackageError> {
     let mut command = command(plugin, takes_scripts, environment);
     let parsed = command.try_get_matches_from_mut(words).and_then(|matches| Parameters::from_arg_matches(&matches));
-    let words = parsed.map_err(|error| PackageError::InvalidParameter(redact_urls(&text(error))))?;
+    let mut words = parsed.map_err(|error| PackageError::InvalidParameter(redact_urls(&text(error))))?;
     let usage = command.render_usage();
     let refuse = |problem| PackageError::InvalidParameter(redact_urls(&format!("{problem}\n\n{usage}")));
     if takes_scripts && words.provider.first().is_some_and(|word| is_of_scripts(word)) {
-        return words.scripts().map(Request::Scripts).map_err(refuse);
+        let lifecycle = words.lifecycle;
+        return words.scripts().map(|wanted| Request::Scripts(wanted, lifecycle)).map_err(refuse);
+    }
+    if plugin == PROVIDER_NAME {
+        // Under this name, an SDK without an order uses Terraform's.
+        words.lifecycle = words.lifecycle.or_order(Order::CreateFirst);
     }
     words.check().map_err(refuse)?;
     let lookup_hint =
@@ -225,6 +243,7 @@ impl Parameters {
             excludes: names(self.exclude),
             package: self.provider_name.filter(|name| !name.is_empty()),
             repairs,
+            lifecycle: self.lifecycle,
         };
         Ok(Wanted { provider, view })
     }
@@ -256,7 +275,7 @@ mod tests {
     fn parse(words: &[&str]) -> Result<Parsed, String> {
         match asked("terraform-provider", words)? {
             Request::Provider(parsed) => Ok(parsed),
-            Request::Scripts(wanted) => Err(format!("scripts: {wanted:?}")),
+            Request::Scripts(wanted, _) => Err(format!("scripts: {wanted:?}")),
         }
     }
 
@@ -279,7 +298,11 @@ mod tests {
             "npm:@acme/infra",
         ] {
             let scripts = WantedScripts { location: location.to_owned(), ..WantedScripts::default() };
-            assert_eq!(asked("denobridge", &[location]), Ok(Request::Scripts(scripts)), "{location}");
+            assert_eq!(
+                asked("denobridge", &[location]),
+                Ok(Request::Scripts(scripts, LifecycleFlags::default())),
+                "{location}"
+            );
             assert!(matches!(asked("terraform-provider", &[location]), Ok(Request::Provider(_))), "{location}");
         }
         for provider in ["random", "hashicorp/random", "./terraform-provider-x", "bin/terraform-provider-x"] {
@@ -288,7 +311,7 @@ mod tests {
         let all = asked("denobridge", &["--name", "mine", "./infra", "--allow", "read=/srv", "--allow=env"]);
         let allow = vec!["read=/srv".to_owned(), "env".to_owned()];
         let (location, name) = ("./infra".to_owned(), Some("mine".to_owned()));
-        assert_eq!(all, Ok(Request::Scripts(WantedScripts { location, name, allow })));
+        assert_eq!(all, Ok(Request::Scripts(WantedScripts { location, name, allow }, LifecycleFlags::default())));
     }
 
     #[test]

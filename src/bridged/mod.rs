@@ -26,11 +26,13 @@ use denobridge_core::provider::schema_of;
 use denobridge_process::children::Watcher;
 use denobridge_pulumi::{PackageError, ServedPackage};
 use denobridge_registry::{Environment, PackageHash, Platform};
+use denobridge_scripts::scripted::PROVIDER_NAME;
 use denobridge_sdk_gen::{Repairs, needs_identifier_repair};
 use denobridge_terraform::ForeignProvider;
 use futures::future::join_all;
 
 use crate::layers::Layers;
+use crate::lifecycle_flags::{LifecycleFlags, Order};
 
 pub use crate::identity::PluginIdentity;
 pub use any_provider::AnyProvider;
@@ -89,12 +91,26 @@ struct View {
     package: Option<String>,
     /// The enabled fixes for the Go plugin's schema mapping.
     repairs: Repairs,
+    lifecycle: LifecycleFlags,
 }
 
 fn with_hint(mut error: PackageError, hint: Option<String>) -> PackageError {
     let (PackageError::InvalidParameter(message) | PackageError::Unavailable(message)) = &mut error;
     message.extend(hint.map(|hint| format!("\nhint: {hint}")));
     error
+}
+
+/// The options in an SDK's parameter. Under the plugin name `denobridge`, an SDK without an order was generated when
+/// Terraform's order was the default, and keeps it.
+pub(crate) fn stored_flags(plugin: &PluginIdentity, parameter: &[u8]) -> LifecycleFlags {
+    let flags = value::read(parameter).map(|wanted| wanted.view.lifecycle).unwrap_or_default();
+    if plugin.name == PROVIDER_NAME { flags.or_order(Order::Terraform) } else { flags }
+}
+
+/// The options in the parameters of `pulumi package add`.
+pub(crate) fn argument_flags(plugin: &PluginIdentity, words: &[String]) -> LifecycleFlags {
+    let request = arguments::parse(&plugin.name, plugin.name == PROVIDER_NAME, words, &Environment::of_process());
+    request.map(|request| request.lifecycle()).unwrap_or_default()
 }
 
 async fn end(providers: &[Arc<ForeignProvider>]) {
@@ -129,6 +145,10 @@ impl Bridge {
     /// Fails if the parameters are invalid.
     pub(crate) fn asked(&self, takes_scripts: bool, words: &[String]) -> Result<Request, PackageError> {
         arguments::parse(&self.plugin.name, takes_scripts, words, &self.environment)
+    }
+
+    pub(crate) fn plugin(&self) -> &PluginIdentity {
+        &self.plugin
     }
 
     /// Creates a package from parsed command-line parameters.
@@ -212,6 +232,7 @@ impl Bridge {
         let package = RecordedPackage::new(&found, &parameter);
         if let Some(recorder) = self.layers.recorder() {
             package.note(recorder);
+            recorded::note_default_order(recorder);
         }
         let asked = self.layers.around(Arc::clone(&provider) as _, &found.address());
         let served = package.described(call, &self.plugin, asked, &wanted.view, without_identifiers).await?;

@@ -29,6 +29,12 @@ pub struct RecordedPackage {
     pub parameter: String,
 }
 
+/// Marks a recording as one in which bridged providers create first by default. Earlier recordings replay in Terraform's
+/// order.
+pub(super) fn note_default_order(recorder: &Recorder) {
+    recorder.note("create-first", serde_json::Map::new());
+}
+
 impl RecordedPackage {
     pub(super) fn new(found: &Found, parameter: &[u8]) -> Self {
         Self {

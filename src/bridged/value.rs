@@ -5,13 +5,14 @@
 //! {"local":{"path":"./terraform-provider-mine"}}
 //! ```
 //!
-//! `hashes`, `platforms` and `repairs` are denobridge extensions, which the Go plugin ignores.
+//! `hashes`, `platforms`, `repairs`, `replacementOrder` and `refreshBeforeUpdate` are denobridge extensions, which the Go plugin ignores.
 
 use denobridge_registry::{PackageHash, Platform};
 use denobridge_sdk_gen::{Repair, Repairs};
 use serde::{Deserialize, Serialize};
 
 use super::{View, Wanted, WantedProvider};
+use crate::lifecycle_flags::LifecycleFlags;
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -29,6 +30,8 @@ struct Value {
     /// The enabled repairs. Absent means all except `identifiers`, so that existing SDKs keep their property names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     repairs: Option<Vec<String>>,
+    #[serde(flatten)]
+    lifecycle: LifecycleFlags,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -89,6 +92,7 @@ pub(super) fn write(record: &Record, view: &View) -> Vec<u8> {
         excludes: view.excludes.clone(),
         provider_name: view.package.clone().unwrap_or_default(),
         repairs: (view.repairs != Repairs::all()).then(|| view.repairs.names().map(str::to_owned).collect()),
+        lifecycle: view.lifecycle,
     };
     // Serializing structs of strings cannot fail.
     serde_json::to_vec(&value).unwrap_or_default()
@@ -123,6 +127,7 @@ pub(super) fn read(parameter: &[u8]) -> Result<Wanted, String> {
         excludes: value.excludes,
         package: Some(value.provider_name).filter(|name| !name.is_empty()),
         repairs,
+        lifecycle: value.lifecycle,
     };
     Ok(Wanted { provider, view })
 }
@@ -167,6 +172,7 @@ mod tests {
             excludes: vec!["x_c".to_owned()],
             package: Some("other".to_owned()),
             repairs: Repairs::from_iter([Repair::Tuples]),
+            ..View::default()
         };
         let written = [
             text(&remote(&[]), &View::default()),
@@ -201,7 +207,7 @@ mod tests {
             matches!(read(newer.as_bytes()).unwrap().provider, WantedProvider::Remote { hashes, .. } if hashes.is_empty())
         );
         let wrong = [
-            "[",
+            "{",
             "{}",
             r#"{"remote":{"url":"a/b","version":"1.0.0"},"local":{"path":"x"}}"#,
             r#"{"remote":{"version":"1.0.0"}}"#,
@@ -211,7 +217,7 @@ mod tests {
         ];
         let told = wrong.map(|text| read(text.as_bytes()).unwrap_err());
         insta::assert_snapshot!(told.join("\n"), @r#"
-        failed to parse JSON: EOF while parsing a list at line 1 column 1
+        failed to parse JSON: EOF while parsing an object at line 1 column 1
         either "remote" or "local" is required
         "remote" and "local" are mutually exclusive
         "remote.url" is empty

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
 use denobridge_core::recording::{Difference, differences};
 use denobridge_core::{Call, Provider};
-use denobridge_pulumi::{Options, PackageError, PackageSource, Parameter, Player, ServedPackage};
+use denobridge_pulumi::{LifecycleOptions, Options, PackageError, PackageSource, Parameter, Player, ServedPackage};
 use denobridge_scripts::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
 use denobridge_terraform::recording::go_log::Log;
 use denobridge_terraform::recording::replay;
@@ -15,7 +15,8 @@ use serde_json::{Value as Json, json};
 
 use super::read::Process;
 use crate::bridged::{AnyProvider, PluginIdentity, RecordedPackage};
-use crate::packages::{VERSION, scripts_package};
+use crate::lifecycle_flags::Order;
+use crate::packages::{VERSION, lifecycle_flags, scripts_package};
 use crate::typed::RecordedScripts;
 
 /// The result of replaying one host call.
@@ -101,7 +102,8 @@ async fn play_pulumi(process: &Process, tape: Arc<Tape>, mut each: impl FnMut(Ca
     let plugin = process.plugin.clone().unwrap_or_else(this_plugin);
     let options = Options::new(&plugin.name, &plugin.version, None);
     let (package, scripts) = (process.package.clone(), process.scripts.clone());
-    let source = Arc::new(Recorded { plugin, package, scripts, tape: Arc::clone(&tape) });
+    let source =
+        Arc::new(Recorded { plugin, package, scripts, creates_first: process.creates_first, tape: Arc::clone(&tape) });
     let player = Player::new(options, source);
     for call in &process.door {
         let mut played = player.play(&call.procedure, &call.request).await;
@@ -180,6 +182,7 @@ struct Recorded {
     plugin: PluginIdentity,
     package: Option<RecordedPackage>,
     scripts: Option<RecordedScripts>,
+    creates_first: bool,
     tape: Arc<Tape>,
 }
 
@@ -204,6 +207,11 @@ impl PackageSource for Recorded {
             }
             (_, None) => Err(PackageError::InvalidParameter("no package was recorded".to_owned())),
         }
+    }
+
+    fn lifecycle_options(&self, parameter: &Parameter) -> LifecycleOptions {
+        let flags = lifecycle_flags(&self.plugin, parameter);
+        if self.creates_first { flags } else { flags.or_order(Order::Terraform) }.into()
     }
 }
 

@@ -50,6 +50,8 @@ pub enum Contents {
 #[derive(Debug, Default)]
 pub struct Process {
     name: String,
+    /// Bridged providers created first by default when the process ran.
+    pub(super) creates_first: bool,
     /// The host: `terraform` or `pulumi`.
     pub tool: String,
     /// The Pulumi plugin, if the process was one.
@@ -138,6 +140,7 @@ impl Reader {
                 let scripts = serde_json::from_value(json["scripts"].clone());
                 process.scripts = Some(scripts.map_err(|error| wrong(&error.to_string()))?);
             }
+            Some("create-first") => process.creates_first = true,
             Some("schema") => {
                 process.schemas.insert(text_of(json, "procedure"), json["response"].clone());
             }

@@ -34,6 +34,7 @@ use super::{Collector, CollectorOptions, RecordedScripts, ScriptPackage, provide
 use crate::bridged::PluginIdentity;
 use crate::generic_package::generic_resource;
 use crate::layers::{Layers, layered};
+use crate::lifecycle_flags::LifecycleFlags;
 
 /// The module name in log entries.
 const MODULE: &str = "package";
@@ -71,6 +72,16 @@ impl ScriptPackages {
     /// # Errors
     /// Fails if the package is missing or invalid.
     pub async fn by_arguments(&self, call: &Call, wanted: &WantedScripts) -> Result<ServedPackage, PackageError> {
+        self.with_flags(call, wanted, LifecycleFlags::default()).await
+    }
+
+    /// Like [`Self::by_arguments`], and stores `lifecycle` in the SDK.
+    pub(crate) async fn with_flags(
+        &self,
+        call: &Call,
+        wanted: &WantedScripts,
+        lifecycle: LifecycleFlags,
+    ) -> Result<ServedPackage, PackageError> {
         let wishes = Wishes { name: wanted.name.clone(), allow: wanted.allow.clone(), is_known: false };
         let opened = self.open(call, &wanted.location, &wishes, None).await;
         let Loaded { opened, pin, .. } = opened.map_err(PackageError::Unavailable)?;
@@ -89,6 +100,7 @@ impl ScriptPackages {
         kept.target = Target::of_project(&self.environment);
         kept.offer = described.offer(kept.target)?;
         kept.pin = pin;
+        kept.lifecycle = lifecycle;
         let script = location::stored(&wanted.location, &self.environment);
         if let Some(warning) = location::portability_warning(&wanted.location, &script) {
             call.log(LogLevel::Warn, MODULE, &warning);
@@ -133,7 +145,8 @@ impl ScriptPackages {
     /// The command that regenerates the SDK.
     fn command(&self, script: &str, kept: &Kept) -> String {
         let allow: String = kept.allow.iter().map(|entry| format!(" --allow {entry}")).collect();
-        format!("`pulumi package add {} -- {script} --provider-name {}{allow}`", self.plugin.name, kept.name)
+        let flags = allow + &kept.lifecycle.arguments();
+        format!("`pulumi package add {} -- {script} --provider-name {}{flags}`", self.plugin.name, kept.name)
     }
 
     /// Loads the package, unless the call is cancelled. For an existing SDK (`kept`), broken local files are skipped.

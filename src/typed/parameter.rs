@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::folder::Inventory;
 use super::offer::Offer;
+use crate::lifecycle_flags::LifecycleFlags;
 
 /// The current format version. Later formats have higher numbers.
 const FORM: u32 = 1;
@@ -52,6 +53,8 @@ pub struct Kept {
     /// The languages that the SDK was generated for.
     #[serde(default)]
     pub(super) target: Target,
+    #[serde(flatten)]
+    pub(crate) lifecycle: LifecycleFlags,
 }
 
 impl Kept {
@@ -73,6 +76,7 @@ impl Kept {
             pin: None,
             scripts: Inventory::default(),
             target: Target::default(),
+            lifecycle: LifecycleFlags::default(),
         }
     }
 }

@@ -110,10 +110,14 @@ async fn load(
     let given = options.packages.get(source).or(options.packages.get(name));
     let added = project.and_then(|project| project.package(name)).filter(|_| given.is_none());
     let chosen = given.cloned().or(added.as_ref().map(|added| added.parameters.clone())).or(locked.clone());
-    let arguments = chosen.unwrap_or_else(|| {
+    let mut arguments = chosen.unwrap_or_else(|| {
         report.warn(format!("the lock file does not list {source}, so its version is not pinned"));
         vec![source.to_owned()]
     });
+    if added.is_none() && !arguments.iter().any(|argument| argument.starts_with("--replacement-order")) {
+        // The resources keep the order that their configuration was written for.
+        arguments.push("--replacement-order=terraform".to_owned());
+    }
     let converter =
         package::load(host, Parameter::Arguments(arguments.clone()), folder).await.map_err(|mut error| {
             if error.0.contains("`provider_installation`") && source.starts_with(Flavor::Terraform.registry()) {

@@ -1,4 +1,4 @@
-//! What earlier requests of the current preview or update revealed about each resource.
+//! The current preview or update, as seen by one provider instance.
 //!
 //! A request does not state its purpose. The engine's step generator sends these sequences:
 //!
@@ -6,25 +6,73 @@
 //! |---|---|
 //! | update or no change | Check, Diff, possibly Update |
 //! | replacement | Check, Diff, Check without old state, then Create and Delete in either order |
-//! | probe of a dependent, before a delete-first replacement | Diff with unknown properties and no Check |
+//! | probe of a dependent, before a delete-first replacement | Diff with unknown properties that no Check received |
 //! | refresh | Read, Diff |
+//!
+//! Delete has the resource's old URN and goes to its old provider instance, which is another process.
 
+pub(crate) mod command;
+pub(crate) mod digest;
 pub(crate) mod forecast;
 mod journal;
+pub(crate) mod objects;
+pub(crate) mod peers;
+mod temporary;
+pub(crate) mod unverified;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use denobridge_sdk_gen::PropertyPath;
-
+use self::command::Command;
+use self::digest::Digest;
 use self::journal::Journal;
+use self::objects::Objects;
+use self::peers::Peers;
+use self::unverified::Unverified;
 use crate::property_value::PropertyMap;
 
-/// The current deployment, as seen by one provider instance.
+/// The engine's command and home folder. The default value isolates an instance from both, for replays and tests.
+#[derive(Clone, Default)]
+pub(crate) struct Host {
+    command: Command,
+    home: Option<PathBuf>,
+}
+
+impl Host {
+    /// The host of a plugin process. If the engine `attached` to the plugin, the parent process is not the engine.
+    pub(crate) fn of_process(attached: bool) -> Self {
+        let home = std::env::var_os("PULUMI_HOME").filter(|home| !home.is_empty()).map(PathBuf::from);
+        Self {
+            command: if attached { Command::default() } else { Command::of_parent() },
+            home: home.or_else(|| Some(std::env::home_dir()?.join(".pulumi"))),
+        }
+    }
+}
+
+/// The state that the requests of one deployment share.
 #[derive(Default)]
 pub(crate) struct Deployment {
     resources: Mutex<HashMap<String, Progress>>,
+    provider: Mutex<ProviderProgress>,
+    pub(crate) command: Command,
     pub(crate) journal: Journal,
+    pub(crate) objects: Arc<Objects>,
+    pub(crate) peers: Peers,
+    pub(crate) unverified: Unverified,
+}
+
+/// The requests received so far for the provider instance.
+#[derive(Default)]
+pub(crate) struct ProviderProgress {
+    /// CheckConfig was called, so the settings come from the program and not from the state.
+    pub(crate) checked: bool,
+    /// The name of the provider resource.
+    pub(crate) name: String,
+    /// Equal for instances that certainly manage the same server.
+    pub(crate) settings: Option<Digest>,
+    /// The error of a failed Configure, if it is postponed until a request needs the provider.
+    pub(crate) error: Option<String>,
 }
 
 /// The requests received so far for one resource.
@@ -32,32 +80,70 @@ pub(crate) struct Deployment {
 pub(crate) struct Progress {
     /// Check was called, so the program has registered the resource.
     pub(crate) checked: bool,
+    /// The inputs that were unknown in Check.
+    pub(crate) unknown_inputs: Vec<String>,
     /// Check supplied the name, because the program sets none.
     pub(crate) auto_named: bool,
-    /// Read refreshed the resource.
-    pub(crate) refreshed: bool,
-    /// The resource was kept while something that it depends on was deleted.
-    pub(crate) outlives_dependency: bool,
+    /// The stored outputs of the registered resource, until the engine decides to replace it.
+    pub(crate) stored: Option<Arc<PropertyMap>>,
+    pub(crate) refresh: Refresh,
     /// Whether the Diff of the registered resource reported changes. `None` before that Diff.
     pub(crate) has_changes: Option<bool>,
-    /// Create returned [`Self::live`].
-    pub(crate) created: bool,
-    /// The object that the program's resource refers to.
-    pub(crate) live: Option<Arc<LiveObject>>,
+    /// Why Diff asked for a replacement to delete first. `None` if it did not.
+    pub(crate) deletes_first: Option<DeleteFirst>,
+    /// Identifies the stored outputs that are being replaced.
+    pub(crate) replaces: Option<Digest>,
+    /// Delete was called.
+    pub(crate) deleted: bool,
 }
 
-/// An object that must exist when the deployment ends.
-pub(crate) struct LiveObject {
-    pub(crate) outputs: PropertyMap,
-    pub(crate) inputs: PropertyMap,
-    pub(crate) ignored: Vec<PropertyPath>,
-    /// This deployment created or updated the object.
-    pub(crate) applied: bool,
+/// The progress of the engine's refresh of a resource.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Refresh {
+    /// The engine has not refreshed the resource with this provider instance.
+    #[default]
+    NotRead,
+    /// Read succeeded, and the next Diff describes its result.
+    Read,
+    /// Read returned the stored state, and the next Diff describes that result.
+    Skipped,
+    /// The engine has the current state.
+    Done,
+}
+
+/// The reason for deleting the old object of a replacement first.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum DeleteFirst {
+    /// The package uses Terraform's order.
+    PackageOrder,
+    /// The two objects cannot exist at once, because they have this in common.
+    Conflict(String),
+    /// The old object no longer exists.
+    Gone,
 }
 
 impl Deployment {
+    pub(crate) fn new(host: Host) -> Self {
+        Self { command: host.command, unverified: Unverified::new(host.home), ..Self::default() }
+    }
+
     /// Reads or updates the progress of a resource.
     pub(crate) fn track<T>(&self, urn: &str, access: impl FnOnce(&mut Progress) -> T) -> T {
-        access(self.resources.lock().unwrap_or_else(PoisonError::into_inner).entry(urn.to_owned()).or_default())
+        access(lock(&self.resources).entry(urn.to_owned()).or_default())
     }
+
+    pub(crate) fn provider(&self) -> MutexGuard<'_, ProviderProgress> {
+        lock(&self.provider)
+    }
+
+    /// Removes this instance's temporary files, and releases the objects, which refer back to the deployment.
+    pub(crate) fn close(&self) {
+        self.journal.close();
+        self.peers.close();
+        self.objects.clear();
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -9,7 +9,7 @@ use denobridge_core::schema::{Block, Schema};
 
 use super::plan::{Applied, Plan};
 use super::prior::Prior;
-use super::{EngineRequest, timeouts};
+use super::{Edit, EngineRequest, timeouts};
 use crate::errors::{Failure, Incomplete};
 use crate::property_value::PropertyMap;
 use crate::state::{Attempted, Status};
@@ -27,7 +27,7 @@ impl EngineRequest {
             // A provider that crashed may have made part of the change.
             Err(failure) if is_bridged_update => {
                 let Some((state, status)) = self.after_failed_update(&plan, None).await else { return Err(failure) };
-                return Err(incomplete(self.kept(&state)?, &status, inputs, vec![failure.to_string()]));
+                return Err(self.incomplete(self.kept(&state)?, &status, inputs, vec![failure.to_string()]));
             }
             Err(failure) => return Err(failure),
         };
@@ -52,7 +52,32 @@ impl EngineRequest {
         if reasons.is_empty() {
             return Ok(applied);
         }
-        Err(incomplete(applied, &status, inputs, reasons.iter().map(|reason| self.reason(reason)).collect()))
+        Err(self.incomplete(applied, &status, inputs, reasons.iter().map(|reason| self.reason(reason)).collect()))
+    }
+
+    /// Records an object that was created or updated.
+    pub(super) fn finish_apply(&self, result: &Edit<'_>) {
+        self.track(|progress| progress.stored = None);
+        self.mark_verified(result);
+        self.guard(result, true);
+    }
+
+    /// An error that makes the engine store `applied` with the given mark.
+    pub(super) fn incomplete(
+        &self,
+        applied: Applied,
+        status: &Status,
+        inputs: &PropertyMap,
+        reasons: Vec<String>,
+    ) -> Failure {
+        let Applied { id, outputs: mut properties, .. } = applied;
+        let (inputs, refresh_before_update) = (inputs.clone(), self.package.options.refresh_before_update);
+        match status.mark(&mut properties) {
+            Ok(()) => {
+                Failure::Incomplete(Box::new(Incomplete { id, properties, inputs, reasons, refresh_before_update }))
+            }
+            Err(error) => error.into(),
+        }
     }
 
     /// The state in a response, or `None` if it has no object. Adds each violation to `reasons`.
@@ -113,15 +138,6 @@ impl EngineRequest {
             let value = actual.attribute(&field.terraform).filter(|_| !invalid).cloned();
             (Arc::clone(&field.terraform), value.unwrap_or_else(|| Value::null(field.ty.clone())))
         })))
-    }
-}
-
-/// An error that makes the engine store `applied` with the given mark.
-pub(super) fn incomplete(applied: Applied, status: &Status, inputs: &PropertyMap, reasons: Vec<String>) -> Failure {
-    let Applied { id, outputs: mut properties, .. } = applied;
-    match status.mark(&mut properties) {
-        Ok(()) => Failure::Incomplete(Box::new(Incomplete { id, properties, inputs: inputs.clone(), reasons })),
-        Err(error) => error.into(),
     }
 }
 

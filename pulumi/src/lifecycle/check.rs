@@ -9,7 +9,7 @@ use denobridge_core::provider::*;
 use denobridge_core::{Diagnostics, DynamicValue};
 use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath, Shape};
 
-use super::{CAPABILITIES, Edit, EngineRequest, Naming, unknowns};
+use super::{CAPABILITIES, EngineRequest, Naming, unknowns};
 use crate::assets;
 use crate::errors::{Failure, diagnostic_text};
 use crate::property_value::{Output, PropertyMap, PropertyValue};
@@ -50,18 +50,17 @@ impl EngineRequest {
             failures.retain(|failure| failure.property != refused.property);
             failures.insert(0, refused);
         }
-        let existing = Some(&naming.old_outputs).filter(|outputs| !outputs.is_empty());
-        let existing = existing.map(|outputs| Edit::none(outputs, &inputs).live_object(false));
+        let unknown = inputs.iter().filter(|(_, value)| matches!(value.plain(), PropertyValue::Unknown));
+        let stored = Some(&naming.old_outputs).filter(|outputs| !outputs.is_empty());
         let previous = self.track(|progress| {
             progress.checked = true;
+            progress.unknown_inputs = unknown.map(|(name, _)| name.clone()).collect();
             progress.auto_named = !named.is_empty() && naming.is_enabled();
-            std::mem::replace(&mut progress.live, existing)
+            std::mem::replace(&mut progress.stored, stored.cloned().map(Arc::new))
         });
         // A second Check, without the old state, means that the engine has decided on a replacement.
-        if let Some(old) =
-            previous.filter(|old| !old.applied && naming.is_new() && failures.is_empty() && !self.is_action())
-        {
-            self.begin_replacement(&old.outputs, inputs.clone()).await?;
+        if let Some(old) = previous.filter(|_| naming.is_new() && failures.is_empty() && !self.is_action()) {
+            self.begin_replacement(&old, inputs.clone()).await?;
         }
         Ok((secret_inputs(inputs, self.fields()), failures))
     }

@@ -21,7 +21,7 @@ use crate::proto::pulumirpc::{CheckFailure, DiffResponse};
 use crate::translate::{TranslateError, TranslateProblem};
 
 /// Configuration keys that belong to the engine.
-const ENGINE_SETTINGS: [&str; 4] = ["version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
+pub(super) const ENGINE_SETTINGS: [&str; 4] = ["version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
 
 /// The Terraform version reported to providers: the first that supports every feature of the `Provider` trait.
 const TERRAFORM_VERSION: &str = "1.14.0";
@@ -30,6 +30,7 @@ impl EngineRequest {
     /// Validates the configuration and returns it in its original encoding.
     pub(crate) async fn check_config(&self, given: PropertyMap) -> Result<(PropertyMap, Vec<CheckFailure>), Failure> {
         self.learn(&[&given]);
+        self.track_settings(&given, true);
         let (config, errors) = self.provider_config(&given).await?;
         let mut failures: Vec<_> = errors.iter().map(|error| failure(&error.path(), &error.to_string())).collect();
         let unreadable: BTreeSet<_> = failures.iter().map(|failure| failure.property.clone()).collect();
@@ -37,7 +38,7 @@ impl EngineRequest {
         let missing = missing.iter().filter(|field| !unreadable.contains(&*field.pulumi));
         failures.extend(missing.map(|field| {
             let name = &field.pulumi;
-            let reason = if self.is_default_provider() {
+            let reason = if self.subject.is_default_provider() {
                 format!("missing required configuration value; set it with `{}`", self.set_command(field))
             } else {
                 "missing required configuration value; pass it to the provider's constructor".to_owned()
@@ -66,9 +67,9 @@ impl EngineRequest {
     fn located(&self, failure: CheckFailure) -> CheckFailure {
         let CheckFailure { property, reason } = failure;
         let place = match &*property {
-            "" if self.is_default_provider() => format!("configuration keys `{}:…`", self.package.served.name),
+            "" if self.subject.is_default_provider() => format!("configuration keys `{}:…`", self.package.served.name),
             "" => return CheckFailure { property, reason },
-            name if self.is_default_provider() => {
+            name if self.subject.is_default_provider() => {
                 format!("see `pulumi config get {}:{name}`", self.package.served.name)
             }
             name => format!("argument `{name}` of provider {:?}", self.subject.name),
@@ -76,15 +77,11 @@ impl EngineRequest {
         CheckFailure { reason: format!("{reason} ({place})"), property }
     }
 
-    /// Whether this is the default provider, which uses the stack configuration.
-    fn is_default_provider(&self) -> bool {
-        self.subject.name == "default" || self.subject.name.starts_with("default_")
-    }
-
     /// Configures the provider. Refresh and destroy take the configuration from state without calling CheckConfig
     /// first.
     pub(crate) async fn configure(&self, given: PropertyMap) -> Result<(), Failure> {
         self.learn(&[&given]);
+        self.track_settings(&given, false);
         let (config, errors) = self.provider_config(&given).await?;
         if !errors.is_empty() {
             let reasons: Vec<_> =
@@ -119,7 +116,7 @@ impl EngineRequest {
             client_capabilities: CAPABILITIES,
         };
         let answer = self.ask(|provider, call| provider.configure_provider(call, request)).await?;
-        self.settle(&answer.diagnostics)
+        self.settle(&answer.diagnostics).or_else(|failure| self.postpone_stored_settings_error(failure))
     }
 
     pub(super) async fn provider_config(&self, given: &PropertyMap) -> Result<(Value, Vec<TranslateError>), Failure> {

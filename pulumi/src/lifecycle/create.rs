@@ -2,6 +2,7 @@
 
 use super::{Edit, EngineRequest};
 use crate::assets;
+use crate::deployment::objects::InputSummary;
 use crate::errors::Failure;
 use crate::lifecycle::plan::{Applied, Plan};
 use crate::property_value::PropertyMap;
@@ -12,14 +13,18 @@ impl EngineRequest {
             return self.create_action(inputs).await;
         }
         self.learn(&[&inputs]);
+        self.end_own_probes();
         let plan = self.plan_creation(inputs.clone()).await?;
         if self.is_preview() {
             let id = self.own_id(&plan.planned).unwrap_or_default();
             return Ok(Applied { id, outputs: self.previewed(&plan), left_out: Vec::new() });
         }
-        let applied = self.apply(plan, &inputs).await?;
-        let live = Edit::none(&applied.outputs, &inputs).live_object(true);
-        self.track(|progress| (progress.created, progress.live) = (true, Some(live)));
+        let _turn = self.deployment.objects.begin_creation(&InputSummary::new(&self.type_name, &inputs)).await;
+        let applied = self.apply(plan, &inputs).await.map_err(|failure| self.with_order_hint(failure))?;
+        if let Some(old) = self.progress().replaces {
+            self.deployment.objects.replacement(old, |replacement| replacement.created = true);
+        }
+        self.finish_apply(&Edit::none(&applied.outputs, &inputs));
         Ok(applied)
     }
 

@@ -7,10 +7,14 @@ use denobridge_core::provider::ApplyResourceChangeRequest;
 use super::prior::Prior;
 use super::recovery::Current;
 use super::{Edit, EngineRequest};
-use crate::deployment::Progress;
+use crate::deployment::objects::Watch;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 use crate::state::Status;
+
+/// The hint for a failed deletion at the start of a replacement.
+const BLOCKED_HINT: &str = "if another resource prevents the deletion and may be deleted too, add this resource to its \
+    `replaceWith` option, and run `pulumi up` once before the change that replaces this one";
 
 impl EngineRequest {
     /// Deletes an object. `in_deployment` is false for a client other than the engine, which may delete what it has just
@@ -27,19 +31,51 @@ impl EngineRequest {
         }
         self.learn(&[outputs, old_inputs]);
         self.require_configured()?;
-        let stored = self.prior(outputs).await?;
-        let prior = match self.current(&stored, &Edit::none(outputs, old_inputs), false).await {
-            Ok(Current::Stored(prior) | Current::Refreshed(prior)) => prior,
+        self.end_own_probes();
+        let edit = Edit::none(outputs, old_inputs);
+        if !in_deployment {
+            return self.delete_current(&edit, Vec::new()).await;
+        }
+        let watches = self.watch_related(&edit).await?;
+        let replacement = watches.iter().find_map(|watch| watch.report.replacement);
+        let is_registered = self.track(|progress| {
+            progress.deleted = true;
+            progress.checked
+        });
+        let is_first = match replacement {
+            Some(replacement) => !replacement.created,
+            None => is_registered && !self.deployment.objects.contains(&self.subject.urn),
+        };
+        // Otherwise, the update has already moved every dependent to the new object.
+        let has_dependents = !self.is_state_only() && (is_first || self.deployment.command.is_partial());
+        let mark_dependents = || has_dependents.then(|| self.mark_deleted(outputs));
+        // The first mark survives a crash. The second covers resources that were checked during the deletion.
+        mark_dependents();
+        if replacement.is_some_and(|replacement| replacement.gone) {
+            return Ok(());
+        }
+        if has_dependents && !is_first && replacement.is_some() {
+            self.warn_once(&format!(
+                "this command skips some resources. If they use the old object of {:?}, they may be lost with it.\n\
+                 hint: run `pulumi up` on this machine to update them",
+                self.subject.name
+            ));
+        }
+        let result = self.delete_current(&edit, watches).await;
+        mark_dependents();
+        result.map_err(|failure| if is_first { failure.with_hint(BLOCKED_HINT) } else { failure })
+    }
+
+    async fn delete_current(&self, edit: &Edit<'_>, watches: Vec<Watch>) -> Result<(), Failure> {
+        let stored = self.prior(edit.outputs).await?;
+        let prior = match self.current(&stored, edit, false).await {
+            Ok(Current::Stored(prior) | Current::Refreshed(prior) | Current::Verified(prior)) => prior,
             Ok(Current::Gone) => return Ok(()),
             // A half-created object may be unreadable. That must not make it impossible to delete.
-            Err(Failure::Provider(_)) if self.status(outputs)? == Status::Tainted => stored,
+            Err(Failure::Provider(_)) if self.status(edit.outputs)? == Status::Tainted => stored,
             Err(failure) => return Err(failure),
         };
-        let Progress { live, created, .. } = self.progress();
-        match live.filter(|live| in_deployment && (created || live.outputs != *outputs)) {
-            Some(live) => self.delete_superseded(prior, &live).await,
-            None => self.destroy(prior).await,
-        }
+        self.destroy_watched(prior, watches).await
     }
 
     /// Deletes the object, and retries once if a bridged provider failed on outdated state.

@@ -8,13 +8,13 @@ use denobridge_sdk_gen::PropertyPath;
 use super::prior::Prior;
 use super::recovery::{Current, UNTAINT};
 use super::{EngineRequest, ignored, unknowns};
-use crate::deployment::LiveObject;
+use crate::deployment::{DeleteFirst, Refresh};
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::state::Status;
-use crate::translate::outputs;
+use crate::translate::{inputs, outputs};
 
 /// A stored resource and the inputs that the program now gives it.
 #[derive(Clone, Copy)]
@@ -31,11 +31,6 @@ impl<'e> Edit<'e> {
     pub(crate) fn none(outputs: &'e PropertyMap, old_inputs: &'e PropertyMap) -> Self {
         Self { outputs, old_inputs, inputs: old_inputs, ignored: &[] }
     }
-
-    pub(super) fn live_object(&self, applied: bool) -> Arc<LiveObject> {
-        let (outputs, inputs, ignored) = (self.outputs.clone(), self.inputs.clone(), self.ignored.to_vec());
-        Arc::new(LiveObject { outputs, inputs, ignored, applied })
-    }
 }
 
 impl EngineRequest {
@@ -48,59 +43,73 @@ impl EngineRequest {
             return self.probe(edit).await;
         }
         let progress = self.progress();
-        if progress.refreshed && !progress.checked {
-            // The engine only displays this result, as the outcome of the refresh.
-            self.track(|progress| progress.refreshed = false);
-            return self.diff_from(self.prior(edit.outputs).await?, edit).await;
+        // After Read, the engine only displays the result, as the outcome of the refresh.
+        match progress.refresh {
+            Refresh::Read if !progress.checked => {
+                self.track(|progress| progress.refresh = Refresh::Done);
+                return Ok(self.diff_from(self.prior(edit.outputs).await?, edit).await?.response);
+            }
+            Refresh::Skipped if !progress.checked => return Ok(no_changes()),
+            _ => {}
         }
-        let mut response = self.diff_edit(edit).await?;
-        if progress.checked && response.changes() == DiffChanges::DiffNone {
-            // An earlier run may have deleted the object and failed to replace it. The engine then creates it whatever the
-            // diff, but only probes its dependents if this flag is set.
-            response.delete_before_replace = self.deletes_first(None, edit.inputs);
+        let Diff { mut response, deletes_first } = self.diff_edit(edit).await?;
+        let has_changes = response.changes() == DiffChanges::DiffSome;
+        self.track(|progress| progress.has_changes = Some(has_changes));
+        if progress.checked {
+            // Also set without changes: an earlier run may have deleted the object and failed to replace it. The engine
+            // then creates it whatever the diff, but only probes its dependents if this flag is set.
+            response.delete_before_replace = deletes_first.is_some();
+            self.track(|progress| {
+                progress.stored = Some(Arc::new(edit.outputs.clone()));
+                progress.deletes_first = deletes_first;
+            });
+            self.guard(edit, false);
         }
-        if self.is_bridged() && response.delete_before_replace && !response.replaces.is_empty() {
-            self.warn_of_other_plugins();
-        }
-        let live = progress.checked.then(|| edit.live_object(false));
-        self.track(|progress| {
-            progress.has_changes = Some(response.changes() == DiffChanges::DiffSome);
-            progress.live = live;
-        });
         Ok(response)
     }
 
     /// Compares the inputs with the real state of the object, as far as that is known.
-    pub(super) async fn diff_edit(&self, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
+    pub(super) async fn diff_edit(&self, edit: &Edit<'_>) -> Result<Diff, Failure> {
         let (status, name) = (self.status(edit.outputs)?, &self.subject.name);
         if status == Status::Tainted {
             self.warn_once(&format!(
                 "{name:?} is tainted because its creation failed, so it must be replaced.\n\
                  hint: to keep the object, run `pulumi up` once with {UNTAINT}={name:?}"
             ));
-            return self.forced_replacement(edit).await;
+            let (old, _) = inputs::root(edit.outputs, self.fields(), inputs::Origin::State);
+            // The provider and policies must accept the new object before the old one is deleted.
+            let plan = self.plan_creation(edit.inputs.clone()).await?;
+            return Ok(Diff::forced_replacement(self.deletes_first(&old, &plan, edit.inputs)));
         }
         let stored = self.prior(edit.outputs).await?;
-        let prior = match self.current(&stored, edit, false).await? {
-            Current::Stored(prior) => prior,
+        let (prior, is_verified) = match self.current(&stored, edit, false).await? {
+            Current::Stored(prior) => (prior, false),
+            Current::Verified(prior) => (prior, true),
             Current::Refreshed(prior) => {
                 self.warn_of_outdated(&stored, &prior);
-                prior
+                (prior, true)
             }
             Current::Gone => {
-                self.warn_once(&format!("{name:?} no longer exists, so it must be created again"));
-                return self.forced_replacement(edit).await;
+                self.warn_once(&format!(
+                    "{name:?} no longer exists, so it must be created again.\n\
+                     hint: if `protect` or `--plan` prevents that, run `pulumi up --refresh`"
+                ));
+                self.plan_creation(edit.inputs.clone()).await?;
+                return Ok(Diff::forced_replacement(Some(DeleteFirst::Gone)));
             }
         };
-        let response = self.diff_from(prior, edit).await?;
-        // Only an update can remove a mark, or store the state under the resource's new type.
-        if response.changes() == DiffChanges::DiffNone
-            && (status != Status::Ready || self.needs_rewrite(edit.outputs, &stored.value))
-        {
-            let has_detailed_diff = status != Status::Ready;
-            return Ok(DiffResponse { changes: DiffChanges::DiffSome.into(), has_detailed_diff, ..Default::default() });
+        let mut diff = self.diff_from(prior, edit).await?;
+        if diff.response.changes() == DiffChanges::DiffNone {
+            if is_verified && self.progress().checked {
+                self.mark_verified(edit);
+            }
+            // Only an update can remove a mark, or store the state under the resource's new type.
+            if status != Status::Ready || self.needs_rewrite(edit.outputs, &stored.value) {
+                let (changes, has_detailed_diff) = (DiffChanges::DiffSome.into(), status != Status::Ready);
+                diff.response = DiffResponse { changes, has_detailed_diff, ..DiffResponse::default() };
+            }
         }
-        Ok(response)
+        Ok(diff)
     }
 
     /// The engine displays stored values as the old ones, even where a refresh has found others.
@@ -117,15 +126,16 @@ impl EngineRequest {
         }
     }
 
-    async fn diff_from(&self, prior: Prior, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
+    async fn diff_from(&self, prior: Prior, edit: &Edit<'_>) -> Result<Diff, Failure> {
         let ignored = match edit.ignored {
             [] => Vec::new(),
             paths => ignored::resolvable(paths, &outputs::root(&prior.value, self.fields())),
         };
         let config = self.config_over(edit.inputs.clone(), &prior.value, &ignored)?;
         let plan = self.plan(prior, config).await?;
+        let deletes_first = self.deletes_first(&plan.prior.value, &plan, edit.inputs);
         if plan.action == Action::NoOp && plan.config.is_wholly_known() {
-            return Ok(no_changes());
+            return Ok(Diff { response: no_changes(), deletes_first });
         }
         if plan.action != Action::Replace {
             let blocks = unknowns::uncounted_blocks(&self.schema()?.block, &plan.config);
@@ -139,30 +149,38 @@ impl EngineRequest {
         }
         let detailed = self.changes(&plan, &Edit { ignored: &ignored, ..*edit });
         if detailed.is_empty() {
-            return Ok(no_changes());
+            return Ok(Diff { response: no_changes(), deletes_first });
         }
-        Ok(DiffResponse {
+        let response = DiffResponse {
             // Also set for an update, which `replaceOnChanges` can turn into a replacement.
-            delete_before_replace: self.deletes_first(Some(&plan), edit.inputs),
+            delete_before_replace: deletes_first.is_some(),
             diffs: detailed.properties(),
             replaces: detailed.replaced(),
             changes: DiffChanges::DiffSome.into(),
             detailed_diff: detailed.into_wire(),
             has_detailed_diff: true,
             ..DiffResponse::default()
-        })
+        };
+        Ok(Diff { response, deletes_first })
     }
+}
 
+/// A response, with the reason for its order of replacement.
+pub(super) struct Diff {
+    pub(super) response: DiffResponse,
+    deletes_first: Option<DeleteFirst>,
+}
+
+impl Diff {
     /// A replacement that no property causes. Like the engine's own `--replace`, it names the ID.
-    async fn forced_replacement(&self, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
-        // The provider and policies must accept the new object before the old one is deleted.
-        self.plan_creation(edit.inputs.clone()).await?;
-        Ok(DiffResponse {
+    fn forced_replacement(deletes_first: Option<DeleteFirst>) -> Self {
+        let response = DiffResponse {
             changes: DiffChanges::DiffSome.into(),
             replaces: vec!["id".to_owned()],
-            delete_before_replace: self.deletes_first(None, edit.inputs),
+            delete_before_replace: deletes_first.is_some(),
             ..DiffResponse::default()
-        })
+        };
+        Self { response, deletes_first }
     }
 }
 

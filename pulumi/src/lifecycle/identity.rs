@@ -20,7 +20,7 @@ use crate::state::KeptIdentity;
 use crate::translate::similar;
 
 impl EngineRequest {
-    fn identity_schema(&self) -> Option<&IdentitySchema> {
+    pub(super) fn identity_schema(&self) -> Option<&IdentitySchema> {
         self.package.schema.identities().get(&self.type_name)
     }
 

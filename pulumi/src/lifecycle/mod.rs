@@ -27,12 +27,14 @@ mod recovery;
 mod renamed;
 mod replacement;
 mod secret_copies;
+mod settings;
 mod stored_assets;
 mod timeouts;
 mod unasked;
 mod unknown_properties;
 mod unknowns;
 mod update;
+mod verification;
 mod wait;
 
 pub(crate) use autoname::Naming;
@@ -41,6 +43,7 @@ pub(crate) use diff::Edit;
 pub(crate) use invoke::Answer;
 pub(crate) use operation::{EngineRequest, Limits, Subject, Surroundings};
 pub(crate) use secret_copies::SecretInputs;
+pub(crate) use settings::mark_changed_settings;
 
 use denobridge_core::provider::ClientCapabilities;
 

@@ -18,6 +18,7 @@ use crate::engine::EngineLog;
 use crate::errors::{Failure, diagnostic_text, error_texts, joined, violation_text};
 use crate::package::LoadedPackage;
 use crate::property_value::PropertyMap;
+use crate::proto::pulumirpc::LogSeverity;
 use crate::wording::Wording;
 
 /// The resource that a request targets.
@@ -43,6 +44,11 @@ impl Subject {
     /// Whether the target is a provider. An unspecified target is assumed to be one.
     pub(crate) fn is_provider(&self) -> bool {
         self.token.is_empty() || self.token.starts_with("pulumi:providers:")
+    }
+
+    /// Whether the target is the default provider, which uses the stack configuration.
+    pub(crate) fn is_default_provider(&self) -> bool {
+        self.name == "default" || self.name.starts_with("default_")
     }
 
     /// The package of the token: `acme` of `acme:index:Server`, and of the provider token `pulumi:providers:acme`.
@@ -171,6 +177,18 @@ impl EngineRequest {
             .with_progress(Arc::clone(&log) as _)
             .with_log(log);
         Self { deployment, package, subject, type_name, component, verb, engine, call, limits, cancellation, deadline }
+    }
+
+    /// A later operation on the same resource, which outlives this request and has no timeout.
+    pub(super) fn follow_up(&self, method: PulumiMethod) -> Self {
+        let surroundings = Surroundings {
+            engine: self.engine.clone(),
+            deployment: Arc::clone(&self.deployment),
+            cancellation: self.cancellation.clone(),
+            interrupt: self.call.cancellation().clone(),
+            limits: Limits { timeout: None, ..self.limits },
+        };
+        Self::new(method, Arc::clone(&self.package), self.subject.clone(), self.component.clone(), surroundings)
     }
 
     /// The same operation for requests whose results are never applied. It logs no warnings.
@@ -313,8 +331,17 @@ impl EngineRequest {
 
     /// Logs a warning once for the target.
     pub(crate) fn warn_once(&self, text: &str) {
+        self.log_once(LogSeverity::Warning, text);
+    }
+
+    /// Logs an informational message once for the target.
+    pub(super) fn inform(&self, text: &str) {
+        self.log_once(LogSeverity::Info, text);
+    }
+
+    pub(super) fn log_once(&self, severity: LogSeverity, text: &str) {
         if self.call.extension::<Speculative>().is_none() {
-            self.engine.warn_once(&self.subject.urn, text);
+            self.engine.log_once(severity, &self.subject.urn, text.to_owned());
         }
     }
 

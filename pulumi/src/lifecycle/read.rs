@@ -13,6 +13,7 @@ use super::prior::Prior;
 use super::recovery::Current;
 use super::{CAPABILITIES, Edit, EngineRequest, timeouts};
 use crate::conventions::Conventions;
+use crate::deployment::Refresh;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 use crate::state::{self, Status};
@@ -44,13 +45,27 @@ impl EngineRequest {
         self.learn(&[properties, old_inputs]);
         self.require_configured()?;
         if self.is_stored(properties, old_inputs) {
-            return self.refresh(id, properties, old_inputs).await;
+            return match self.refresh(id, properties, old_inputs).await {
+                // The stored settings may be outdated. Diff reads the object again with the program's settings.
+                Err(Failure::Provider(_)) if self.is_automatic_refresh() => {
+                    self.track(|progress| progress.refresh = Refresh::Skipped);
+                    let applied = Applied { id: id.to_owned(), outputs: properties.clone(), left_out: Vec::new() };
+                    Ok(Some(Found { applied, inputs: old_inputs.clone() }))
+                }
+                result => result,
+            };
         }
         let prior = if properties.is_empty() { self.import(id).await? } else { Some(self.known_of(id, properties)?) };
         let Some(prior) = prior else { return Ok(None) };
         let Some(found) = self.look(&prior).await? else { return Ok(None) };
         let inputs = self.imported_inputs(&found).await?;
         Ok(Some(Found { applied: self.kept_as(id, &found)?, inputs }))
+    }
+
+    /// Whether the engine refreshes only because of the `refresh_before_update` option.
+    fn is_automatic_refresh(&self) -> bool {
+        let command = &self.deployment.command;
+        self.package.options.refresh_before_update && command.is_update && !command.refreshes
     }
 
     /// Distinguishes stored outputs from `get` arguments, which arrive as both properties and inputs. State from the Go
@@ -68,12 +83,12 @@ impl EngineRequest {
     ) -> Result<Option<Found>, Failure> {
         let prior = self.prior(properties).await?;
         let found = match self.current(&prior, &Edit::none(properties, old_inputs), true).await? {
-            Current::Stored(found) | Current::Refreshed(found) => found,
+            Current::Stored(found) | Current::Refreshed(found) | Current::Verified(found) => found,
             Current::Gone => return Ok(None),
         };
         let (configured, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
         let found = Prior { value: self.with_copies_marked(found.value, &configured), ..found };
-        self.track(|progress| progress.refreshed = true);
+        self.track(|progress| progress.refresh = Refresh::Read);
         let inputs = refreshed_inputs(old_inputs, &prior.value, &found.value, self.fields());
         let mut applied = self.kept_as(id, &found)?;
         state::keep_order(self.conventions(), &mut applied.outputs, properties, self.fields());

@@ -4,8 +4,8 @@
 //! the next plan. Pulumi does not refresh, so denobridge does. The refresh starts from the values before the update: a
 //! provider echoes attributes that it cannot read, and may look the object up by a name that it never received.
 //!
-//! The engine's `refreshBeforeUpdate` flag is not used. It refreshes with the stored provider settings, which would
-//! block the correction of the very settings that caused the failure.
+//! Recovery does not use the engine's `refreshBeforeUpdate` flag. That refreshes with the stored provider settings, which
+//! may be the cause of the failure.
 
 use std::sync::Arc;
 
@@ -30,8 +30,10 @@ pub(super) const UNTAINT: &str = "DENOBRIDGE_UNTAINT";
 pub(super) enum Current {
     /// The stored state, which there is no reason to doubt.
     Stored(Prior),
-    /// The result of a refresh.
+    /// The result of a refresh after a failure, or of one that was requested.
     Refreshed(Prior),
+    /// The result of a routine check; see [`EngineRequest::verify`].
+    Verified(Prior),
     /// A refresh found that the object no longer exists.
     Gone,
 }
@@ -56,10 +58,10 @@ impl EngineRequest {
         let found = match self.status(edit.outputs)? {
             Status::Unconfirmed(attempted) => self.locate(stored, &attempted).await?,
             Status::Tainted => self.look(stored).await?,
-            Status::Ready => match self.before_unmarked_failure(stored, edit).await {
+            Status::Ready => match self.before_unmarked_failure(stored, edit, force).await {
                 Some(before) => self.locate(&before, &self.attempted(&before.value, &stored.value)).await?,
-                None if force || self.progress().outlives_dependency => self.look(stored).await?,
-                None => return Ok(Current::Stored(stored.clone())),
+                None if force => self.look(stored).await?,
+                None => return self.verify(stored, edit).await,
             },
         };
         Ok(found.map_or(Current::Gone, Current::Refreshed))
@@ -137,8 +139,9 @@ impl EngineRequest {
     /// Recognises a failed update that version 0.1.0 stored without a mark, and returns the state before that update.
     ///
     /// The engine stored the old inputs with the planned outputs. Such outputs contradict the old inputs, or already
-    /// contain a value that only the new inputs set.
-    async fn before_unmarked_failure(&self, stored: &Prior, edit: &Edit<'_>) -> Option<Prior> {
+    /// contain a value that only the new inputs set. That value can also be a default that the program now spells out,
+    /// so it only counts if the old inputs would remove it, or if the engine retries an update (`is_retry`).
+    async fn before_unmarked_failure(&self, stored: &Prior, edit: &Edit<'_>, is_retry: bool) -> Option<Prior> {
         if !self.is_bridged() || edit.old_inputs.is_empty() {
             return None;
         }
@@ -159,7 +162,7 @@ impl EngineRequest {
         // Only the provider can tell a contradiction from a value that it normalised.
         let plan = self.trial_plan(stored, edit.old_inputs.clone(), edit.ignored).await;
         let Ok(plan) = plan else { return Some(stored.clone()) };
-        if plan.action == Action::NoOp && !suspects.iter().any(|field| is_premature(field)) {
+        if plan.action == Action::NoOp && !(is_retry && suspects.iter().any(|field| is_premature(field))) {
             return None;
         }
         // A failed update cannot explain a difference that needs a replacement, and a schema upgrade explains any.

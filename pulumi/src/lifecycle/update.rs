@@ -3,7 +3,6 @@
 use denobridge_core::planning::Action;
 
 use super::EngineRequest;
-use super::apply::incomplete;
 use super::diff::Edit;
 use super::plan::Plan;
 use super::recovery::Current;
@@ -23,7 +22,7 @@ impl EngineRequest {
         let is_retry = self.is_bridged() && self.progress().has_changes == Some(false);
         let (prior, refreshed) = match self.current(&stored, edit, is_retry).await? {
             Current::Stored(prior) => (prior, false),
-            Current::Refreshed(prior) => (prior, true),
+            Current::Refreshed(prior) | Current::Verified(prior) => (prior, true),
             Current::Gone => {
                 return Err(self.failed(&["the object no longer exists.\nhint: run `pulumi up --refresh`".to_owned()]));
             }
@@ -36,7 +35,7 @@ impl EngineRequest {
             // An error hook retries a failed create as an update. A plain error would drop the object from the state.
             let reason =
                 self.reason("cannot update a resource whose creation failed.\nhint: run `pulumi up` to replace it");
-            return Err(incomplete(self.kept(&stored)?, &Status::Tainted, edit.inputs, vec![reason]));
+            return Err(self.incomplete(self.kept(&stored)?, &Status::Tainted, edit.inputs, vec![reason]));
         }
         if plan.action == Action::Replace {
             return Err(self.unplanned_replacement(&plan));
@@ -52,8 +51,7 @@ impl EngineRequest {
             // A script finishes a failed create in an update without changes.
             self.apply(plan, edit.inputs).await?.outputs
         };
-        let live = Edit { outputs: &outputs, ..*edit }.live_object(true);
-        self.track(|progress| progress.live = Some(live));
+        self.finish_apply(&Edit { outputs: &outputs, ..*edit });
         Ok(outputs)
     }
 

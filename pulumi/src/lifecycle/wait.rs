@@ -23,6 +23,9 @@ impl EngineRequest {
         if self.cancellation.is_cancelled() {
             return Err(self.stopped("no further requests were sent to the provider"));
         }
+        if let Some(error) = self.deployment.provider().error.clone() {
+            return Err(Failure::Provider(error));
+        }
         let response = request(&*self.package.served.provider, &self.call);
         let response = async { response.await.map_err(|error| self.call_failed(&error)) };
         tokio::pin!(response);

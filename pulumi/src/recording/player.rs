@@ -7,6 +7,7 @@ use serde_json::Value as Json;
 use tonic::{Request, Response, Status};
 
 use super::messages;
+use crate::deployment::Host;
 use crate::instances::Instance;
 use crate::package::PackageSource;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProvider as _;
@@ -22,7 +23,7 @@ impl Player {
     pub fn new(options: Options, source: Arc<dyn PackageSource>) -> Self {
         // There is no engine to send logs to.
         let options = Options { engine_address: Some(String::new()), ..options };
-        Self(Instance(Arc::new(Shared::new(options, source))))
+        Self(Instance(Arc::new(Shared::new(Host::default(), options, source))))
     }
 
     /// Replays a request and returns the response or error in recording format. Returns `None` for RPCs that only

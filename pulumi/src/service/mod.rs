@@ -24,7 +24,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::{Request, Response, Status};
 
-use crate::deployment::Deployment;
+use crate::deployment::{Deployment, Host};
 use crate::engine::EngineLog;
 use crate::errors::{Failure, in_seconds};
 use crate::instances::Instance;
@@ -57,12 +57,21 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    pub(crate) fn new(options: Options, source: Arc<dyn PackageSource>) -> Self {
+    pub(crate) fn new(host: Host, options: Options, source: Arc<dyn PackageSource>) -> Self {
         let engine = EngineLog::new(options.engine_address.clone());
         let packages = Packages::new(source, options.recorder.is_some());
         let (leases, running) = (Leases::default(), Mutex::default());
         let (tasks, is_configured) = (TaskTracker::new(), AtomicBool::new(false));
-        Self { options, packages, engine, leases, deployment: Arc::default(), running, tasks, is_configured }
+        Self {
+            options,
+            packages,
+            engine,
+            leases,
+            deployment: Arc::new(Deployment::new(host)),
+            running,
+            tasks,
+            is_configured,
+        }
     }
 
     /// Cancels requests and stops providers. Closes ephemeral resources once no request can need them. If that outlasts
@@ -100,7 +109,7 @@ impl Shared {
     fn cancel_calls(&self) {
         let running = std::mem::take(&mut *self.running.lock().unwrap_or_else(PoisonError::into_inner));
         running.cancel();
-        self.deployment.journal.close();
+        self.deployment.close();
     }
 
     async fn close_leases(&self) {
@@ -298,7 +307,7 @@ impl ResourceProvider for Service {
     }
 
     async fn diff_config(&self, request: Request<DiffRequest>) -> Result<Response<DiffResponse>, Status> {
-        self.run("DiffConfig", request, |_, _, request| settings::diff(request)).await
+        self.run("DiffConfig", request, settings::diff).await
     }
 
     async fn configure(&self, request: Request<ConfigureRequest>) -> Result<Response<ConfigureResponse>, Status> {

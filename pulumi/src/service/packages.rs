@@ -93,8 +93,10 @@ impl Packages {
     }
 
     async fn load(&self, call: &Call, parameter: Parameter) -> Result<Arc<LoadedPackage>, Failure> {
-        let served = self.source.resolve(call, parameter).await?;
-        Ok(Arc::new(LoadedPackage::load(call, served, self.is_recorded).await?))
+        let served = self.source.resolve(call, parameter.clone()).await?;
+        let mut package = LoadedPackage::load(call, served, self.is_recorded).await?;
+        package.options = self.source.lifecycle_options(&parameter);
+        Ok(Arc::new(package))
     }
 
     fn names(&self, own: &str) -> String {

@@ -55,7 +55,7 @@ pub(super) async fn create(
     Ok(CreateResponse {
         id: created.id,
         properties: Some(wire::encode(&created.outputs)),
-        refresh_before_update: false,
+        refresh_before_update: operation.package.options.refresh_before_update,
     })
 }
 
@@ -72,7 +72,8 @@ pub(super) async fn update(
     let inputs = operation.with_current_names(wire::decode(request.news)?);
     let edit = Edit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored };
     let outputs = operation.update(&edit).await?;
-    Ok(UpdateResponse { properties: Some(wire::encode(&outputs)), refresh_before_update: false })
+    let refresh_before_update = operation.package.options.refresh_before_update;
+    Ok(UpdateResponse { properties: Some(wire::encode(&outputs)), refresh_before_update })
 }
 
 pub(super) async fn read(
@@ -89,7 +90,7 @@ pub(super) async fn read(
             id: found.applied.id,
             properties: Some(wire::encode(&found.applied.outputs)),
             inputs: Some(wire::encode(&found.inputs)),
-            refresh_before_update: false,
+            refresh_before_update: operation.package.options.refresh_before_update,
         },
     })
 }

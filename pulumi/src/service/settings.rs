@@ -7,8 +7,9 @@ use denobridge_core::call::PulumiMethod;
 use tokio_util::sync::CancellationToken;
 
 use super::Shared;
+use super::subjects::About as _;
 use crate::errors::Failure;
-use crate::lifecycle::diff_config;
+use crate::lifecycle::{diff_config, mark_changed_settings};
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{
     CheckRequest, CheckResponse, ConfigureRequest, ConfigureResponse, DiffRequest, DiffResponse,
@@ -24,8 +25,16 @@ pub(super) async fn check(
     Ok(CheckResponse { inputs: Some(wire::encode(&inputs)), failures })
 }
 
-pub(super) async fn diff(request: DiffRequest) -> Result<DiffResponse, Failure> {
-    Ok(diff_config(&wire::decode(request.old_inputs)?, &wire::decode(request.news)?))
+pub(super) async fn diff(
+    shared: Arc<Shared>,
+    _: CancellationToken,
+    request: DiffRequest,
+) -> Result<DiffResponse, Failure> {
+    let subject = request.subject();
+    let (old, new) = (wire::decode(request.old_inputs)?, wire::decode(request.news)?);
+    let response = diff_config(&old, &new);
+    mark_changed_settings(&shared.deployment, &shared.engine, &subject, &response.diffs, [&old, &new]);
+    Ok(response)
 }
 
 pub(super) async fn configure(

@@ -1,3 +1,5 @@
+import pytest
+
 from harness.config import Resource, resource
 from harness.servers.kubernetes import CORE
 
@@ -10,25 +12,49 @@ def test_file_survives_replacement(project):
         assert (pulumi.workspace.directory / "file.txt").read_text() == content
 
 
-def test_file_survives_replacement_that_creates_first(project):
+def test_file_survives_replacement_that_keeps_its_id(project):
     pulumi = project("local_file")
-    for content in ("old", "new"):
-        file = Resource("local_file", {"filename": "file.txt", "content": content}, {"deleteBeforeReplace": False})
-        pulumi.up({"file": file}).check()
+    for mode in ("0600", "0400"):
+        pulumi.up({"file": resource("local_file", filename="file.txt", content="same", file_permission=mode)}).check()
 
-        assert (pulumi.workspace.directory / "file.txt").read_text() == content
+        assert (pulumi.workspace.directory / "file.txt").stat().st_mode & 0o777 == int(mode, 8)
 
 
-def test_grant_survives_replacement(project):
+def test_moved_file_is_deleted_although_its_id_stays(project):
+    pulumi = project("local_file")
+    for name in ("old.txt", "new.txt"):
+        pulumi.up({"file": resource("local_file", filename=name, content="same")}).check()
+
+    assert [path.name for path in pulumi.workspace.directory.glob("*.txt")] == ["new.txt"]
+
+
+@pytest.mark.parametrize("change", ["none", "alias", "upgrade"])
+def test_grant_survives_replacement(project, change):
     pulumi = project("postgresql_grant")
     sql = pulumi.workspace.sql
     sql("create role @; create schema @ create table one() create table two()")
     grant = {"database": "postgres", "schema": "@", "role": "@", "object_type": "table", "privileges": ["SELECT"]}
-    for tables in (["one"], ["one", "two"]):
-        pulumi.up({"grant": resource("postgresql_grant", **grant, objects=tables)}).check()
+    for step, tables in enumerate((["one"], ["one", "two"])):
+        if change == "upgrade":
+            pulumi.use_version(f"1.{step}.0")
+            pulumi.configure()
+        renames = step if change == "alias" else 0
+        pulumi.up({"grant": Resource("postgresql_grant", grant | {"objects": tables}, renames=renames)}).check()
 
         granted = sql("select table_name from information_schema.table_privileges where grantee = '@' order by 1")
         assert granted.split() == tables
+
+
+def test_memberships_survive_a_shifted_list(project):
+    pulumi = project("postgresql_grant_role")
+    sql = pulumi.workspace.sql
+    sql("create role @; create role @a; create role @b; create role @c")
+    for groups in (["@a", "@b", "@c"], ["@b", "@c"], ["@c"]):
+        members = [resource("postgresql_grant_role", role="@", grant_role=group) for group in groups]
+        pulumi.up({f"member{index}": member for index, member in enumerate(members)}, preview=False).check()
+
+        held = sql("select roleid::regrole::text from pg_auth_members where member = '@'::regrole order by 1")
+        assert held.split() == groups
 
 
 def test_database_is_replaced_while_its_owner_is_renamed(project):
@@ -55,11 +81,10 @@ def test_dependent_in_another_provider_is_kept_if_its_value_is_unchanged(project
     assert outcome.planned == outcome.applied == {"parent": "replace"}
 
 
-def test_dependent_in_another_provider_is_deleted_first_if_its_value_changes(project):
+def test_dependent_in_another_provider_is_replaced_if_its_value_changes(project):
     outcome = replace_parent_of_dependent(project, "encoding")
 
     assert outcome.planned == outcome.applied == {"parent": "replace", "dependent": "replace"}
-    assert outcome.deleted == ["dependent", "parent"]
 
 
 def test_replacement_can_keep_a_nested_name(project, kubernetes):

@@ -1,25 +1,44 @@
 //! Responds to the engine's probes of dependents (`calculateDependentReplacements`).
 //!
 //! Before a delete-first replacement, the engine calls Diff on each dependent with every dependent property unknown, and
-//! deletes the dependents that report a replacement. Terraform only treats the attributes that change as unknown. To get
-//! the same result, the replaced resource publishes a forecast, and a probe restores the values that stay.
+//! deletes the dependents that report a replacement. Terraform only treats the attributes that change as unknown. The
+//! replaced resource therefore publishes a forecast, and a probe restores every value that is not certain to change.
 
-use denobridge_core::planning::Action;
-use denobridge_sdk_gen::PropertyPath;
+use denobridge_core::cty::Value;
 
-use crate::deployment::forecast::{Forecast, Prediction};
+use super::conflict::{IdOrigin, scalar};
+use crate::deployment::DeleteFirst;
+use crate::deployment::digest::Digest;
+use crate::deployment::forecast::{Forecast, Outputs, Risk, find_word};
+use crate::deployment::unverified::Cause;
 use crate::errors::Failure;
 use crate::lifecycle::EngineRequest;
 use crate::lifecycle::diff::{Edit, no_changes};
+use crate::lifecycle::plan::Plan;
 use crate::property_value::{PropertyMap, PropertyValue};
-use crate::proto::pulumirpc::DiffResponse;
+use crate::proto::pulumirpc::{DiffResponse, LogSeverity};
 use crate::state::Status;
-use crate::translate::{inputs, outputs};
+use crate::translate::inputs;
+
+/// A shorter ID, such as a serial number, can equal a constant by coincidence.
+const MIN_GENERATED_ID_LENGTH: usize = 12;
 
 impl EngineRequest {
+    fn journal_key(&self) -> String {
+        self.deployment_key().unwrap_or_else(|| format!("{} {:p}", std::process::id(), self.deployment))
+    }
+
     /// Discards the previous forecast. The engine has finished its probes when it sends the next Check.
     pub(in crate::lifecycle) fn end_probes(&self) {
-        self.deployment.journal.clear(&self.deployment_key());
+        self.deployment.journal.clear(&self.journal_key());
+    }
+
+    /// Discards this resource's forecast, so that it cannot apply to a replacement in another plugin.
+    pub(in crate::lifecycle) fn end_own_probes(&self) {
+        let is_own = |forecast: Forecast| forecast.root == self.subject.urn;
+        if self.progress().replaces.is_some() && self.deployment.journal.load(&self.journal_key()).is_some_and(is_own) {
+            self.end_probes();
+        }
     }
 
     /// Starts a replacement, before the engine deletes anything. Fails if the new object cannot be planned.
@@ -28,116 +47,148 @@ impl EngineRequest {
         old_outputs: &PropertyMap,
         inputs: PropertyMap,
     ) -> Result<(), Failure> {
-        let progress = self.progress();
-        if progress.has_changes.is_none() && !progress.auto_named {
-            self.warn_once(
-                "Pulumi is replacing this resource without a provider diff, so by default it creates the new object \
-                 before deleting the old one.\n\
-                 hint: set `deleteBeforeReplace: true` if the old and new objects cannot coexist",
-            );
-        }
-        self.publish_forecast(old_outputs, inputs).await
-    }
-
-    async fn publish_forecast(&self, old_outputs: &PropertyMap, inputs: PropertyMap) -> Result<(), Failure> {
         let plan = self.speculative().plan_creation(inputs).await?;
-        let id = self.stored_id(old_outputs);
-        let (journal, key) = (&self.deployment.journal, self.deployment_key());
-        let mut forecast = journal.load(&key);
-        forecast.add(id.as_deref(), old_outputs, &outputs::root(&plan.planned, self.fields()));
-        if let Some((id, noun)) = id.zip(self.type_name.rsplit('_').next()) {
-            forecast.add_object(&format!("{}:{noun}", self.subject.package()), &id);
+        let order = self.progress().deletes_first;
+        let risk = match order {
+            Some(DeleteFirst::Gone) => Risk::Past,
+            _ if self.is_state_only() => Risk::None,
+            _ => Risk::Pending,
+        };
+        self.track_replacement(old_outputs, risk == Risk::Past);
+        self.explain_order();
+        let mut forecast = Forecast::new(self.subject.urn.clone(), risk, order.is_none());
+        // A dependent can only block the deletion of an object that exists on a server.
+        if risk == Risk::Pending || forecast.order_is_explicit {
+            forecast.add(self.forecast_outputs(old_outputs, &plan));
         }
-        if let Err(error) = journal.store(&key, &forecast) {
-            self.warn_once(&format!(
-                "failed to save the replacement plan, so dependent resources will not be deleted first: {error}\n\
-                 hint: set TMPDIR to a writable directory"
-            ));
-        }
+        self.publish(&forecast);
         Ok(())
     }
 
-    /// Identifies the deployment by the engine's address, the stack and the project.
-    fn deployment_key(&self) -> String {
-        let engine = self.engine_log().address().unwrap_or_else(|| std::process::id().to_string());
-        self.subject.urn.split("::").take(2).fold(engine, |key, part| key + " " + part)
+    fn track_replacement(&self, old_outputs: &PropertyMap, gone: bool) {
+        let outputs = Digest::of_properties(old_outputs);
+        self.track(|progress| progress.replaces = Some(outputs));
+        self.deployment.objects.begin_replacement(&self.subject.urn, outputs, gone);
+        self.publish_objects();
     }
 
-    /// Whether a Diff is a probe: no Check precedes it, and it only turns whole properties into unknowns.
+    fn forecast_outputs(&self, old_outputs: &PropertyMap, plan: &Plan) -> Outputs {
+        let (old, _) = inputs::root(old_outputs, self.fields(), inputs::Origin::State);
+        let id = self.own_id(&old);
+        let origin = self.compare(&old, id.as_deref(), plan).id_origin();
+        let mut staying = leaves(&plan.planned);
+        staying.extend(id.clone().filter(|_| origin == IdOrigin::StableInputs));
+        // A program can build an output such as an ARN from one that stays. Only an ID is assumed to be used as it is.
+        let is_proof = |output: &String| {
+            id.as_ref() == Some(output) || !staying.iter().any(|part| find_word(output, part).is_some())
+        };
+        let changing = old.children().filter_map(scalar).filter(is_proof).collect();
+        let generated_id = id.clone().filter(|id| {
+            origin == IdOrigin::Generated
+                && id.len() >= MIN_GENERATED_ID_LENGTH
+                && id.contains(|character: char| character.is_ascii_digit())
+                && !staying.iter().any(|part| part.contains(id) || id.ends_with(&format!("/{part}")))
+        });
+        Outputs { changing, staying, generated_id }
+    }
+
+    fn publish(&self, forecast: &Forecast) {
+        if let Err(error) = self.deployment.journal.store(&self.journal_key(), forecast) {
+            self.warn_once(&format!(
+                "failed to save the replacement plan of {:?}, so its dependents will not be deleted first: {error}\n\
+                 hint: set TMPDIR to a writable directory",
+                self.subject.name
+            ));
+        }
+    }
+
+    /// Whether a Diff is a probe: it only turns whole properties into unknowns, and no Check received those unknowns.
     pub(in crate::lifecycle) fn is_probe(&self, edit: &Edit<'_>) -> bool {
-        !self.progress().checked
-            && edit.inputs.values().any(is_unknown)
+        let checked = self.progress().unknown_inputs;
+        edit.inputs.iter().any(|(name, value)| is_unknown(value) && !checked.contains(name))
             && edit.inputs.keys().eq(edit.old_inputs.keys())
             && edit.inputs.values().zip(edit.old_inputs.values()).all(|(new, old)| is_unknown(new) || new == old)
     }
 
-    /// Reports a replacement only if there is evidence that Terraform would replace the resource.
+    /// Reports a replacement only if there is proof that Terraform would replace the resource.
     pub(in crate::lifecycle) async fn probe(&self, edit: &Edit<'_>) -> Result<DiffResponse, Failure> {
-        let forecast = self.deployment.journal.load(&self.deployment_key());
-        let mut predicted = edit.old_inputs.clone();
-        let mut uncertain = Vec::new();
-        for (name, input) in predicted.iter_mut().filter(|(name, _)| edit.inputs.get(*name).is_some_and(is_unknown)) {
-            match forecast.predict(input) {
-                Prediction::Unchanged => {}
-                Prediction::Changed(value) => *input = value,
-                Prediction::Uncertain if self.is_inside(&forecast, edit.outputs, name, input) => {
-                    *input = PropertyValue::Unknown
-                }
-                Prediction::Uncertain => uncertain.push(name.clone()),
+        // There is no forecast if the dependency belongs to another plugin, or if `--replace` names it.
+        let forecast = self.deployment.journal.load(&self.journal_key());
+        let mut forecast = forecast.unwrap_or_else(|| Forecast::new(String::new(), Risk::Pending, false));
+        // The engine would delete a resource that the command leaves out, and create it again with its old inputs.
+        let is_skipped = self.deployment.command.may_skip_dependent(&self.subject.urn);
+        if !is_skipped {
+            match self.replace_dependent(edit, &mut forecast).await {
+                Ok(Some(response)) => return Ok(response),
+                // The inputs and provider settings of a probe are the stored ones, which the program may have corrected.
+                Ok(None) | Err(Failure::Provider(_)) => {}
+                Err(failure) => return Err(failure),
             }
         }
-        let changes = predicted != *edit.old_inputs || self.status(edit.outputs)? == Status::Tainted;
-        let response =
-            if changes { self.diff_edit(&Edit { inputs: &predicted, ..*edit }).await? } else { no_changes() };
-        if response.replaces.is_empty() {
-            self.track(|progress| progress.outlives_dependency = true);
-            self.warn_of_uncertain(edit, &uncertain).await;
-        } else if let Err(Failure::Cancelled(message)) = self.publish_forecast(edit.outputs, predicted).await {
-            // Other errors concern the old inputs, which the program may have corrected.
-            return Err(Failure::Cancelled(message));
-        }
-        Ok(response)
+        self.keep_dependent(edit, &forecast, is_skipped);
+        Ok(no_changes())
     }
 
-    /// Whether this object is part of a replaced one, and so cannot outlive it whichever output the program uses.
-    ///
-    /// An inline policy is: its `role` property holds the ID of a replaced role, and its own ID is `ROLE:NAME`.
-    fn is_inside(&self, forecast: &Forecast, outputs: &PropertyMap, property: &str, input: &PropertyValue) -> bool {
-        let (PropertyValue::String(parent), Some(id)) = (input.plain(), self.stored_id(outputs)) else { return false };
-        forecast.has_object(&format!("{}:{property}", self.subject.package()), parent)
-            && id.strip_prefix(parent.as_str()).is_some_and(|rest| rest.starts_with([':', '/', ',', '|']))
-    }
-
-    fn stored_id(&self, outputs: &PropertyMap) -> Option<String> {
-        self.own_id(&inputs::root(outputs, self.fields(), inputs::Origin::State).0)
-    }
-
-    /// Warns if a change to the uncertain properties would have replaced the resource.
-    async fn warn_of_uncertain(&self, edit: &Edit<'_>, uncertain: &[String]) {
-        let mut inputs = edit.old_inputs.clone();
-        inputs.extend(uncertain.iter().map(|name| (name.clone(), PropertyValue::Unknown)));
-        if !uncertain.is_empty() && self.would_replace(edit.outputs, inputs, edit.ignored).await.unwrap_or(true) {
-            self.warn_once(&format!(
-                "{:?} will not be deleted before its dependency is replaced, because denobridge cannot \
-                 determine whether its input `{}` will change.\nhint: to delete this resource first, add the \
-                 dependency to this resource's `replaceWith` option, and run `pulumi up` once before you replace the \
-                 dependency",
-                self.subject.name,
-                uncertain.join("` or `")
-            ));
-        }
-    }
-
-    async fn would_replace(
+    async fn replace_dependent(
         &self,
-        outputs: &PropertyMap,
-        inputs: PropertyMap,
-        ignored: &[PropertyPath],
-    ) -> Result<bool, Failure> {
-        Ok(self.trial_plan(&self.prior(outputs).await?, inputs, ignored).await?.action == Action::Replace)
+        edit: &Edit<'_>,
+        forecast: &mut Forecast,
+    ) -> Result<Option<DiffResponse>, Failure> {
+        let mut predicted = edit.old_inputs.clone();
+        for (_, input) in predicted.iter_mut().filter(|(name, _)| edit.inputs.get(*name).is_some_and(is_unknown)) {
+            *input = forecast.predict(input);
+        }
+        if predicted == *edit.old_inputs && self.status(edit.outputs)? != Status::Tainted {
+            return Ok(None);
+        }
+        let response = self.diff_edit(&Edit { inputs: &predicted, ..*edit }).await?.response;
+        if response.replaces.is_empty() {
+            return Ok(None);
+        }
+        self.track_replacement(edit.outputs, false);
+        match self.speculative().plan_creation(predicted).await {
+            Ok(plan) => forecast.add(self.forecast_outputs(edit.outputs, &plan)),
+            // Without the outputs that stay, the rest of the forecast proves nothing about later dependents.
+            Err(_) => *forecast = Forecast::new(forecast.root.clone(), forecast.risk, forecast.order_is_explicit),
+        }
+        if !self.is_state_only() {
+            forecast.risk = Risk::Pending;
+        }
+        self.publish(forecast);
+        Ok(Some(response))
+    }
+
+    /// Arranges for a dependent to be read before its next Diff, and reports that it may be lost.
+    fn keep_dependent(&self, edit: &Edit<'_>, forecast: &Forecast, is_skipped: bool) {
+        if forecast.risk == Risk::None || self.is_state_only() {
+            return;
+        }
+        self.mark_unverified(Cause::Object(self.object_key(edit.outputs)));
+        if forecast.risk == Risk::Past {
+            return;
+        }
+        let dependency = match forecast.root.splitn(4, "::").nth(3) {
+            Some(name) => format!("{name:?}"),
+            None => "its dependency".to_owned(),
+        };
+        let (severity, recovery) = match (is_skipped, forecast.order_is_explicit) {
+            (true, _) => (LogSeverity::Warning, "This command skips it, so only the next `pulumi up` on this machine"),
+            (false, true) => (LogSeverity::Info, "This update, or else the next one on this machine,"),
+            (false, false) => (LogSeverity::Warning, "This update, or else the next one on this machine,"),
+        };
+        let name = &self.subject.name;
+        let message = format!(
+            "{name:?} may be lost, with its data, if the server removes it when {dependency} is deleted. {recovery} \
+             checks {name:?} and creates it again if it is missing."
+        );
+        self.log_once(severity, &message);
     }
 }
 
 fn is_unknown(value: &PropertyValue) -> bool {
     matches!(value, PropertyValue::Unknown)
+}
+
+fn leaves(value: &Value) -> Vec<String> {
+    scalar(value).into_iter().chain(value.children().flat_map(leaves)).collect()
 }

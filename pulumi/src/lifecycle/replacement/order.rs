@@ -2,20 +2,48 @@
 
 use denobridge_core::cty::{Path, Value};
 
+use super::conflict::{Comparison, Conflict};
+use crate::deployment::DeleteFirst;
+use crate::errors::Failure;
 use crate::lifecycle::EngineRequest;
 use crate::lifecycle::plan::Plan;
+use crate::options::ReplacementOrder;
 use crate::property_value::{PropertyMap, PropertyValue};
 
 /// Attributes that make a provider generate a unique name.
 const NAME_PREFIXES: [&str; 2] = ["name_prefix", "generate_name"];
 
 impl EngineRequest {
-    /// Whether to delete the old object before creating the new one.
-    ///
-    /// Providers are written for Terraform, which deletes first. Creating first is only the default when the new object
-    /// gets another name. `plan` is the change that causes the replacement, if there is one.
-    pub(in crate::lifecycle) fn deletes_first(&self, plan: Option<&Plan>, inputs: &PropertyMap) -> bool {
-        !(self.is_auto_named(inputs) || (self.is_bridged() && plan.is_some_and(gets_another_name)))
+    /// The reason to delete `old` before creating its replacement, if there is one. `plan` is for the new inputs.
+    pub(in crate::lifecycle) fn deletes_first(
+        &self,
+        old: &Value,
+        plan: &Plan,
+        inputs: &PropertyMap,
+    ) -> Option<DeleteFirst> {
+        if self.is_auto_named(inputs) {
+            return None;
+        }
+        let default = if self.is_bridged() { ReplacementOrder::CreateFirst } else { ReplacementOrder::Terraform };
+        match self.package.options.replacement_order.unwrap_or(default) {
+            ReplacementOrder::Terraform if self.is_bridged() && gets_another_name(plan) => None,
+            ReplacementOrder::Terraform => Some(DeleteFirst::PackageOrder),
+            ReplacementOrder::CreateFirst if self.is_state_only() => None,
+            ReplacementOrder::CreateFirst => {
+                let id = self.own_id(old);
+                let conflict = self.compare(old, id.as_deref(), plan).conflict(self.identity_schema())?;
+                Some(DeleteFirst::Conflict(match conflict {
+                    Conflict::Name(path) => format!("`{}`", self.fields().to_pulumi(&path)),
+                    Conflict::Identity => "identity".to_owned(),
+                    Conflict::Id => "ID".to_owned(),
+                }))
+            }
+        }
+    }
+
+    pub(super) fn compare<'a>(&'a self, old: &'a Value, id: Option<&'a str>, plan: &'a Plan) -> Comparison<'a> {
+        let (config, planned, forced) = (&plan.config, &plan.planned, &plan.requires_replace);
+        Comparison { fields: self.fields(), id, old, config, planned, forced }
     }
 
     fn is_auto_named(&self, inputs: &PropertyMap) -> bool {
@@ -29,13 +57,32 @@ impl EngineRequest {
             .any(|name| matches!(name.plain(), PropertyValue::String(name) if self.is_made_up(name)))
     }
 
-    /// Warns, once per provider, about dependents that denobridge can neither see nor protect.
-    pub(in crate::lifecycle) fn warn_of_other_plugins(&self) {
-        let warning = "by default, a replacement deletes the old object first, as in Terraform. Pulumi may then also \
-            replace dependent resources that denobridge does not manage.\nhint: to avoid this, set \
-            `deleteBeforeReplace: false` on the resource being replaced, but only if its old and new objects can \
-            coexist";
-        self.engine_log().warn_once("", format!("provider {}: {warning}", self.package.served.name));
+    /// Explains an order that differs from the package's usual one. It is not a warning, because the program may have
+    /// chosen an order, which the engine does not reveal.
+    pub(super) fn explain_order(&self) {
+        if let Some(DeleteFirst::Conflict(common)) = self.progress().deletes_first {
+            self.inform(&format!(
+                "the replacement of {:?} has the same {common}, so by default the old object is deleted first",
+                self.subject.name
+            ));
+        }
+    }
+
+    /// Adds a hint to a failed Create if the old object still exists because of the default order.
+    pub(in crate::lifecycle) fn with_order_hint(&self, failure: Failure) -> Failure {
+        let progress = self.progress();
+        let old_exists = match progress.replaces {
+            Some(outputs) => self.deployment.objects.replacement(outputs, |it| !it.deleted) == Some(true),
+            None => self.deployment.command.replaces(&self.subject.urn) && !progress.deleted,
+        };
+        if !old_exists || progress.deletes_first.is_some() || self.is_state_only() {
+            return failure;
+        }
+        failure.with_hint(&format!(
+            "the old object still exists. If the new one conflicts with it, set `deleteBeforeReplace: true` on {:?} \
+             to delete the old object first",
+            self.subject.name
+        ))
     }
 }
 

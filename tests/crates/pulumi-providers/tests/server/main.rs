@@ -17,6 +17,7 @@ mod lazy_schema;
 mod life;
 mod load;
 mod process;
+mod sdk_deletions;
 mod sdk_engine;
 mod sdk_failures;
 mod sdk_previews;

@@ -28,6 +28,11 @@ impl Stored {
         Self { outputs: detail::<ErrorResourceInitFailed>(failure).properties.unwrap(), ..self.clone() }
     }
 
+    /// The same state under an alias.
+    pub fn renamed(&self, name: &str) -> Self {
+        Self { outputs: self.outputs.clone(), ..Self::new(name, self.inputs.clone()) }
+    }
+
     pub fn new(name: &str, inputs: Json) -> Self {
         Self {
             urn: format!("urn:pulumi:dev::project::sdk:index/thing:Thing::{name}"),
@@ -43,6 +48,11 @@ pub struct Run(pub TestServer);
 impl SdkProvider {
     pub async fn run(&self) -> Run {
         Run(TestServer::serve(Arc::new(self.clone())).await)
+    }
+
+    /// Another provider instance in the same deployment.
+    pub async fn run_beside(&self, other: &Run) -> Run {
+        Run(other.0.serve_beside(Arc::new(self.clone())).await)
     }
 
     /// Creates a resource in a deployment of its own.

@@ -11,7 +11,7 @@ use denobridge_core::planning::{same_value, unknowns_as_null};
 use denobridge_core::provider::*;
 use denobridge_core::schema::{Nesting, ProviderSchema};
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Provider};
-use denobridge_pulumi::{Conventions, PackageError, PackageSource, Parameter, ServedPackage};
+use denobridge_pulumi::{Conventions, LifecycleOptions, PackageError, PackageSource, Parameter, ServedPackage};
 use denobridge_sdk_gen::{BridgedOptions, generate_bridged};
 
 use crate::bridged_schema::{attribute, block, schema_of};
@@ -29,6 +29,8 @@ pub struct Server {
     /// Whether the last apply had been cancelled when it finished.
     pub cancelled: bool,
     pub applies: usize,
+    pub reads: usize,
+    pub options: LifecycleOptions,
     /// Runs after each deletion.
     pub side_effect: Option<fn(&mut BTreeMap<String, Value>)>,
 }
@@ -192,7 +194,8 @@ impl Provider for SdkProvider {
     }
 
     async fn read_resource(&self, _: &Call, request: ReadResourceRequest) -> Result<ReadResourceResponse, CallError> {
-        let (server, state) = (self.server(), decode(&request.current_state));
+        let (mut server, state) = (self.server(), decode(&request.current_state));
+        server.reads += 1;
         let found = server.objects.get(&string(&state, "name")).cloned();
         let found = found.map(|found| found.with_attribute("password", part(&state, "password")).into());
         let diagnostics = if server.unreadable { error("Unreachable", "id") } else { Diagnostics::new() };
@@ -221,5 +224,9 @@ impl PackageSource for SdkProvider {
             conventions: Conventions::GoBridge,
             takes_over: Vec::new(),
         })
+    }
+
+    fn lifecycle_options(&self, _: &Parameter) -> LifecycleOptions {
+        self.server().options
     }
 }

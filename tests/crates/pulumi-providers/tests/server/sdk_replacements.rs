@@ -1,42 +1,83 @@
-//! The order of replacements, and their effect on dependents and on the new object.
+//! The order of replacements, and their effect on dependents.
 
 use denobridge_core::cty::Value;
+use denobridge_pulumi::ReplacementOrder;
+use denobridge_pulumi::proto::pulumirpc::LogSeverity;
+use denobridge_pulumi::proto::pulumirpc::diff_response::DiffChanges;
 use serde_json::json;
 
 use crate::sdk_engine::Stored;
 use crate::sdk_provider::SdkProvider;
+use crate::support::UNKNOWN;
 
 #[tokio::test]
-async fn the_old_object_is_deleted_first_unless_the_name_is_generated() {
+async fn deletes_first_only_if_the_name_stays() {
     let sdk = SdkProvider::default();
     let stored = sdk.deployed("t", json!({"name": "t-0123abc", "zone": "west"})).await;
     for (inputs, expected) in [
         (json!({"zone": "east"}), false),
         (json!({"zone": "east", "name": "t-0123abc"}), true),
-        // This provider can rename an object, so a name is not what distinguishes two objects.
-        (json!({"zone": "east", "name": "other"}), true),
+        (json!({"zone": "east", "name": "other"}), false),
+        (json!({"zone": "east", "name": UNKNOWN}), false),
     ] {
+        let mut run = sdk.run().await;
+        assert_eq!(run.register(&stored, &inputs).await.delete_before_replace, expected, "{inputs}");
+        if expected {
+            assert_eq!(run.0.logged("has the same `name`").await.severity(), LogSeverity::Info);
+        }
+    }
+}
+
+#[tokio::test]
+async fn terraform_order_deletes_first_unless_the_name_is_generated() {
+    let sdk = SdkProvider::default();
+    sdk.server().options.replacement_order = Some(ReplacementOrder::Terraform);
+    let stored = sdk.deployed("t", json!({"name": "t-0123abc", "zone": "west"})).await;
+    for (inputs, expected) in [(json!({"zone": "east"}), false), (json!({"zone": "east", "name": "other"}), true)] {
         assert_eq!(sdk.run().await.register(&stored, &inputs).await.delete_before_replace, expected, "{inputs}");
     }
 }
 
 #[tokio::test]
-async fn only_dependents_on_changing_outputs_are_deleted_first() {
+async fn failed_create_suggests_deleting_first_only_while_the_old_object_exists() {
+    for deleted in [false, true] {
+        let sdk = SdkProvider::default();
+        let old = sdk.deployed("t", json!({"name": "a", "zone": "west"})).await;
+        let new = Stored::new("t", json!({"name": "b", "zone": "east"}));
+        let mut run = sdk.run().await;
+        run.register(&old, &new.inputs).await;
+        if deleted {
+            run.delete(&old).await.unwrap();
+        }
+        sdk.server().fail_after = Some(&[]);
+        let error = run.create(&new, 0.0).await.unwrap_err();
+        assert_eq!(error.message().contains("`deleteBeforeReplace: true`"), !deleted, "{error}");
+    }
+}
+
+#[tokio::test]
+async fn dependents_are_deleted_first_only_with_proof() {
     let sdk = SdkProvider::default();
     let parent = sdk.deployed("parent", json!({"name": "app", "zone": "west"})).await;
     let mut run = sdk.run().await;
     run.register(&parent, &json!({"name": "app", "zone": "east"})).await;
     for (name, zone, deleted) in [
         ("child", "id-1", true),
-        ("grandchild", "in/id-2", true),
-        ("named", "app-orders", false),
+        ("grandchild", "id-2", true),
+        ("in-zone", "west", true),
+        ("lookalike", "west-logs", false),
+        ("named", "app", false),
         ("named-after-child", "child", false),
         ("hashed", "9f86d0", false),
     ] {
         let dependent = sdk.deployed(name, json!({"name": name, "zone": zone})).await;
         assert_eq!(run.probe_deletes(&dependent).await, deleted, "{name}");
+        if !deleted {
+            let warning = run.0.logged(&format!("{name:?} may be lost")).await;
+            assert!(warning.message.contains("when \"parent\" is deleted"), "{warning:?}");
+            assert_eq!((warning.severity(), &warning.urn), (LogSeverity::Warning, &dependent.urn));
+        }
     }
-    assert!(run.0.logged("replaceWith").await.urn.ends_with("::hashed"));
 
     // The forecast does not apply to the next replacement.
     let later = sdk.deployed("later", json!({"name": "later", "zone": "west"})).await;
@@ -45,49 +86,83 @@ async fn only_dependents_on_changing_outputs_are_deleted_first() {
 }
 
 #[tokio::test]
-async fn a_kept_dependent_that_vanishes_with_its_parent_is_created_again() {
+async fn forecast_ends_with_the_first_step_of_its_replacement() {
+    let sdk = SdkProvider::default();
+    let parent = sdk.deployed("parent", json!({"name": "a", "zone": "west"})).await;
+    let unrelated = sdk.deployed("unrelated", json!({"name": "unrelated", "zone": "west"})).await;
+    let new = Stored::new("parent", json!({"name": "b", "zone": "east"}));
+    let mut run = sdk.run().await;
+    run.register(&parent, &new.inputs).await;
+    run.create(&new, 0.0).await.unwrap();
+    assert!(!run.probe_deletes(&unrelated).await);
+}
+
+#[tokio::test]
+async fn probe_after_registration_is_not_mistaken_for_a_change() {
+    // With PULUMI_PARALLEL_DIFF, the engine probes dependents whose own Diff is still running.
+    let sdk = SdkProvider::default();
+    let child = sdk.deployed("child", json!({"name": "child", "zone": "app"})).await;
+    let mut run = sdk.run().await;
+    run.check(&child, &child.inputs).await;
+    assert!(!run.probe_deletes(&child).await);
+}
+
+#[tokio::test]
+async fn explicit_order_causes_no_warning() {
+    let sdk = SdkProvider::default();
+    let parent = sdk.deployed("parent", json!({"name": "a", "zone": "west"})).await;
+    let child = sdk.deployed("child", json!({"name": "child", "zone": "a-logs"})).await;
+    let mut run = sdk.run().await;
+    assert!(!run.register(&parent, &json!({"name": "b", "zone": "east"})).await.delete_before_replace);
+    assert!(!run.probe_deletes(&child).await);
+    run.0.logged("\"child\" may be lost").await;
+    assert!(run.0.log.lock().unwrap().iter().all(|line| line.severity() != LogSeverity::Warning));
+}
+
+#[tokio::test]
+async fn lost_dependent_is_created_again_under_an_alias() {
     let sdk = SdkProvider::default();
     let child = sdk.deployed("child", json!({"name": "child", "zone": "app"})).await;
     let mut run = sdk.run().await;
     assert!(!run.probe_deletes(&child).await);
     sdk.server().objects.clear();
+    assert_eq!(run.register(&child.renamed("other"), &child.inputs).await.replaces, ["id"]);
+}
+
+#[tokio::test]
+async fn lost_dependent_without_a_probe_is_found_by_name() {
+    let sdk = SdkProvider::default();
+    let parent = sdk.deployed("parent", json!({"name": "app", "zone": "west"})).await;
+    let child = sdk.deployed("child", json!({"name": "child", "owner": "app"})).await;
+    let lookalike = sdk.deployed("lookalike", json!({"name": "lookalike", "owner": "app", "zone": "north"})).await;
+    sdk.set("lookalike", "zone", Value::string("drifted"));
+    let mut run = sdk.run().await;
+    run.register(&parent, &json!({"name": "app", "zone": "east"})).await;
+    sdk.server().side_effect = Some(|objects| drop(objects.remove("child")));
+    run.delete(&parent).await.unwrap();
+    assert_eq!(run.register(&child, &child.inputs).await.replaces, ["id"]);
+    assert_eq!(run.register(&lookalike, &lookalike.inputs).await.changes(), DiffChanges::DiffNone);
+}
+
+#[tokio::test]
+async fn unreadable_dependent_is_checked_again_and_blocks_nothing() {
+    let sdk = SdkProvider::default();
+    let child = sdk.deployed("child", json!({"name": "child", "zone": "app"})).await;
+    let mut run = sdk.run().await;
+    assert!(!run.probe_deletes(&child).await);
+    sdk.server().objects.clear();
+    sdk.server().unreadable = true;
+    assert_eq!(run.register(&child, &child.inputs).await.changes(), DiffChanges::DiffNone);
+    run.0.logged("could not check whether \"child\"").await;
+    sdk.server().unreadable = false;
     assert_eq!(run.register(&child, &child.inputs).await.replaces, ["id"]);
 }
 
 #[tokio::test]
-async fn creating_first_does_not_delete_the_same_object() {
-    for zone in ["west", "east"] {
-        let sdk = SdkProvider::default();
-        let old = sdk.deployed("t", json!({"name": "a", "zone": "west"})).await;
-        let mut run = sdk.run().await;
-        run.create(&Stored::new("t", json!({"name": "a", "zone": zone})), 0.0).await.unwrap();
-        run.delete(&old).await.unwrap();
-        assert_eq!(sdk.get("a", "zone"), zone);
-    }
-}
-
-#[tokio::test]
-async fn a_new_object_that_the_deletion_changes_is_restored() {
+async fn spelling_out_a_default_does_not_refresh() {
     let sdk = SdkProvider::default();
-    let old = sdk.deployed("t", json!({"name": "a", "owner": "me"})).await;
-    let mut run = sdk.run().await;
-    run.create(&Stored::new("t", json!({"name": "b", "owner": "me"})), 0.0).await.unwrap();
-    sdk.server().side_effect = Some(|objects| {
-        objects.values_mut().for_each(|object| *object = object.clone().with_attribute("owner", Value::string("")));
-    });
-    run.delete(&old).await.unwrap();
-    assert_eq!((sdk.names(), sdk.get("b", "owner")), (vec!["b".to_owned()], "me".to_owned()));
-}
-
-#[tokio::test]
-async fn a_new_object_that_the_deletion_removes_fails_this_update_and_the_next() {
-    let sdk = SdkProvider::default();
-    let old = sdk.deployed("t", json!({"name": "a"})).await;
-    let mut run = sdk.run().await;
-    let new = run.create(&Stored::new("t", json!({"name": "b"})), 0.0).await.unwrap();
-    sdk.server().side_effect = Some(|objects| objects.clear());
-    assert!(run.delete(&old).await.unwrap_err().message().contains("deleteBeforeReplace: true"));
-    let mut run = sdk.run().await;
-    run.register(&new, &new.inputs).await;
-    assert!(run.delete(&old).await.unwrap_err().message().contains("pulumi up --refresh"));
+    let stored = sdk.deployed("t", json!({"name": "a"})).await;
+    sdk.server().unreadable = true;
+    let diff = sdk.run().await.register(&stored, &json!({"name": "a", "inherit": true})).await;
+    assert_eq!(diff.changes(), DiffChanges::DiffNone);
 }

@@ -27,11 +27,13 @@ pub const SIGNATURE: &str = "4dabf18193072939515e22adb298388d";
 pub const UNKNOWN: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 /// A running plugin with an engine that listens to it.
+#[derive(Clone)]
 pub struct TestServer {
     pub demo: Arc<Demo>,
     pub client: ResourceProviderClient<Channel>,
     pub log: Arc<Mutex<Vec<LogRequest>>>,
-    _end: oneshot::Sender<()>,
+    engine_address: String,
+    _end: Arc<oneshot::Sender<()>>,
 }
 
 impl TestServer {
@@ -52,8 +54,21 @@ impl TestServer {
     pub async fn serve(source: Arc<dyn PackageSource>) -> Self {
         let log = Arc::default();
         let engine_address = engine(Arc::clone(&log)).await;
-        let (address, end) = start(source, Some(engine_address));
-        Self { demo: Arc::default(), client: connect(address).await, log, _end: end }
+        Self::serve_engine(source, engine_address, log).await
+    }
+
+    /// Starts another plugin for the same engine.
+    pub async fn serve_beside(&self, source: Arc<dyn PackageSource>) -> Self {
+        Self::serve_engine(source, self.engine_address.clone(), Arc::clone(&self.log)).await
+    }
+
+    async fn serve_engine(
+        source: Arc<dyn PackageSource>,
+        engine_address: String,
+        log: Arc<Mutex<Vec<LogRequest>>>,
+    ) -> Self {
+        let (address, end) = start(source, Some(engine_address.clone()));
+        Self { demo: Arc::default(), client: connect(address).await, log, engine_address, _end: Arc::new(end) }
     }
 
     pub async fn check(&mut self, news: Json) -> CheckResponse {

@@ -1,0 +1,43 @@
+//! Hashes that let processes compare values without exchanging them.
+
+use std::fmt;
+
+use prost::Message as _;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use crate::property_value::{PropertyMap, PropertyValue, wire};
+
+/// The first half of a SHA-256 hash.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize)]
+pub(crate) struct Digest([u8; 16]);
+
+impl Digest {
+    /// Hashes a sequence of byte strings, including their boundaries.
+    pub(crate) fn of<P: AsRef<[u8]>>(parts: impl IntoIterator<Item = P>) -> Self {
+        let hash = parts.into_iter().fold(Sha256::new(), |hash, part| {
+            hash.chain_update((part.as_ref().len() as u64).to_le_bytes()).chain_update(part)
+        });
+        let hash = hash.finalize();
+        Self(std::array::from_fn(|index| hash[index]))
+    }
+
+    /// Hashes properties, ignoring null properties and secret marks.
+    pub(crate) fn of_properties<'p>(properties: impl IntoIterator<Item = (&'p String, &'p PropertyValue)>) -> Self {
+        let present = properties.into_iter().filter(|(_, value)| !value.is_null());
+        let plain: PropertyMap = present.map(|(name, value)| (name.clone(), value.without_secrets())).collect();
+        Self::of([wire::encode(&plain).encode_to_vec()])
+    }
+}
+
+impl AsRef<[u8]> for Digest {
+    fn as_ref(&self) -> &[u8] {
+        &self.0
+    }
+}
+
+impl fmt::Display for Digest {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&hex::encode(self.0))
+    }
+}

@@ -1,0 +1,153 @@
+//! Remembers, across updates, which resources may differ from their stored state.
+//!
+//! A provider cannot write to the state of a resource that an update skips or never reaches. The record is therefore a
+//! folder on this machine: `PULUMI_HOME/denobridge/unverified/STACK/CAUSE/RESOURCE`. Each name is a hash.
+//!
+//! A cause exists as a folder, and each resource that has been verified since is an empty file in it. Verifying one
+//! resource does not remove the cause, because resources of different provider instances can have the same type and ID.
+
+use std::collections::{HashMap, HashSet};
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::time::Duration;
+use std::{fs, io};
+
+use super::digest::Digest;
+use super::lock;
+
+/// How long a cause is stored after its last use.
+const RETENTION: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+
+/// A reason to read resources before trusting their state.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub(crate) enum Cause {
+    /// The object with this type and ID may have been removed or modified.
+    Object(Digest),
+    /// An object with this name or ID was deleted. Applies to the resources that have the string among their inputs.
+    Deleted(String),
+    /// The settings or the server of the provider instance with this name changed. Applies to all its resources.
+    Provider(String),
+}
+
+impl Cause {
+    fn folder(&self, stack: &Path) -> PathBuf {
+        let digest = match self {
+            Self::Object(digest) => *digest,
+            Self::Deleted(name) => Digest::of(["deleted", name]),
+            Self::Provider(name) => Digest::of(["provider", name]),
+        };
+        stack.join(digest.to_string())
+    }
+}
+
+/// The record of all stacks. Each method takes a URN, which selects the stack.
+#[derive(Default)]
+pub(crate) struct Unverified {
+    root: Option<PathBuf>,
+    /// The causes that could not be written, with the URNs verified since.
+    unsaved: Mutex<HashMap<Cause, HashSet<String>>>,
+}
+
+impl Unverified {
+    pub(super) fn new(pulumi_home: Option<PathBuf>) -> Self {
+        Self { root: pulumi_home.map(|home| home.join("denobridge").join("unverified")), ..Self::default() }
+    }
+
+    /// Records a cause, and forgets which resources were verified. After an error, only this process knows the cause.
+    pub(crate) fn add(&self, urn: &str, cause: Cause) -> io::Result<()> {
+        let saved = self.stack_folder(urn).map(|stack| {
+            remove_expired(&stack);
+            create_empty(&cause.folder(&stack))
+        });
+        if !matches!(saved, Some(Ok(()))) {
+            lock(&self.unsaved).insert(cause, HashSet::new());
+        }
+        saved.unwrap_or(Ok(()))
+    }
+
+    /// Whether the stack has no recorded causes, which is the usual case.
+    pub(crate) fn is_empty(&self, urn: &str) -> bool {
+        lock(&self.unsaved).is_empty() && !self.stack_folder(urn).is_some_and(|stack| stack.exists())
+    }
+
+    /// Whether the cause was recorded and the resource has not been verified since.
+    pub(crate) fn applies(&self, urn: &str, cause: &Cause) -> bool {
+        if let Some(verified) = lock(&self.unsaved).get(cause) {
+            return !verified.contains(urn);
+        }
+        let folder = self.stack_folder(urn).map(|stack| cause.folder(&stack));
+        folder.is_some_and(|folder| folder.exists() && !resource_file(&folder, urn).exists())
+    }
+
+    /// Records that the resource matches its state. A failure to write only causes another read later.
+    pub(crate) fn verify(&self, urn: &str, cause: &Cause) {
+        if let Some(verified) = lock(&self.unsaved).get_mut(cause) {
+            verified.insert(urn.to_owned());
+        } else if let Some(stack) = self.stack_folder(urn) {
+            let _ = fs::write(resource_file(&cause.folder(&stack), urn), []);
+        }
+    }
+
+    /// A URN starts with the names of the stack and the project.
+    fn stack_folder(&self, urn: &str) -> Option<PathBuf> {
+        Some(self.root.as_ref()?.join(Digest::of(urn.split("::").take(2)).to_string()))
+    }
+}
+
+fn resource_file(cause: &Path, urn: &str) -> PathBuf {
+    cause.join(Digest::of([urn]).to_string())
+}
+
+/// Creates or empties a folder. It never disappears in between, so that an interruption cannot lose the cause.
+fn create_empty(folder: &Path) -> io::Result<()> {
+    fs::create_dir_all(folder)?;
+    fs::read_dir(folder)?.try_for_each(|file| match fs::remove_file(file?.path()) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result,
+    })
+}
+
+/// Scans the folder at most once a day, because adding a cause updates its modification time.
+fn remove_expired(stack: &Path) {
+    let age = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok()?.elapsed().ok();
+    if age(stack) > Some(RETENTION / 365) {
+        let causes = fs::read_dir(stack).into_iter().flatten().flatten().map(|entry| entry.path());
+        causes.filter(|cause| age(cause) > Some(RETENTION)).for_each(|cause| drop(fs::remove_dir_all(cause)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FIRST: &str = "urn:pulumi:dev::app::a:index:Role::first";
+    const SECOND: &str = "urn:pulumi:dev::app::a:index:Role::second";
+
+    fn cause() -> Cause {
+        Cause::Deleted("apps".to_owned())
+    }
+
+    #[test]
+    fn each_resource_is_verified_separately_across_processes() {
+        let home = tempfile::tempdir().unwrap();
+        let open = || Unverified::new(Some(home.path().to_owned()));
+        assert!(open().is_empty(FIRST));
+        open().add(FIRST, cause()).unwrap();
+        open().verify(FIRST, &cause());
+        assert!(!open().applies(FIRST, &cause()) && open().applies(SECOND, &cause()));
+        assert!(open().is_empty("urn:pulumi:prod::app::a:index:Role::first"));
+
+        open().add(SECOND, cause()).unwrap();
+        assert!(open().applies(FIRST, &cause()));
+    }
+
+    #[test]
+    fn unwritable_home_is_reported_and_the_cause_stays_in_memory() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let unverified = Unverified::new(Some(file.path().to_owned()));
+        assert!(unverified.add(FIRST, cause()).is_err());
+        assert!(!unverified.is_empty(FIRST) && unverified.applies(FIRST, &cause()));
+        unverified.verify(FIRST, &cause());
+        assert!(!unverified.applies(FIRST, &cause()));
+    }
+}

@@ -1,0 +1,230 @@
+//! Keeps a deletion from undoing another resource's object.
+//!
+//! Each related object is read before the deletion and again after it. The deletion is skipped if one of them is the
+//! object to delete, and any damage is repaired.
+
+use std::sync::Arc;
+
+use denobridge_core::call::PulumiMethod;
+use denobridge_core::cty::{Value, json};
+use denobridge_core::planning::{Action, same_value};
+use denobridge_sdk_gen::PropertyPath;
+use futures::FutureExt as _;
+
+use crate::assets;
+use crate::deployment::digest::Digest;
+use crate::deployment::objects::{Deletion, InputSummary, LiveObject, Observation, Relation, Restore, Watch};
+use crate::deployment::unverified::Cause;
+use crate::errors::Failure;
+use crate::lifecycle::plan::Plan;
+use crate::lifecycle::prior::Prior;
+use crate::lifecycle::{Edit, EngineRequest};
+use crate::property_value::PropertyMap;
+
+impl EngineRequest {
+    /// Protects the resource's object from later deletions. `applied` is set if this deployment wrote the object.
+    pub(in crate::lifecycle) fn guard(&self, edit: &Edit<'_>, applied: bool) {
+        // With parallel diffs, a probe can condemn the object before the resource's own Diff ends.
+        if self.is_state_only() || (!applied && self.progress().replaces.is_some()) {
+            return;
+        }
+        let guarded = Arc::new(Guarded {
+            request: self.follow_up(PulumiMethod::Update),
+            outputs: edit.outputs.clone(),
+            inputs: edit.inputs.clone(),
+            ignored: edit.ignored.to_vec(),
+            applied,
+        });
+        let object = LiveObject {
+            type_name: Arc::clone(&self.type_name),
+            object: self.object_key(edit.outputs),
+            applied: applied.then(|| InputSummary::new(&self.type_name, edit.inputs)),
+            replaces: self.progress().replaces,
+            observe: Box::new(move |relation| Arc::clone(&guarded).observe(relation).boxed()),
+        };
+        self.deployment.objects.insert(&self.subject.urn, object);
+        self.publish_objects();
+    }
+
+    /// Identifies the instances of this provider in the deployment.
+    fn peer_group(&self) -> Option<String> {
+        Some(format!("{} {}", self.deployment_key()?, self.type_name.split('_').next().unwrap_or_default()))
+    }
+
+    pub(super) fn publish_objects(&self) {
+        // This is only needed after a change of provider. A replacement reports an unusable temporary directory.
+        let _ = self.peer_group().map(|group| self.deployment.peers.publish(&group, &self.deployment.objects));
+    }
+
+    /// Asks every instance of the provider to watch the objects that the deletion could affect.
+    pub(in crate::lifecycle) async fn watch_related(&self, edit: &Edit<'_>) -> Result<Vec<Watch>, Failure> {
+        let deletion = Deletion {
+            urn: self.subject.urn.clone(),
+            type_name: self.type_name.to_string(),
+            object: self.object_key(edit.outputs),
+            outputs: Digest::of_properties(edit.outputs),
+            inputs: InputSummary::new(&self.type_name, edit.old_inputs),
+        };
+        let group = self.peer_group();
+        let watches = self.deployment.peers.watch(group.as_deref(), &self.deployment.objects, &deletion).await;
+        watches.map_err(|reason| self.failed(&[reason]))
+    }
+
+    /// Deletes an object unless another resource refers to it, then restores the watched objects.
+    pub(in crate::lifecycle) async fn destroy_watched(&self, old: Prior, watches: Vec<Watch>) -> Result<(), Failure> {
+        let related: Vec<_> = watches.iter().flat_map(|watch| &watch.report.related).cloned().collect();
+        if !related.is_empty() {
+            match self.look(&old).await {
+                Ok(None) => return Ok(()),
+                Ok(Some(found)) => {
+                    let found = self.observation(&found);
+                    if let Some(Observation { name, .. }) = related.iter().find(|other| other.is_same_object(&found)) {
+                        self.inform(&format!("kept the remote object, because {name:?} now manages it"));
+                        return Ok(());
+                    }
+                }
+                // An object that cannot be read can often still be deleted.
+                Err(_) => {}
+            }
+        }
+        // A deletion that fails may have done part of its work.
+        let mut result = self.destroy(old).await;
+        for watch in watches {
+            result = result.and(watch.restore.await.map_err(|reason| self.failed(&[reason])));
+        }
+        result
+    }
+
+    fn observation(&self, found: &Prior) -> Observation {
+        let digest = |value: &Value| {
+            let json = json::to_json(&value.clone().without_marks_deep(), &value.ty()).ok()?;
+            Some(Digest::of([&*self.type_name, &json.to_string()]))
+        };
+        let identity = found.identity.as_ref().filter(|identity| identity.children().any(|part| !part.is_null()));
+        Observation {
+            name: self.subject.name.clone(),
+            settings: self.deployment.provider().settings,
+            identity: identity.and_then(digest),
+            attributes: digest(&found.value),
+        }
+    }
+}
+
+/// A resource whose object must survive the deployment's deletions.
+struct Guarded {
+    request: EngineRequest,
+    outputs: PropertyMap,
+    inputs: PropertyMap,
+    ignored: Vec<PropertyPath>,
+    applied: bool,
+}
+
+impl Guarded {
+    async fn observe(self: Arc<Self>, relation: Relation) -> Result<Option<(Observation, Restore)>, String> {
+        let (request, name) = (&self.request, &self.request.subject.name);
+        // An earlier update created the replacement and then failed, perhaps because the deletion damaged it.
+        let is_retry = relation.replaces && !self.applied;
+        let (stored, before) = match self.read().await {
+            Ok((stored, Some(before))) => (stored, before),
+            Ok((_, None)) if is_retry => return Err(self.unresolved("no longer exists, so nothing was deleted")),
+            Err(error) if relation.same_id => {
+                return Err(format!("{name:?} has the same ID and could not be read, so nothing was deleted: {error}"));
+            }
+            // The provider may lack the permission to read, or the server may not list a new object yet.
+            Ok((_, None)) | Err(_) => {
+                self.check_in_next_update();
+                return Ok(None);
+            }
+        };
+        if is_retry && !matches!(self.repair_plan(&stored, &before).await, Ok(None)) {
+            return Err(self.unresolved("differs from its stored state, so nothing was deleted"));
+        }
+        Ok(Some((request.observation(&before), self.restore(before).boxed())))
+    }
+
+    async fn read(&self) -> Result<(Prior, Option<Prior>), Failure> {
+        let stored = self.request.prior(&self.outputs).await?;
+        let found = self.request.look(&stored).await?;
+        Ok((stored, found))
+    }
+
+    async fn restore(self: Arc<Self>, before: Prior) -> Result<(), String> {
+        let name = &self.request.subject.name;
+        let Ok(after) = self.request.look(&before).await else {
+            self.check_in_next_update();
+            return Ok(());
+        };
+        let repaired = match &after {
+            Some(after) => self.update(&before, after).await,
+            None => self.recreate(&before).await,
+        };
+        let (damage, repair) = if after.is_some() { ("modified", "updated") } else { ("removed", "created") };
+        match repaired {
+            Ok(false) => Ok(()),
+            Ok(true) => {
+                self.request.warn_once(&format!(
+                    "deleting an old object also {damage} the object of {name:?}, so denobridge {repair} it again"
+                ));
+                Ok(())
+            }
+            Err(error) => Err(self.unresolved(&format!("was {damage} by the deletion, and was not restored: {error}"))),
+        }
+    }
+
+    /// Restores the object's inputs. Returns whether that was necessary.
+    async fn update(&self, before: &Prior, after: &Prior) -> Result<bool, Failure> {
+        match self.repair_plan(before, after).await? {
+            None => Ok(false),
+            Some(plan) if plan.action == Action::Update => self.request.apply(plan, &self.inputs).await.map(|_| true),
+            Some(_) => Err(Failure::Provider("the provider requires a replacement".to_owned())),
+        }
+    }
+
+    /// Creates the object again. Delete returns no state, so the stored state must lead to the new object.
+    async fn recreate(&self, before: &Prior) -> Result<bool, Failure> {
+        let request = &self.request;
+        request.mark_deleted(&self.outputs);
+        let created = request.apply(request.plan_creation(self.inputs.clone()).await?, &self.inputs).await;
+        let outputs = match &created {
+            Ok(created) => &created.outputs,
+            Err(Failure::Incomplete(partial)) => &partial.properties,
+            Err(_) => return created.map(|_| true),
+        };
+        let has_same_id = request.object_key(outputs) == request.object_key(&self.outputs);
+        if created.is_ok() && (has_same_id || matches!(request.look(before).await, Ok(Some(_)))) {
+            return Ok(true);
+        }
+        request.destroy(request.prior(outputs).await?).await?;
+        Err(Failure::Provider(created.map_or_else(|error| error.to_string(), |_| "it would get another ID".to_owned())))
+    }
+
+    /// The plan that restores the object, if its inputs differ from `expected` and the provider considers that a change.
+    async fn repair_plan(&self, expected: &Prior, found: &Prior) -> Result<Option<Plan>, Failure> {
+        let request = &self.request;
+        let intact = request.fields().fields().filter(|field| field.is_input()).all(|field| {
+            let values = expected.value.attribute(&field.terraform).zip(found.value.attribute(&field.terraform));
+            values.is_none_or(|(expected, found)| same_value(expected, found))
+        });
+        if intact {
+            return Ok(None);
+        }
+        let mut inputs = self.inputs.clone();
+        assets::load(&mut inputs).await?;
+        let config = request.config_over(inputs, &expected.value, &self.ignored)?;
+        Ok(Some(request.plan(found.clone(), config).await?).filter(|plan| plan.action != Action::NoOp))
+    }
+
+    fn check_in_next_update(&self) {
+        self.request.mark_unverified(Cause::Object(self.request.object_key(&self.outputs)));
+    }
+
+    /// The error for an object that only another update can restore.
+    fn unresolved(&self, problem: &str) -> String {
+        self.check_in_next_update();
+        format!(
+            "the object of {:?} {problem}\nhint: run `pulumi up` again on this machine to restore it, or \
+             `pulumi up --refresh` on another",
+            self.request.subject.name
+        )
+    }
+}

@@ -1,0 +1,77 @@
+//! The effect of a provider's settings on its resources, when the settings change or come from the state.
+
+use super::configure::ENGINE_SETTINGS;
+use super::{EngineRequest, Subject};
+use crate::deployment::Deployment;
+use crate::deployment::digest::Digest;
+use crate::deployment::unverified::Cause;
+use crate::engine::EngineLog;
+use crate::errors::Failure;
+use crate::property_value::{PropertyMap, PropertyValue};
+
+impl EngineRequest {
+    /// Records the settings that CheckConfig (`checked`) or Configure received.
+    pub(super) fn track_settings(&self, settings: &PropertyMap, checked: bool) {
+        let own =
+            settings.iter().filter(|(name, _)| !ENGINE_SETTINGS.contains(&name.as_str()) && !name.starts_with("__"));
+        // The `envVarMappings` option gives an instance its own environment, which can select another server.
+        let mut environment: Vec<_> = std::env::vars_os().map(|(name, value)| format!("{name:?}={value:?}")).collect();
+        environment.sort();
+        let mut provider = self.deployment.provider();
+        provider.checked |= checked;
+        provider.error = None;
+        provider.settings = Some(Digest::of([Digest::of_properties(own), Digest::of(environment)]));
+        // Older engines do not identify the provider in Configure.
+        if !self.subject.name.is_empty() {
+            provider.name = instance_name(&self.subject);
+        }
+    }
+
+    /// Lets Configure succeed if an update passed it the stored settings, whose credentials may have expired.
+    ///
+    /// The engine does that to probe dependents and to refresh, before the program has registered the provider. Neither
+    /// needs a response from the provider. Any request that does need one fails with this error.
+    pub(super) fn postpone_stored_settings_error(&self, failure: Failure) -> Result<(), Failure> {
+        let mut provider = self.deployment.provider();
+        if provider.checked || !self.deployment.command.is_update {
+            return Err(failure);
+        }
+        provider.error = Some(failure.to_string());
+        Ok(())
+    }
+}
+
+/// Arranges for a provider's resources to be read if one of the `changed` settings can affect them.
+///
+/// A provider notices some changes only in a refresh, such as the removal of a default tag. Secret settings are
+/// credentials, which change often and affect no object.
+pub(crate) fn mark_changed_settings(
+    deployment: &Deployment,
+    log: &EngineLog,
+    provider: &Subject,
+    changed: &[String],
+    [old, new]: [&PropertyMap; 2],
+) {
+    let is_secret =
+        |name: &String| [old, new].iter().any(|it| it.get(name).is_some_and(PropertyValue::contains_secret));
+    // In a probe, the provider depends on a resource that will be deleted, which may be its server.
+    let is_probe = !deployment.provider().checked && new.values().any(PropertyValue::contains_unknown);
+    if !is_probe && changed.iter().all(is_secret) {
+        return;
+    }
+    if let Err(error) = deployment.unverified.add(&provider.urn, Cause::Provider(instance_name(provider))) {
+        log.warn_once(
+            &provider.urn,
+            format!(
+                "failed to record that the resources of provider {:?} must be checked: {error}\n\
+                 hint: make PULUMI_HOME writable, or run `pulumi up --refresh` after this update",
+                provider.name
+            ),
+        );
+    }
+}
+
+/// A name for a provider instance that stays the same when the provider is upgraded.
+fn instance_name(provider: &Subject) -> String {
+    format!("{} {}", provider.package(), if provider.is_default_provider() { "default" } else { &provider.name })
+}

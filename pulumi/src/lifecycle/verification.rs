@@ -1,0 +1,111 @@
+//! Reads resources whose state may be outdated, because a dependency was deleted or the provider's settings changed.
+//!
+//! [`Unverified`](crate::deployment::unverified::Unverified) stores the causes until an update has checked the resource.
+
+use denobridge_core::planning::Action;
+
+use super::prior::Prior;
+use super::recovery::Current;
+use super::{Edit, EngineRequest};
+use crate::deployment::Refresh;
+use crate::deployment::digest::Digest;
+use crate::deployment::forecast::interpolated;
+use crate::deployment::unverified::Cause;
+use crate::errors::Failure;
+use crate::property_value::{PropertyMap, PropertyValue};
+
+impl EngineRequest {
+    /// Identifies an object by its type and ID. An object without an ID is identified by its public outputs.
+    pub(super) fn object_key(&self, outputs: &PropertyMap) -> Digest {
+        let key = match self.public_output(outputs, "id") {
+            Some(id) => Digest::of([id]),
+            None => Digest::of_properties(
+                outputs.iter().filter(|(name, value)| !name.starts_with("__") && !value.contains_secret()),
+            ),
+        };
+        Digest::of([self.type_name.as_bytes(), key.as_ref()])
+    }
+
+    fn public_output(&self, outputs: &PropertyMap, attribute: &str) -> Option<String> {
+        interpolated(outputs.get(&*self.fields().by_terraform(attribute)?.pulumi)?)
+    }
+
+    pub(super) fn mark_unverified(&self, cause: Cause) {
+        if let Err(error) = self.deployment.unverified.add(&self.subject.urn, cause) {
+            self.warn_once(&format!(
+                "failed to record that the next update must check {:?} and the resources that use it: {error}\n\
+                 hint: make PULUMI_HOME writable, or run `pulumi up --refresh` after this update",
+                self.subject.name
+            ));
+        }
+    }
+
+    /// Marks the resources that mention a deleted object's ID or name. The engine does not probe indirect dependents, or
+    /// those that only use `dependsOn`.
+    pub(super) fn mark_deleted(&self, outputs: &PropertyMap) {
+        for name in ["id", "name"].into_iter().filter_map(|attribute| self.public_output(outputs, attribute)) {
+            self.mark_unverified(Cause::Deleted(name));
+        }
+    }
+
+    /// Records that the object matches its state.
+    pub(super) fn mark_verified(&self, edit: &Edit<'_>) {
+        for cause in self.causes(edit) {
+            self.deployment.unverified.verify(&self.subject.urn, &cause);
+        }
+    }
+
+    /// The recorded reasons to doubt the resource's state.
+    fn causes(&self, edit: &Edit<'_>) -> Vec<Cause> {
+        let (unverified, urn) = (&self.deployment.unverified, &self.subject.urn);
+        if self.is_state_only() || unverified.is_empty(urn) {
+            return Vec::new();
+        }
+        let provider = self.deployment.provider().name.clone();
+        let own = [Cause::Object(self.object_key(edit.outputs)), Cause::Provider(provider)];
+        let mentioned = edit.old_inputs.values().chain(edit.inputs.values()).flat_map(strings).map(Cause::Deleted);
+        own.into_iter().chain(mentioned).filter(|cause| unverified.applies(urn, cause)).collect()
+    }
+
+    /// Reads the object if there is a reason to doubt the `stored` state.
+    pub(super) async fn verify(&self, stored: &Prior, edit: &Edit<'_>) -> Result<Current, Failure> {
+        // The engine only refreshes resources that were written with the option, and only with the stored settings.
+        let progress = self.progress();
+        if self.package.options.refresh_before_update && progress.checked && progress.refresh != Refresh::Done {
+            return Ok(self.look(stored).await?.map_or(Current::Gone, Current::Verified));
+        }
+        let causes = self.causes(edit);
+        if causes.is_empty() {
+            return Ok(Current::Stored(stored.clone()));
+        }
+        let is_guess = causes.iter().all(|cause| matches!(cause, Cause::Deleted(_)));
+        match self.look(stored).await {
+            Ok(None) => Ok(Current::Gone),
+            // The resource may only share a name with the deleted object, which must not lead to a replacement.
+            Ok(Some(found)) if is_guess && self.would_replace(&found, edit).await => {
+                Ok(Current::Verified(stored.clone()))
+            }
+            Ok(Some(found)) => Ok(Current::Verified(found)),
+            // A read can fail while the dependency is missing. That must not block the update that creates it.
+            Err(Failure::Provider(error)) => {
+                if !is_guess && progress.checked {
+                    self.warn_once(&format!(
+                        "could not check whether {:?} still matches its state, so the next update checks again: {error}",
+                        self.subject.name
+                    ));
+                }
+                Ok(Current::Stored(stored.clone()))
+            }
+            Err(failure) => Err(failure),
+        }
+    }
+
+    async fn would_replace(&self, found: &Prior, edit: &Edit<'_>) -> bool {
+        let plan = self.trial_plan(found, edit.old_inputs.clone(), edit.ignored).await;
+        plan.is_ok_and(|plan| plan.action == Action::Replace)
+    }
+}
+
+fn strings(value: &PropertyValue) -> Vec<String> {
+    interpolated(value).into_iter().chain(value.children().flat_map(strings)).collect()
+}

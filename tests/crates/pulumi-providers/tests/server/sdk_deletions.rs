@@ -1,0 +1,132 @@
+//! A deletion never undoes another resource's object.
+
+use std::time::Duration;
+
+use denobridge_core::cty::Value;
+use serde_json::json;
+
+use crate::sdk_engine::{Run, Stored};
+use crate::sdk_provider::SdkProvider;
+
+/// The instance that creates, and the one that deletes. They differ after a provider upgrade.
+async fn instances(sdk: &SdkProvider, upgraded: bool) -> (Run, Run) {
+    let new = sdk.run().await;
+    let old = if upgraded { sdk.run_beside(&new).await } else { Run(new.0.clone()) };
+    (new, old)
+}
+
+#[tokio::test]
+async fn same_object_is_kept_whatever_the_urn_or_instance() {
+    for (name, upgraded) in [("t", false), ("shifted", false), ("t", true), ("shifted", true)] {
+        let sdk = SdkProvider::default();
+        let old = sdk.deployed("t", json!({"name": "a", "hosts": ["one"]})).await;
+        let (mut creates, mut deletes) = instances(&sdk, upgraded).await;
+        creates.create(&Stored::new(name, json!({"name": "a", "hosts": ["one", "two"]})), 0.0).await.unwrap();
+        deletes.delete(&old).await.unwrap();
+        assert_eq!((sdk.names(), sdk.server().applies), (vec!["a".to_owned()], 2), "{name} {upgraded}");
+    }
+}
+
+#[tokio::test]
+async fn unchanged_resource_keeps_an_object_that_a_removed_one_shares() {
+    let sdk = SdkProvider::default();
+    let old = sdk.deployed("old", json!({"name": "a"})).await;
+    let mut run = sdk.run().await;
+    run.register(&old.renamed("imported"), &old.inputs).await;
+    run.delete(&old).await.unwrap();
+    assert_eq!(sdk.names(), ["a"]);
+}
+
+#[tokio::test]
+async fn object_that_the_new_instance_cannot_find_is_left_on_the_old_server() {
+    let (old_server, new_server) = (SdkProvider::default(), SdkProvider::default());
+    let stored = old_server.deployed("t", json!({"name": "a"})).await;
+    new_server.server().options.refresh_before_update = true;
+    let mut new = new_server.run().await;
+    assert_eq!(new.register(&stored, &stored.inputs).await.replaces, ["id"]);
+    old_server.run_beside(&new).await.delete(&stored).await.unwrap();
+    assert_eq!(old_server.names(), ["a"]);
+}
+
+#[tokio::test]
+async fn unrelated_objects_are_not_read() {
+    let sdk = SdkProvider::default();
+    let old = sdk.deployed("old", json!({"name": "a"})).await;
+    let mut run = sdk.run().await;
+    run.create(&Stored::new("new", json!({"name": "b"})), 0.0).await.unwrap();
+    run.delete(&old).await.unwrap();
+    assert_eq!((sdk.names(), sdk.server().reads), (vec!["b".to_owned()], 0));
+}
+
+#[tokio::test]
+async fn modified_replacement_is_restored_across_an_alias_and_an_upgrade() {
+    for upgraded in [false, true] {
+        let sdk = SdkProvider::default();
+        let old = sdk.deployed("t", json!({"name": "a", "owner": "me", "zone": "west"})).await;
+        let new = Stored::new("renamed", json!({"name": "b", "owner": "me", "zone": "east"}));
+        let (mut creates, mut deletes) = instances(&sdk, upgraded).await;
+        creates.register(&old.renamed("renamed"), &new.inputs).await;
+        creates.create(&new, 0.0).await.unwrap();
+        sdk.server().side_effect = Some(|objects| {
+            objects.values_mut().for_each(|object| *object = object.clone().with_attribute("owner", Value::string("")));
+        });
+        deletes.delete(&old).await.unwrap();
+        assert_eq!((sdk.names(), sdk.get("b", "owner")), (vec!["b".to_owned()], "me".to_owned()));
+        creates.0.logged("also modified the object of \"renamed\"").await;
+    }
+}
+
+#[tokio::test]
+async fn removed_replacement_is_created_again() {
+    let sdk = SdkProvider::default();
+    let old = sdk.deployed("t", json!({"name": "a"})).await;
+    let mut run = sdk.run().await;
+    run.create(&Stored::new("t", json!({"name": "b"})), 0.0).await.unwrap();
+    sdk.server().side_effect = Some(|objects| objects.clear());
+    run.delete(&old).await.unwrap();
+    assert_eq!(sdk.names(), ["b"]);
+}
+
+#[tokio::test]
+async fn retried_deletion_fails_while_the_replacement_is_missing() {
+    let sdk = SdkProvider::default();
+    let old = sdk.deployed("t", json!({"name": "a"})).await;
+    let new = sdk.deployed("t", json!({"name": "b"})).await;
+    sdk.server().objects.remove("b");
+    let mut run = sdk.run().await;
+    run.register(&new, &new.inputs).await;
+    assert!(run.delete(&old).await.unwrap_err().message().contains("pulumi up --refresh"));
+    assert_eq!(sdk.names(), ["a"]);
+}
+
+#[tokio::test]
+async fn unreadable_replacement_does_not_block_the_deletion_of_another_object() {
+    let sdk = SdkProvider::default();
+    let old = sdk.deployed("t", json!({"name": "a"})).await;
+    let mut run = sdk.run().await;
+    run.create(&Stored::new("t", json!({"name": "b"})), 0.0).await.unwrap();
+    sdk.server().unreadable = true;
+    run.delete(&old).await.unwrap();
+    assert_eq!(sdk.names(), ["b"]);
+}
+
+#[tokio::test]
+async fn deletion_waits_for_a_running_create_of_the_same_object() {
+    let sdk = SdkProvider::default();
+    let old = sdk.deployed("second", json!({"name": "a"})).await;
+    let gate = sdk.server().gate.clone().try_lock_owned().unwrap();
+    let (mut creates, mut deletes) = instances(&sdk, false).await;
+    let new = Stored::new("first", old.inputs.clone());
+    let open_gate = async {
+        while sdk.server().applies < 2 {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+        let delete = deletes.delete(&old);
+        tokio::pin!(delete);
+        assert!(tokio::time::timeout(Duration::from_millis(100), &mut delete).await.is_err());
+        drop(gate);
+        delete.await.unwrap();
+    };
+    tokio::join!(creates.create(&new, 0.0), open_gate).0.unwrap();
+    assert_eq!(sdk.names(), ["a"]);
+}

@@ -1,8 +1,11 @@
 """Drives a Pulumi YAML project whose providers are bridged by denobridge or by the Go bridge."""
 
 import json
+import os
 import shutil
+import signal
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -179,6 +182,10 @@ class Pulumi:
 class GoBridge(Pulumi):
     """The same project with Pulumi's Go bridge as the plugin."""
 
+    def __init__(self, workspace: Workspace) -> None:
+        workspace.callback(_kill_processes_in, workspace.directory)
+        super().__init__(workspace)
+
     def use_version(self, version: str) -> None:
         super().use_version(version)
         self.workspace.env["PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR"] = str(self.workspace.session.shared(Mirror).directory)
@@ -188,3 +195,11 @@ class GoBridge(Pulumi):
 
     def _package(self, provider: str) -> Package:
         return replace(super()._package(provider), fill_required=True)
+
+
+def _kill_processes_in(directory: Path) -> None:
+    """The Go bridge leaves its providers running when it exits. They have the project as their working directory."""
+    for process in Path("/proc").glob("[0-9]*"):
+        with suppress(OSError):  # The process may have exited or belong to another user.
+            if (process / "cwd").readlink() == directory.resolve():
+                os.kill(int(process.name), signal.SIGKILL)

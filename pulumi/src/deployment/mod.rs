@@ -71,6 +71,10 @@ pub(crate) struct ProviderProgress {
     pub(crate) name: String,
     /// Equal for instances that certainly manage the same server.
     pub(crate) settings: Option<Digest>,
+    /// The names of the secret settings. `None` before Configure.
+    pub(crate) secret_settings: Option<Vec<String>>,
+    /// The names of the settings that DiffConfig found changed before Configure.
+    pub(crate) changed_settings: Vec<String>,
     /// The error of a failed Configure, if it is postponed until a request needs the provider.
     pub(crate) error: Option<String>,
 }

@@ -30,7 +30,7 @@ impl EngineRequest {
     /// Validates the configuration and returns it in its original encoding.
     pub(crate) async fn check_config(&self, given: PropertyMap) -> Result<(PropertyMap, Vec<CheckFailure>), Failure> {
         self.learn(&[&given]);
-        self.track_settings(&given, true);
+        self.deployment.provider().checked = true;
         let (config, errors) = self.provider_config(&given).await?;
         let mut failures: Vec<_> = errors.iter().map(|error| failure(&error.path(), &error.to_string())).collect();
         let unreadable: BTreeSet<_> = failures.iter().map(|failure| failure.property.clone()).collect();
@@ -52,7 +52,7 @@ impl EngineRequest {
         Ok((secret_settings(given, self.fields()), failures))
     }
 
-    fn is_sensitive_setting(&self, field: &Field) -> bool {
+    pub(super) fn is_sensitive_setting(&self, field: &Field) -> bool {
         let attribute = self.package.schema.provider().block.attribute(&field.terraform);
         field.sensitive || attribute.is_some_and(planning::is_sensitive)
     }
@@ -81,7 +81,7 @@ impl EngineRequest {
     /// first.
     pub(crate) async fn configure(&self, given: PropertyMap) -> Result<(), Failure> {
         self.learn(&[&given]);
-        self.track_settings(&given, false);
+        self.track_settings(&given);
         let (config, errors) = self.provider_config(&given).await?;
         if !errors.is_empty() {
             let reasons: Vec<_> =

@@ -1,5 +1,7 @@
 //! The effect of a provider's settings on its resources, when the settings change or come from the state.
 
+use denobridge_sdk_gen::Field;
+
 use super::configure::ENGINE_SETTINGS;
 use super::{EngineRequest, Subject};
 use crate::deployment::Deployment;
@@ -10,21 +12,25 @@ use crate::errors::Failure;
 use crate::property_value::{PropertyMap, PropertyValue};
 
 impl EngineRequest {
-    /// Records the settings that CheckConfig (`checked`) or Configure received.
-    pub(super) fn track_settings(&self, settings: &PropertyMap, checked: bool) {
+    /// Records the settings that Configure received.
+    pub(super) fn track_settings(&self, settings: &PropertyMap) {
         let own =
             settings.iter().filter(|(name, _)| !ENGINE_SETTINGS.contains(&name.as_str()) && !name.starts_with("__"));
         // The `envVarMappings` option gives an instance its own environment, which can select another server.
         let mut environment: Vec<_> = std::env::vars_os().map(|(name, value)| format!("{name:?}={value:?}")).collect();
         environment.sort();
-        let mut provider = self.deployment.provider();
-        provider.checked |= checked;
-        provider.error = None;
-        provider.settings = Some(Digest::of([Digest::of_properties(own), Digest::of(environment)]));
-        // Older engines do not identify the provider in Configure.
-        if !self.subject.name.is_empty() {
+        let is_secret = |field: &&Field| {
+            self.is_sensitive_setting(field) || settings.get(&*field.pulumi).is_some_and(PropertyValue::contains_secret)
+        };
+        let secrets = self.fields().fields().filter(is_secret).map(|field| field.pulumi.to_string());
+        {
+            let mut provider = self.deployment.provider();
+            provider.error = None;
+            provider.settings = Some(Digest::of([Digest::of_properties(own), Digest::of(environment)]));
+            provider.secret_settings = Some(secrets.collect());
             provider.name = instance_name(&self.subject);
         }
+        mark_changed_settings(&self.deployment, &self.engine_log(), &self.subject, &[]);
     }
 
     /// Lets Configure succeed if an update passed it the stored settings, whose credentials may have expired.
@@ -44,19 +50,17 @@ impl EngineRequest {
 /// Arranges for a provider's resources to be read if one of the `changed` settings can affect them.
 ///
 /// A provider notices some changes only in a refresh, such as the removal of a default tag. Secret settings are
-/// credentials, which change often and affect no object.
-pub(crate) fn mark_changed_settings(
-    deployment: &Deployment,
-    log: &EngineLog,
-    provider: &Subject,
-    changed: &[String],
-    [old, new]: [&PropertyMap; 2],
-) {
-    let is_secret =
-        |name: &String| [old, new].iter().any(|it| it.get(name).is_some_and(PropertyValue::contains_secret));
-    // In a probe, the provider depends on a resource that will be deleted, which may be its server.
-    let is_probe = !deployment.provider().checked && new.values().any(PropertyValue::contains_unknown);
-    if !is_probe && changed.iter().all(is_secret) {
+/// credentials, which change often and affect no object. The engine only marks secrets in Configure, so the decision
+/// waits for that request.
+pub(crate) fn mark_changed_settings(deployment: &Deployment, log: &EngineLog, provider: &Subject, changed: &[String]) {
+    let affects_objects = {
+        let progress = &mut *deployment.provider();
+        progress.changed_settings.extend_from_slice(changed);
+        let Some(secrets) = &progress.secret_settings else { return };
+        // An instance that is compared without a CheckConfig is a dependent in a probe. Its server may be deleted.
+        std::mem::take(&mut progress.changed_settings).iter().any(|name| !progress.checked || !secrets.contains(name))
+    };
+    if !affects_objects {
         return;
     }
     if let Err(error) = deployment.unverified.add(&provider.urn, Cause::Provider(instance_name(provider))) {

@@ -31,9 +31,8 @@ pub(super) async fn diff(
     request: DiffRequest,
 ) -> Result<DiffResponse, Failure> {
     let subject = request.subject();
-    let (old, new) = (wire::decode(request.old_inputs)?, wire::decode(request.news)?);
-    let response = diff_config(&old, &new);
-    mark_changed_settings(&shared.deployment, &shared.engine, &subject, &response.diffs, [&old, &new]);
+    let response = diff_config(&wire::decode(request.old_inputs)?, &wire::decode(request.news)?);
+    mark_changed_settings(&shared.deployment, &shared.engine, &subject, &response.diffs);
     Ok(response)
 }
 

@@ -23,14 +23,14 @@ pub(crate) enum Instances {
     /// The engine started the plugin. All connections share one instance.
     One(Arc<Shared>),
     /// The plugin was started manually.
-    PerConnection { host: Host, options: Options, source: Arc<dyn PackageSource>, open: Mutex<Vec<Weak<Shared>>> },
+    PerConnection { host: Box<Host>, options: Options, source: Arc<dyn PackageSource>, open: Mutex<Vec<Weak<Shared>>> },
 }
 
 impl Instances {
     pub(crate) fn new(host: Host, options: Options, source: Arc<dyn PackageSource>) -> Self {
         match options.engine_address {
             Some(_) => Self::One(Arc::new(Shared::new(host, options, source))),
-            None => Self::PerConnection { host, options, source, open: Mutex::default() },
+            None => Self::PerConnection { host: Box::new(host), options, source, open: Mutex::default() },
         }
     }
 
@@ -39,7 +39,7 @@ impl Instances {
         match self {
             Self::One(shared) => Connection { stream, instance: Instance(Arc::clone(shared)), _end: None },
             Self::PerConnection { host, options, source, open } => {
-                let shared = Arc::new(Shared::new(host.clone(), options.clone(), Arc::clone(source)));
+                let shared = Arc::new(Shared::new(Host::clone(host), options.clone(), Arc::clone(source)));
                 let mut open = open.lock().unwrap_or_else(PoisonError::into_inner);
                 open.retain(|shared| shared.strong_count() > 0);
                 open.push(Arc::downgrade(&shared));

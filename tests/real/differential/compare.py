@@ -7,7 +7,7 @@ from enum import Enum
 from differential import detailed_diff
 from differential.execute import Record, Snapshot
 from differential.sequence import Step
-from harness.config import dependencies
+from harness.config import dependencies, provider_of
 from harness.faults import Interrupt
 
 
@@ -22,6 +22,7 @@ class Kind(Enum):
     DETAILED_DIFF = "previewed properties"
     UNANNOUNCED = "lost without a warning in the preview"
     UNSELECTED = "changed despite --target or --exclude"
+    OPTION = "deleted first despite deleteBeforeReplace: false"
     GO_BRIDGE_STATUS = "failed unlike the Go bridge"
     DELETED_MORE = "deleted unlike the Go bridge"
     DELETED_EARLIER = "deleted earlier than by the Go bridge"
@@ -32,6 +33,8 @@ class Difference:
     kind: Kind
     resource: str
     detail: str
+    # For a difference in one value on the server: the object's name and the field.
+    location: tuple[str, str] | None = None
 
 
 @dataclass(frozen=True)
@@ -74,6 +77,7 @@ def differences(result: StepResult) -> Iterator[Difference]:
     yield from _preview(result)
     yield from _unannounced(result)
     yield from _unselected(result)
+    yield from _overridden_order(result)
     if result.finished:
         yield from content_differences(result.terraform.objects, result.pulumi.objects)
         yield from _identities(result)
@@ -121,6 +125,17 @@ def _unselected(result: StepResult) -> Iterator[Difference]:
             yield Difference(Kind.UNSELECTED, name, action)
 
 
+def _overridden_order(result: StepResult) -> Iterator[Difference]:
+    """A `random` parent never needs to be deleted first, so it must not force that order on a dependent."""
+    config, outcome = result.step.config or {}, result.pulumi.outcome
+    orders = {name: item.pulumi_options.get("deleteBeforeReplace") for name, item in config.items()}
+    for name in config:
+        if orders[name] is False and outcome.deleted_first(name) and outcome.applied[name] == "replace":
+            parents = [parent for parent in sorted(dependencies(config[name])) if outcome.deleted_first(parent)]
+            if all(provider_of(config[parent].type) == "random" and not orders[parent] for parent in parents):
+                yield Difference(Kind.OPTION, name, f"together with {parents}")
+
+
 def content_differences(terraform: Snapshot, pulumi: Snapshot) -> Iterator[Difference]:
     for key in sorted(terraform | pulumi):
         resource, name = key
@@ -131,7 +146,8 @@ def content_differences(terraform: Snapshot, pulumi: Snapshot) -> Iterator[Diffe
         for part in sorted(terraform[key].content | pulumi[key].content):
             expected, actual = terraform[key].content.get(part), pulumi[key].content.get(part)
             if expected != actual:
-                yield Difference(Kind.CONTENTS, resource, f"{name}.{part}: Terraform {expected!r}, Pulumi {actual!r}")
+                detail = f"{name}.{part}: Terraform {expected!r}, Pulumi {actual!r}"
+                yield Difference(Kind.CONTENTS, resource, detail, (name, part))
 
 
 def destroyed(before: Record, after: Record) -> set[tuple[str, str]]:

@@ -1,6 +1,5 @@
-"""The differences that the Pulumi engine forces on any provider.
+"""The accepted differences from Terraform. No rule accepts a difference from the Go bridge.
 
-After a successful update, the servers may differ only by an object that Terraform lost.
 Each rule is listed in docs/contributing/differential-testing.md.
 """
 
@@ -8,7 +7,7 @@ import re
 
 from differential.compare import Difference, Kind, StepResult
 from differential.execute import Record
-from harness.config import REFERENCE, dependencies
+from harness.config import REFERENCE, dependencies, provider_of
 from harness.engine_events import UNKNOWN
 from harness.outcome import Outcome
 from harness.package import property_path
@@ -31,6 +30,37 @@ def unknown_input_resolved(difference: Difference, result: StepResult) -> bool:
         return False
     planned = result.pulumi.outcome.planned[name]
     return any(attempt.terraform.outcome.planned.get(name) == planned for attempt in result.attempts)
+
+
+def _value_unchanged(difference: Difference, result: StepResult) -> bool:
+    """Whether the differing value on the server is the one that Pulumi had before the step."""
+    if difference.location is None or result.previous is None:
+        return False
+    name, part = difference.location
+    before, after = (side.pulumi.objects.get((difference.resource, name)) for side in (result.previous, result))
+    return before is not None and after is not None and before.content.get(part) == after.content.get(part)
+
+
+def unset_value_survives(difference: Difference, result: StepResult) -> bool:
+    """An unset attribute keeps its computed value, unless an unknown input makes Terraform replace the resource."""
+    name, config = difference.resource, result.step.config or {}
+    if not (difference.location and result.previous and name in config and _value_unchanged(difference, result)):
+        return False
+    if difference.location[1] in config[name].attributes:
+        return False
+    replaced = result.terraform.outcome.applied.get(name) == "replace"
+    if replaced and unknown_input_resolved(Difference(Kind.KEPT, name, ""), result):
+        return True
+    return unset_value_survives(difference, result.previous)
+
+
+def overwritten_file_keeps_mode(difference: Difference, result: StepResult) -> bool:
+    """With `deleteBeforeReplace: false`, the provider overwrites the old file. It neither sets nor reads its mode."""
+    resource = (result.step.config or {}).get(difference.resource)
+    if resource is None or resource.type != "local_file" or not difference.location:
+        return False
+    creates_first = resource.pulumi_options.get("deleteBeforeReplace") is False
+    return creates_first and difference.location[1] == "mode" and _value_unchanged(difference, result)
 
 
 def partly_unknown_output(difference: Difference, result: StepResult) -> bool:
@@ -81,13 +111,24 @@ def update_after_failure(difference: Difference, result: StepResult) -> bool:
     return failed_update and bool(result.pulumi.outcome.previewed_steps[difference.resource]["old"].get("initErrors"))
 
 
+def dependent_kept_without_proof(difference: Difference, result: StepResult) -> bool:
+    """The engine does not say which output a dependent uses, so a delete-first parent can go before the dependent."""
+    name, config = difference.resource, result.step.config or {}
+    if difference.kind is not Kind.ORDER or name not in config:
+        return False
+    parent = difference.detail.rpartition(" ")[2]
+    has_no_object = "random" in (provider_of(config[item].type) for item in (name, parent) if item in config)
+    return result.pulumi.outcome.deleted_first(parent) and (has_no_object or result.warned_of_loss(name))
+
+
 def lost_dependent_recreated(difference: Difference, result: StepResult) -> bool:
     """The server removed a dependent with its parent. Pulumi reports the repair as a replacement."""
     name = difference.resource
     parent = result.contained.get(name)
     if difference.kind is Kind.PREVIEW:
         outcome = result.pulumi.outcome
-        return parent in outcome.deleted and outcome.applied.get(name) == "replace" and result.warned_of_loss(name)
+        recreated = outcome.applied.get(name) == "replace" or (name, "create") in outcome.failed
+        return parent in outcome.deleted and recreated and result.warned_of_loss(name)
     lost_under_terraform = any(parent in attempt.terraform.outcome.deleted for attempt in result.attempts)
     return difference == Difference(Kind.DESTROYED, name, "reported by the tool") and lost_under_terraform
 
@@ -146,40 +187,30 @@ def update_after_partial_rename(difference: Difference, result: StepResult) -> b
     return before == after and any(previous.pulumi.outcome.applied.get(parent) == "update" for parent in parents)
 
 
-def pending_deletion_runs_last(difference: Difference, result: StepResult) -> bool:
-    """The engine deletes the old object of an unfinished rename last, so a revert finds the old name still taken."""
-    if difference.kind is not Kind.STATUS or result.failure is None or result.step.changes[0] != "revert":
+def default_tags_removed(difference: Difference, result: StepResult) -> bool:
+    """The AWS provider reads former default tags as the resource's own, so it plans to remove them from `tags`."""
+    if difference.kind is not Kind.DETAILED_DIFF or not difference.detail.startswith("the preview shows tags"):
         return False
-    failed, diagnostics = result.failure.pulumi.outcome, result.pulumi.outcome.diagnostics
-    pending = (name for name, action in failed.planned.items() if action == "replace" and name not in failed.deleted)
-    return any(re.search(rf'create of "{name}" failed: .*already exists', diagnostics) for name in pending)
-
-
-def terraform_lost_object(difference: Difference, result: StepResult) -> bool:
-    """Terraform stored the new ID of a rename that was rolled back, then found nothing and left the object behind."""
-    if difference.kind is not Kind.CONTENTS or not difference.detail.endswith("exists only under Terraform"):
-        return False
-    name = difference.resource
-    if result.failure and result.failure.terraform.outcome.planned.get(name) == "update":
-        action_if_missing = "create" if result.step.config else None
-        if result.terraform.outcome.planned.get(name) == action_if_missing:
-            return True
-    return result.previous is not None and terraform_lost_object(difference, result.previous)
+    sides = (result.previous or result, result)
+    before, after = (side.step.environment.settings.get("aws", {}).get("default_tags") for side in sides)
+    return before is not None and after is None
 
 
 RULES = (
     unknown_input_resolved,
+    unset_value_survives,
+    overwritten_file_keeps_mode,
     partly_unknown_output,
     dependent_edited_too,
     progress_before_failure,
     update_after_failure,
+    dependent_kept_without_proof,
     lost_dependent_recreated,
     recreation_refused,
     create_first_conflict,
     unknown_provider_setting,
     update_after_partial_rename,
-    pending_deletion_runs_last,
-    terraform_lost_object,
+    default_tags_removed,
 )
 
 

@@ -1,16 +1,18 @@
 """The comparison must report faults, and the rules must not hide them."""
 
+from dataclasses import replace
+
 import pytest
 
-from differential import detailed_diff
+from differential import detailed_diff, go_bridge
 from differential.compare import Kind, StepResult, differences
 from differential.execute import Record
 from differential.probes.probe import ServerObject
 from differential.rules import explain
 from differential.sequence import Step
-from harness.config import resource
+from harness.config import Flags, Resource, resource
 from harness.engine_events import UNKNOWN
-from harness.outcome import Outcome
+from harness.outcome import Outcome, actions
 
 STEP = Step((), {"db": resource("test_db", owner="${role.name}"), "role": resource("test_role")})
 
@@ -83,3 +85,101 @@ def test_detailed_diff_must_show_exactly_the_changed_properties():
         "tags.a.b changed, but the preview does not show it",
         "the preview shows tags.kept, which did not change",
     ]
+
+
+def applying(*operations, ok=True, **details):
+    return Record(Outcome(ok, details.pop("diagnostics", ""), actions(operations), list(operations), **details), {})
+
+
+DELETE_FIRST = (("role", "delete"), ("role", "create"))
+CREATE_FIRST = DELETE_FIRST[::-1]
+
+
+@pytest.mark.parametrize(
+    ("reference", "actual", "expected"),
+    [
+        ([CREATE_FIRST], [CREATE_FIRST], set()),
+        ([DELETE_FIRST], [CREATE_FIRST], set()),
+        ([CREATE_FIRST], [DELETE_FIRST], {Kind.DELETED_EARLIER}),
+        ([(), CREATE_FIRST], [CREATE_FIRST, ()], {Kind.DELETED_EARLIER}),
+        ([()], [CREATE_FIRST], {Kind.DELETED_MORE}),
+    ],
+)
+def test_deletions_are_compared_with_the_go_bridge(reference, actual, expected):
+    found = go_bridge.differences(*([applying(*step) for step in [(), *steps]] for steps in (reference, actual)))
+
+    assert {difference.kind for _, difference in found} == expected
+
+
+def test_hidden_deletion_and_failure_are_compared_with_the_go_bridge():
+    found = go_bridge.differences([record(), record()], [record(), record(ok=False, identity=2)])
+
+    assert {difference.kind for _, difference in found} == {Kind.DELETED_MORE, Kind.GO_BRIDGE_STATUS}
+
+
+@pytest.mark.parametrize(
+    ("records", "terraform", "expected"),
+    [
+        ([record()], [record()], True),
+        ([record(size=2)], [record()], False),
+        ([record(ok=False)], [record()], False),
+        ([record(ok=False), record()], [record(), record()], False),
+        ([record(ok=False), record()], [record(ok=False), record()], True),
+    ],
+)
+def test_go_bridge_is_a_reference_only_if_correct(records, terraform, expected):
+    assert go_bridge.is_reference([record(), *records], terraform) == expected
+
+
+def unexplained_in(step, terraform, pulumi, **details):
+    result = StepResult(step, terraform, pulumi, StepResult(STEP, record(), record()), **details)
+    return {difference.kind for difference in differences(result) if not explain(difference, result)}
+
+
+@pytest.mark.parametrize(
+    ("go_bridge_fails", "hint", "expected"),
+    [(True, True, set()), (True, False, {Kind.STATUS}), (False, True, {Kind.STATUS})],
+)
+def test_create_first_conflict_needs_a_hint_and_the_same_failure(go_bridge_fails, hint, expected):
+    diagnostics = 'hint: set `deleteBeforeReplace: true` on "role"' if hint else ""
+    failure = applying(ok=False, failed=[("role", "create")], diagnostics=diagnostics)
+    reference = failure if go_bridge_fails else applying(*CREATE_FIRST)
+
+    assert unexplained_in(STEP, applying(*DELETE_FIRST), failure, go_bridge=reference) == expected
+
+
+@pytest.mark.parametrize(
+    ("message", "expected"), [('"db" may be lost', set()), ('"role" may be lost', {Kind.UNANNOUNCED})]
+)
+def test_preview_must_announce_a_lost_dependent(message, expected):
+    pulumi = applying(*DELETE_FIRST, previewed_messages=[message])
+
+    assert unexplained_in(STEP, applying(*DELETE_FIRST), pulumi, contained={"db": "role"}) == expected
+
+
+def test_excluded_resource_must_not_change():
+    step = replace(STEP, flags=Flags(exclude=("role",)), partial=True)
+
+    assert unexplained_in(step, applying(), applying(*CREATE_FIRST)) == {Kind.UNSELECTED}
+
+
+@pytest.mark.parametrize(("parent_type", "expected"), [("random_id", {Kind.OPTION}), ("test_role", set())])
+def test_random_parent_must_not_override_the_order(parent_type, expected):
+    dependent = Resource("test_db", {"owner": "${role.name}"}, {"deleteBeforeReplace": False})
+    both = applying(("db", "delete"), *DELETE_FIRST, ("db", "create"))
+
+    assert unexplained_in(Step((), {"db": dependent, "role": resource(parent_type)}), both, both) == expected
+
+
+@pytest.mark.parametrize(
+    ("delete_first", "old_mode", "expected"),
+    [(False, 2, set()), (False, 3, {Kind.CONTENTS}), (None, 2, {Kind.CONTENTS})],
+)
+def test_only_an_overwritten_file_may_keep_its_mode(delete_first, old_mode, expected):
+    def file(mode):
+        return replace(applying(), objects={("file", "a"): ServerObject("a", {"mode": mode})})
+
+    step = Step((), {"file": Resource("local_file", {}, {"deleteBeforeReplace": delete_first})})
+    result = StepResult(step, file(1), file(2), StepResult(step, file(old_mode), file(old_mode)))
+
+    assert {difference.kind for difference in differences(result) if not explain(difference, result)} == expected

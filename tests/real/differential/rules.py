@@ -41,12 +41,22 @@ def _value_unchanged(difference: Difference, result: StepResult) -> bool:
     return before is not None and after is not None and before.content.get(part) == after.content.get(part)
 
 
+def _was_ever_set(name: str, attribute: str, result: StepResult | None) -> bool:
+    if result is None:
+        return False
+    resource = (result.step.config or {}).get(name)
+    return (resource is not None and attribute in resource.attributes) or _was_ever_set(
+        name, attribute, result.previous
+    )
+
+
 def unset_value_survives(difference: Difference, result: StepResult) -> bool:
     """An unset attribute keeps its computed value, unless an unknown input makes Terraform replace the resource."""
     name, config = difference.resource, result.step.config or {}
     if not (difference.location and result.previous and name in config and _value_unchanged(difference, result)):
         return False
-    if difference.location[1] in config[name].attributes:
+    attribute = difference.location[1]
+    if attribute in config[name].attributes or not _was_ever_set(name, attribute, result.previous):
         return False
     replaced = result.terraform.outcome.applied.get(name) == "replace"
     if replaced and unknown_input_resolved(Difference(Kind.KEPT, name, ""), result):

@@ -3,8 +3,6 @@
 Each rule is listed in docs/contributing/differential-testing.md.
 """
 
-import re
-
 from differential.compare import Difference, Kind, StepResult
 from differential.execute import Record
 from harness.config import REFERENCE, dependencies, provider_of
@@ -144,15 +142,14 @@ def lost_dependent_recreated(difference: Difference, result: StepResult) -> bool
 
 
 def recreation_refused(difference: Difference, result: StepResult) -> bool:
-    """The engine refuses to recreate a lost dependent that is protected, or that the saved plan shows as unchanged."""
+    """The engine refuses to recreate a lost dependent that is protected."""
     outcome = result.pulumi.outcome
-    if difference.kind is not Kind.STATUS or outcome.failed:
+    if difference.kind is not Kind.STATUS or not result.step.protected or outcome.failed:
         return False
-    refusal = "unable to replace resource" if result.step.protected else r"\S+ is not allowed by the plan"
     return any(
         parent in outcome.deleted
         and result.warned_of_loss(name)
-        and re.search(rf"^error: {name}: {refusal}", outcome.diagnostics, re.MULTILINE)
+        and f"error: {name}: unable to replace resource" in outcome.diagnostics
         for name, parent in result.contained.items()
     )
 

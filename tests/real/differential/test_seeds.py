@@ -9,7 +9,7 @@ from differential.verdict import judge
 from harness.config import UNKNOWN_SOURCE, provider_of
 
 # The slowest, AWS, comes first. docs/contributing/differential-testing.md lists the bugs that these seeds detect.
-SEEDS = [88, 3, 24, 25, 29, 32, 35, 41, 46, 76, 110, 139]
+SEEDS = [88, 3, 24, 25, 29, 32, 35, 41, 46, 76, 110, 139, 917]
 
 FEATURES = {
     *("aws", "kubernetes", "local", "postgresql", "random", "vault"),

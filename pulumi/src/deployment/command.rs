@@ -1,6 +1,7 @@
 //! The options of the `pulumi` command that started the plugin, which the provider protocol does not carry.
 
 use denobridge_process::inspect;
+use serde_json::Value as Json;
 
 /// The parsed command line. The default value stands for an unknown command.
 #[derive(Clone, Debug, Default)]
@@ -12,6 +13,7 @@ pub(crate) struct Command {
     targets: Vec<String>,
     excludes: Vec<String>,
     replacements: Vec<String>,
+    plan: Option<String>,
     target_dependents: bool,
     exclude_dependents: bool,
 }
@@ -42,6 +44,7 @@ impl Command {
                 "--target" | "-t" => command.targets.extend(value()),
                 "--exclude" | "-x" => command.excludes.extend(value()),
                 "--replace" => command.replacements.extend(value()),
+                "--plan" => command.plan = value(),
                 "--target-replace" => {
                     let urn = value();
                     command.targets.extend(urn.clone());
@@ -68,6 +71,15 @@ impl Command {
             || self.target_dependents
             || self.targets.iter().filter(is_exact).any(|pattern| may_match(pattern, urn));
         !is_targeted || self.excludes.iter().any(|pattern| self.exclude_dependents || may_match(pattern, urn))
+    }
+
+    /// Whether the update follows a saved plan that does not replace the resource.
+    pub(crate) fn plan_forbids_replacement(&self, urn: &str) -> bool {
+        let read = |path: &String| serde_json::from_slice::<Json>(&std::fs::read(path).ok()?).ok();
+        self.plan.as_ref().and_then(read).is_some_and(|plan| {
+            let steps = plan["resourcePlans"][urn]["steps"].as_array();
+            !steps.is_some_and(|steps| steps.iter().any(|step| step == "replace"))
+        })
     }
 
     /// Whether `--replace` names the resource.

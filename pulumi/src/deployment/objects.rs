@@ -3,9 +3,11 @@
 //! Two resources can describe the same file, grant or membership. Objects are therefore related by their type, ID and
 //! inputs, whatever their URNs.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
 
+use denobridge_sdk_gen::ObjectNames;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -14,32 +16,43 @@ use super::digest::Digest;
 use super::lock;
 use crate::property_value::{PropertyMap, PropertyValue};
 
+/// How many objects a deletion watches only because they resemble the deleted one. The limit keeps the number of reads
+/// linear in the number of deletions.
+const MAX_SIMILAR: usize = 4;
+
 /// The inputs of an object, as hashes.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(crate) struct InputSummary {
-    /// The type and every input other than a list.
+    /// The type and the required inputs other than lists. Without any, all inputs other than lists count.
     key: Digest,
+    /// The inputs other than lists.
+    values: BTreeSet<Digest>,
     /// The elements of each list that has any.
     lists: BTreeMap<String, BTreeSet<Digest>>,
 }
 
 impl InputSummary {
-    pub(crate) fn new(type_name: &str, inputs: &PropertyMap) -> Self {
-        let (mut others, mut lists) = (Vec::new(), BTreeMap::new());
-        for (name, value) in inputs.iter().filter(|(name, _)| !name.starts_with("__")) {
+    pub(crate) fn new(type_name: &str, fields: &ObjectNames, inputs: &PropertyMap) -> Self {
+        let (mut required, mut values, mut lists) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
+        for (name, value) in inputs.iter().filter(|(name, value)| !name.starts_with("__") && !value.is_null()) {
             match value.plain() {
                 PropertyValue::Array(items) if items.is_empty() => {}
                 PropertyValue::Array(items) => {
                     let items = items.iter().map(|item| Digest::of_properties([(name, item)]));
                     lists.insert(name.clone(), items.collect());
                 }
-                _ => others.push((name, value)),
+                _ => {
+                    let digest = Digest::of_properties([(name, value)]);
+                    required.extend(fields.by_pulumi(name).filter(|field| field.required).map(|_| digest));
+                    values.insert(digest);
+                }
             }
         }
-        Self { key: Digest::of([type_name.as_bytes(), Digest::of_properties(others).as_ref()]), lists }
+        let identifying = if required.is_empty() { Digest::of(&values) } else { Digest::of(required) };
+        Self { key: Digest::of([type_name.as_bytes(), identifying.as_ref()]), values, lists }
     }
 
-    /// Whether the inputs differ only in lists that share an element, like two grants with a table in common.
+    /// Whether the required inputs are equal and the lists share an element, like two grants with a table in common.
     fn overlaps(&self, other: &Self) -> bool {
         let share = |(name, items): (&String, &BTreeSet<Digest>)| {
             other.lists.get(name).is_none_or(|others| !items.is_disjoint(others))
@@ -48,16 +61,24 @@ impl InputSummary {
     }
 }
 
+/// The facts that relate one object to another.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct Footprint {
+    pub(crate) type_name: String,
+    /// The type and ID.
+    pub(crate) object: Digest,
+    /// The last segment of the ID, which two types for one kind of object usually share.
+    pub(crate) short_id: Option<Digest>,
+    pub(crate) inputs: InputSummary,
+}
+
 /// An object that is about to be deleted.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(crate) struct Deletion {
     pub(crate) urn: String,
-    pub(crate) type_name: String,
-    /// The type and ID.
-    pub(crate) object: Digest,
     /// The stored outputs.
     pub(crate) outputs: Digest,
-    pub(crate) inputs: InputSummary,
+    pub(crate) footprint: Footprint,
 }
 
 /// An object as the server describes it.
@@ -96,13 +117,19 @@ pub(crate) struct Relation {
     pub(crate) same_id: bool,
 }
 
+/// What the deployment has done with a resource.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stage {
+    Unchanged,
+    /// The resource's update may be running, so its object must not be restored.
+    Changing,
+    Applied,
+}
+
 /// An object that must exist when the deployment ends.
 pub(crate) struct LiveObject {
-    pub(crate) type_name: Arc<str>,
-    /// The type and ID.
-    pub(crate) object: Digest,
-    /// The inputs, if this deployment created or updated the object.
-    pub(crate) applied: Option<InputSummary>,
+    pub(crate) footprint: Footprint,
+    pub(crate) stage: Stage,
     /// The stored outputs of the object that this one replaces.
     pub(crate) replaces: Option<Digest>,
     pub(crate) observe: Observe,
@@ -137,14 +164,11 @@ enum Operation {
     Delete,
 }
 
-/// A live object, locked while a deletion watches it.
-type Entry = Arc<(LiveObject, Arc<tokio::sync::Mutex<()>>)>;
-
 /// The objects of one provider instance.
 #[derive(Default)]
 pub(crate) struct Objects {
-    /// By URN. Deletions lock objects in this order.
-    live: Mutex<BTreeMap<String, Entry>>,
+    /// By URN.
+    live: Mutex<BTreeMap<String, Arc<LiveObject>>>,
     /// By the stored outputs of the old object.
     replacements: Mutex<HashMap<Digest, Replacement>>,
     /// Running operations, with their input keys. A token is cancelled when its operation ends.
@@ -153,7 +177,7 @@ pub(crate) struct Objects {
 
 impl Objects {
     pub(crate) fn insert(&self, urn: &str, object: LiveObject) {
-        lock(&self.live).insert(urn.to_owned(), Arc::new((object, Arc::default())));
+        lock(&self.live).insert(urn.to_owned(), Arc::new(object));
     }
 
     pub(crate) fn contains(&self, urn: &str) -> bool {
@@ -196,28 +220,26 @@ impl Objects {
         guard
     }
 
-    /// Reads the objects that a deletion could affect. They stay locked until the watch is restored or dropped.
+    /// Reads the objects that a deletion could affect. Related creations wait until the watch ends.
     pub(crate) async fn watch(&self, deletion: &Deletion) -> Result<Watch, String> {
-        let turn = self.begin(Operation::Delete, deletion.inputs.key).await;
+        let turn = self.begin(Operation::Delete, deletion.footprint.inputs.key).await;
         let replacement = self.replacement(deletion.outputs, |replacement| {
             replacement.deleted = true;
             *replacement
         });
         let (mut related, mut restores) = (Vec::new(), Vec::new());
         if !replacement.is_some_and(|replacement| replacement.gone) {
-            for (entry, relation) in self.related_to(deletion) {
-                let (object, mutex) = &*entry;
-                let locked = Arc::clone(mutex).lock_owned().await;
+            for (object, relation) in self.related_to(deletion) {
                 if let Some((observation, restore)) = (object.observe)(relation).await? {
                     related.push(observation);
-                    restores.push((restore, locked));
+                    restores.push(restore);
                 }
             }
         }
         let restore = Box::pin(async move {
             let _turn = turn;
             let mut result = Ok(());
-            for (restore, _locked) in restores {
+            for restore in restores {
                 result = result.and(restore.await);
             }
             result
@@ -225,16 +247,30 @@ impl Objects {
         Ok(Watch { report: Report { replacement, related }, restore })
     }
 
-    fn related_to(&self, deletion: &Deletion) -> Vec<(Entry, Relation)> {
-        let live = lock(&self.live);
-        let of_type = live.iter().filter(|(_, entry)| *entry.0.type_name == deletion.type_name);
-        let related = of_type.filter_map(|(urn, entry)| {
-            let (object, _) = &**entry;
+    fn related_to(&self, deletion: &Deletion) -> Vec<(Arc<LiveObject>, Relation)> {
+        let (mut related, mut similar) = (Vec::new(), Vec::new());
+        let old = &deletion.footprint;
+        for (urn, object) in lock(&self.live).iter() {
+            let (new, is_applied) = (&object.footprint, object.stage == Stage::Applied);
             let replaces = *urn == deletion.urn || object.replaces == Some(deletion.outputs);
-            let same_id = object.object == deletion.object;
-            let overlaps = object.applied.as_ref().is_some_and(|inputs| inputs.overlaps(&deletion.inputs));
-            (replaces || same_id || overlaps).then(|| (Arc::clone(entry), Relation { replaces, same_id }))
-        });
-        related.collect()
+            let same_id = new.object == old.object;
+            let overlaps = new.inputs.overlaps(&old.inputs);
+            // Many unchanged resources can have identical inputs, like the members of a fleet.
+            let differs_in_lists_only = overlaps
+                && new.inputs.values == old.inputs.values
+                && (is_applied || new.inputs.lists != old.inputs.lists);
+            let changes_type =
+                is_applied && new.type_name != old.type_name && new.short_id.is_some() && new.short_id == old.short_id;
+            let entry = || (Arc::clone(object), Relation { replaces, same_id });
+            if replaces || same_id || differs_in_lists_only {
+                related.push(entry());
+            } else if overlaps || changes_type {
+                let shared = new.inputs.values.intersection(&old.inputs.values).count();
+                similar.push((Reverse((is_applied, shared)), entry()));
+            }
+        }
+        similar.sort_by_key(|(rank, _)| *rank);
+        related.extend(similar.into_iter().take(MAX_SIMILAR).map(|(_, entry)| entry));
+        related
     }
 }

@@ -23,7 +23,7 @@ const RETENTION: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 pub(crate) enum Cause {
     /// The object with this type and ID may have been removed or modified.
     Object(Digest),
-    /// An object with this name or ID was deleted. Applies to the resources that have the string among their inputs.
+    /// An object with this name or ID was deleted. Applies to the resources that mention it.
     Deleted(String),
     /// The settings or the server of the provider instance with this name changed. Applies to all its resources.
     Provider(String),

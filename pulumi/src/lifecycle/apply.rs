@@ -10,6 +10,7 @@ use denobridge_core::schema::{Block, Schema};
 use super::plan::{Applied, Plan};
 use super::prior::Prior;
 use super::{Edit, EngineRequest, timeouts};
+use crate::deployment::objects::Stage;
 use crate::errors::{Failure, Incomplete};
 use crate::property_value::PropertyMap;
 use crate::state::{Attempted, Status};
@@ -59,7 +60,7 @@ impl EngineRequest {
     pub(super) fn finish_apply(&self, result: &Edit<'_>) {
         self.track(|progress| progress.stored = None);
         self.mark_verified(result);
-        self.guard(result, true);
+        self.guard(result, Stage::Applied);
     }
 
     /// An error that makes the engine store `applied` with the given mark.

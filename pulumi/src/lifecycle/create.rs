@@ -19,7 +19,8 @@ impl EngineRequest {
             let id = self.own_id(&plan.planned).unwrap_or_default();
             return Ok(Applied { id, outputs: self.previewed(&plan), left_out: Vec::new() });
         }
-        let _turn = self.deployment.objects.begin_creation(&InputSummary::new(&self.type_name, &inputs)).await;
+        let _turn =
+            self.deployment.objects.begin_creation(&InputSummary::new(&self.type_name, self.fields(), &inputs)).await;
         let applied = self.apply(plan, &inputs).await.map_err(|failure| self.with_order_hint(failure))?;
         if let Some(old) = self.progress().replaces {
             self.deployment.objects.replacement(old, |replacement| replacement.created = true);

@@ -8,6 +8,8 @@ use denobridge_sdk_gen::PropertyPath;
 use super::prior::Prior;
 use super::recovery::{Current, UNTAINT};
 use super::{EngineRequest, ignored, unknowns};
+use crate::deployment::objects::Stage;
+use crate::deployment::unverified::Cause;
 use crate::deployment::{DeleteFirst, Refresh};
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
@@ -63,7 +65,7 @@ impl EngineRequest {
                 progress.stored = Some(Arc::new(edit.outputs.clone()));
                 progress.deletes_first = deletes_first;
             });
-            self.guard(edit, false);
+            self.guard(edit, if has_changes { Stage::Changing } else { Stage::Unchanged });
         }
         Ok(response)
     }
@@ -89,10 +91,20 @@ impl EngineRequest {
                 self.warn_of_outdated(&stored, &prior);
                 (prior, true)
             }
+            // The engine would refuse the replacement and abandon the rest of the plan.
+            Current::Gone if self.deployment.command.plan_forbids_replacement(&self.subject.urn) => {
+                self.mark_unverified(Cause::Object(self.object_key(edit.outputs)));
+                self.mark_deleted(edit.outputs);
+                self.warn_once(&format!(
+                    "{name:?} no longer exists, and the saved plan does not allow creating it.\n\
+                     hint: run `pulumi up` on this machine to create it, or `pulumi up --refresh` on another"
+                ));
+                return Ok(Diff { response: no_changes(), deletes_first: None });
+            }
             Current::Gone => {
                 self.warn_once(&format!(
                     "{name:?} no longer exists, so it must be created again.\n\
-                     hint: if `protect` or `--plan` prevents that, run `pulumi up --refresh`"
+                     hint: if the `protect` option prevents that, run `pulumi up --refresh`"
                 ));
                 self.plan_creation(edit.inputs.clone()).await?;
                 return Ok(Diff::forced_replacement(Some(DeleteFirst::Gone)));

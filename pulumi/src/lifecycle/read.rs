@@ -84,7 +84,10 @@ impl EngineRequest {
         let prior = self.prior(properties).await?;
         let found = match self.current(&prior, &Edit::none(properties, old_inputs), true).await? {
             Current::Stored(found) | Current::Refreshed(found) | Current::Verified(found) => found,
-            Current::Gone => return Ok(None),
+            Current::Gone => {
+                self.mark_lost(&Edit::none(properties, old_inputs));
+                return Ok(None);
+            }
         };
         let (configured, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
         let found = Prior { value: self.with_copies_marked(found.value, &configured), ..found };

@@ -2,6 +2,8 @@
 //!
 //! [`Unverified`](crate::deployment::unverified::Unverified) stores the causes until an update has checked the resource.
 
+use std::collections::BTreeSet;
+
 use denobridge_core::planning::Action;
 
 use super::prior::Prior;
@@ -13,6 +15,12 @@ use crate::deployment::forecast::interpolated;
 use crate::deployment::unverified::Cause;
 use crate::errors::Failure;
 use crate::property_value::{PropertyMap, PropertyValue};
+
+/// The characters that delimit a name inside a path, an ARN or a composite ID.
+const SEPARATORS: [char; 7] = ['/', '\\', ':', ',', '|', '=', ' '];
+
+/// Longer strings are documents, which do not locate an object.
+const MAX_LOCATION_LENGTH: usize = 2048;
 
 impl EngineRequest {
     /// Identifies an object by its type and ID. An object without an ID is identified by its public outputs.
@@ -30,6 +38,11 @@ impl EngineRequest {
         interpolated(outputs.get(&*self.fields().by_terraform(attribute)?.pulumi)?)
     }
 
+    /// The last segment of an ID or name.
+    pub(super) fn short_name(&self, outputs: &PropertyMap, attribute: &str) -> Option<String> {
+        self.public_output(outputs, attribute)?.rsplit(SEPARATORS).find(|part| !part.is_empty()).map(str::to_owned)
+    }
+
     pub(super) fn mark_unverified(&self, cause: Cause) {
         if let Err(error) = self.deployment.unverified.add(&self.subject.urn, cause) {
             self.warn_once(&format!(
@@ -43,8 +56,15 @@ impl EngineRequest {
     /// Marks the resources that mention a deleted object's ID or name. The engine does not probe indirect dependents, or
     /// those that only use `dependsOn`.
     pub(super) fn mark_deleted(&self, outputs: &PropertyMap) {
-        for name in ["id", "name"].into_iter().filter_map(|attribute| self.public_output(outputs, attribute)) {
+        for name in ["id", "name"].into_iter().filter_map(|attribute| self.short_name(outputs, attribute)) {
             self.mark_unverified(Cause::Deleted(name));
+        }
+    }
+
+    /// Passes the doubt on to the dependents of an object that a refresh found missing after a deletion.
+    pub(super) fn mark_lost(&self, edit: &Edit<'_>) {
+        if !self.causes(edit).is_empty() {
+            self.mark_deleted(edit.outputs);
         }
     }
 
@@ -63,7 +83,9 @@ impl EngineRequest {
         }
         let provider = self.deployment.provider().name.clone();
         let own = [Cause::Object(self.object_key(edit.outputs)), Cause::Provider(provider)];
-        let mentioned = edit.old_inputs.values().chain(edit.inputs.values()).flat_map(strings).map(Cause::Deleted);
+        let properties = edit.outputs.iter().chain(edit.old_inputs).filter(|(name, _)| !name.starts_with("__"));
+        let mentioned: BTreeSet<_> = properties.flat_map(|(_, value)| segments(value)).collect();
+        let mentioned = mentioned.into_iter().map(Cause::Deleted);
         own.into_iter().chain(mentioned).filter(|cause| unverified.applies(urn, cause)).collect()
     }
 
@@ -106,6 +128,9 @@ impl EngineRequest {
     }
 }
 
-fn strings(value: &PropertyValue) -> Vec<String> {
-    interpolated(value).into_iter().chain(value.children().flat_map(strings)).collect()
+/// The parts of a value's strings that could be the name of another object.
+fn segments(value: &PropertyValue) -> Vec<String> {
+    let string = interpolated(value).filter(|string| string.len() <= MAX_LOCATION_LENGTH).unwrap_or_default();
+    let own = string.split(SEPARATORS).flat_map(|segment| segment.split('.').chain([segment]));
+    own.filter(|part| !part.is_empty()).map(str::to_owned).chain(value.children().flat_map(segments)).collect()
 }

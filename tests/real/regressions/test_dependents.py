@@ -46,6 +46,24 @@ def test_lost_dependent_without_a_reference_is_recreated(project):
     assert role_exists(pulumi)
 
 
+def test_lost_secrets_are_found_by_their_paths(project):
+    pulumi = project("vault_mount", "vault_generic_secret")
+    secret = {"data_json": '{"a":"1"}'}
+    stack = {
+        "constant": Resource("vault_generic_secret", secret | {"path": "@/constant"}, {"dependsOn": ["${mount}"]}),
+        "child": resource("vault_generic_secret", **secret, path="${mount.path}/child"),
+        "grandchild": resource("vault_generic_secret", **secret, path="${child.path}/grandchild"),
+    }
+    for local in (False, True):
+        stack["mount"] = resource("vault_mount", path="@", type="kv", local=local)
+        pulumi.up(stack, preview=False, flags=Flags(target=("mount",) if local else ())).check()
+    pulumi.deploy(None, "--refresh", "--target=**::child", preview=False).check()
+    pulumi.up(stack, preview=False).check()
+
+    found = pulumi.workspace.session.shared(Vault).call("GET", pulumi.workspace.expand("/v1/@?list=true"))
+    assert found["data"]["keys"] == ["child", "child/", "constant"]
+
+
 @pytest.mark.parametrize(
     "interruption",
     [{"flags": Flags(target=("auth",))}, {"flags": Flags(saved_plan=True)}, {"fault": Reject(after_writes=1)}],
@@ -55,13 +73,25 @@ def test_next_update_finds_a_lost_dependent(project, interruption):
     pulumi = project(*AUTH_TYPES)
     pulumi.up(auth_stack(False), preview=False).check()
 
-    assert '"role" may be lost' in pulumi.up(auth_stack(True), **interruption).diagnostics
+    outcome = pulumi.up(auth_stack(True), **interruption)
+
+    assert outcome.ok == ("fault" not in interruption)
+    assert '"role" may be lost' in outcome.diagnostics
     assert not role_exists(pulumi)
 
     pulumi.up(auth_stack(True)).check()
 
     assert role_exists(pulumi)
     assert pulumi.preview().check().planned == {}
+
+
+def test_saved_plan_recreates_a_dependent_that_was_lost_earlier(project):
+    pulumi = project(*AUTH_TYPES)
+    pulumi.up(auth_stack(False), preview=False).check()
+    pulumi.up(auth_stack(True), preview=False, flags=Flags(target=("auth",))).check()
+    pulumi.up(auth_stack(True), flags=Flags(saved_plan=True)).check()
+
+    assert role_exists(pulumi)
 
 
 def test_constant_that_resembles_an_output_is_not_deleted(project, kubernetes):

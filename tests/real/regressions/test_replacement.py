@@ -57,6 +57,39 @@ def test_memberships_survive_a_shifted_list(project):
         assert held.split() == groups
 
 
+@pytest.mark.parametrize("second_type", ["local_file", "local_sensitive_file"])
+def test_file_survives_a_rename_without_an_alias(project, second_type):
+    pulumi = project("local_file", second_type)
+    content = "new" if second_type == "local_file" else "old"
+    pulumi.up({"old": resource("local_file", filename="file.txt", content="old")}, preview=False).check()
+    pulumi.up({"new": resource(second_type, filename="file.txt", content=content)}, preview=False).check()
+
+    assert (pulumi.workspace.directory / "file.txt").read_text() == content
+
+
+def test_unchanged_grant_survives_the_removal_of_an_overlapping_one(project):
+    pulumi = project("postgresql_grant")
+    sql = pulumi.workspace.sql
+    sql("create role @; create schema @ create table one() create table two()")
+    grant = {"database": "postgres", "schema": "@", "role": "@", "object_type": "table", "privileges": ["SELECT"]}
+    keep = {"keep": resource("postgresql_grant", **grant, objects=["one"])}
+    drop = Resource("postgresql_grant", grant | {"objects": ["one", "two"]}, {"dependsOn": ["${keep}"]})
+    pulumi.up(keep | {"drop": drop}, preview=False).check()
+    pulumi.up(keep, preview=False).check()
+
+    assert sql("select table_name from information_schema.table_privileges where grantee = '@'") == "one"
+
+
+def test_retained_object_in_the_way_explains_the_recovery(project):
+    pulumi = project("postgresql_database")
+    for encoding in ("UTF8", "LATIN1"):
+        database = Resource("postgresql_database", {"name": "@", "encoding": encoding}, {"retainOnDelete": True})
+        outcome = pulumi.up({"database": database}, preview=False)
+
+    assert not outcome.ok
+    assert "remove `pendingReplacement`" in outcome.diagnostics
+
+
 def test_database_is_replaced_while_its_owner_is_renamed(project):
     pulumi = project("postgresql_database", "postgresql_role")
     for owner, encoding in (("@-a", "UTF8"), ("@-b", "LATIN1")):

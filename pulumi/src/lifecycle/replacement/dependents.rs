@@ -179,7 +179,7 @@ impl EngineRequest {
         let name = &self.subject.name;
         let message = format!(
             "{name:?} may be lost, with its data, if the server removes it when {dependency} is deleted. {recovery} \
-             checks {name:?} and creates it again if it is missing."
+             checks {name:?} and creates it again if the provider reports it missing."
         );
         self.log_once(severity, &message);
     }

@@ -10,10 +10,13 @@ use denobridge_core::cty::{Value, json};
 use denobridge_core::planning::{Action, same_value};
 use denobridge_sdk_gen::PropertyPath;
 use futures::FutureExt as _;
+use tokio::sync::Mutex;
 
 use crate::assets;
 use crate::deployment::digest::Digest;
-use crate::deployment::objects::{Deletion, InputSummary, LiveObject, Observation, Relation, Restore, Watch};
+use crate::deployment::objects::{
+    Deletion, Footprint, InputSummary, LiveObject, Observation, Relation, Restore, Stage, Watch,
+};
 use crate::deployment::unverified::Cause;
 use crate::errors::Failure;
 use crate::lifecycle::plan::Plan;
@@ -22,10 +25,11 @@ use crate::lifecycle::{Edit, EngineRequest};
 use crate::property_value::PropertyMap;
 
 impl EngineRequest {
-    /// Protects the resource's object from later deletions. `applied` is set if this deployment wrote the object.
-    pub(in crate::lifecycle) fn guard(&self, edit: &Edit<'_>, applied: bool) {
+    /// Protects the resource's object from later deletions.
+    pub(in crate::lifecycle) fn guard(&self, edit: &Edit<'_>, stage: Stage) {
+        let replaces = self.progress().replaces;
         // With parallel diffs, a probe can condemn the object before the resource's own Diff ends.
-        if self.is_state_only() || (!applied && self.progress().replaces.is_some()) {
+        if self.is_state_only() || (stage != Stage::Applied && replaces.is_some()) {
             return;
         }
         let guarded = Arc::new(Guarded {
@@ -33,17 +37,22 @@ impl EngineRequest {
             outputs: edit.outputs.clone(),
             inputs: edit.inputs.clone(),
             ignored: edit.ignored.to_vec(),
-            applied,
+            stage,
+            baseline: Mutex::default(),
         });
-        let object = LiveObject {
-            type_name: Arc::clone(&self.type_name),
-            object: self.object_key(edit.outputs),
-            applied: applied.then(|| InputSummary::new(&self.type_name, edit.inputs)),
-            replaces: self.progress().replaces,
-            observe: Box::new(move |relation| Arc::clone(&guarded).observe(relation).boxed()),
-        };
+        let observe = Box::new(move |relation| Arc::clone(&guarded).observe(relation).boxed());
+        let object = LiveObject { footprint: self.footprint(edit.outputs, edit.inputs), stage, replaces, observe };
         self.deployment.objects.insert(&self.subject.urn, object);
         self.publish_objects();
+    }
+
+    fn footprint(&self, outputs: &PropertyMap, inputs: &PropertyMap) -> Footprint {
+        Footprint {
+            type_name: self.type_name.to_string(),
+            object: self.object_key(outputs),
+            short_id: self.short_name(outputs, "id").map(|id| Digest::of([id])),
+            inputs: InputSummary::new(&self.type_name, self.fields(), inputs),
+        }
     }
 
     /// Identifies the instances of this provider in the deployment.
@@ -60,10 +69,8 @@ impl EngineRequest {
     pub(in crate::lifecycle) async fn watch_related(&self, edit: &Edit<'_>) -> Result<Vec<Watch>, Failure> {
         let deletion = Deletion {
             urn: self.subject.urn.clone(),
-            type_name: self.type_name.to_string(),
-            object: self.object_key(edit.outputs),
             outputs: Digest::of_properties(edit.outputs),
-            inputs: InputSummary::new(&self.type_name, edit.old_inputs),
+            footprint: self.footprint(edit.outputs, edit.old_inputs),
         };
         let group = self.peer_group();
         let watches = self.deployment.peers.watch(group.as_deref(), &self.deployment.objects, &deletion).await;
@@ -116,16 +123,20 @@ struct Guarded {
     outputs: PropertyMap,
     inputs: PropertyMap,
     ignored: Vec<PropertyPath>,
-    applied: bool,
+    stage: Stage,
+    /// The object before the first deletion. A later read may show damage that is about to be repaired.
+    baseline: Mutex<Option<Prior>>,
 }
 
 impl Guarded {
     async fn observe(self: Arc<Self>, relation: Relation) -> Result<Option<(Observation, Restore)>, String> {
         let (request, name) = (&self.request, &self.request.subject.name);
         // An earlier update created the replacement and then failed, perhaps because the deletion damaged it.
-        let is_retry = relation.replaces && !self.applied;
+        let is_retry = relation.replaces && self.stage != Stage::Applied;
+        let mut baseline = self.baseline.lock().await;
         let (stored, before) = match self.read().await {
             Ok((stored, Some(before))) => (stored, before),
+            Ok((stored, None)) if baseline.is_some() => (stored.clone(), baseline.clone().unwrap_or(stored)),
             Ok((_, None)) if is_retry => return Err(self.unresolved("no longer exists, so nothing was deleted")),
             Err(error) if relation.same_id => {
                 return Err(format!("{name:?} has the same ID and could not be read, so nothing was deleted: {error}"));
@@ -136,10 +147,12 @@ impl Guarded {
                 return Ok(None);
             }
         };
-        if is_retry && !matches!(self.repair_plan(&stored, &before).await, Ok(None)) {
+        if is_retry && baseline.is_none() && !matches!(self.repair_plan(&stored, &before).await, Ok(None)) {
             return Err(self.unresolved("differs from its stored state, so nothing was deleted"));
         }
-        Ok(Some((request.observation(&before), self.restore(before).boxed())))
+        let observation = request.observation(&before);
+        baseline.get_or_insert(before);
+        Ok(Some((observation, Arc::clone(&self).restore().boxed())))
     }
 
     async fn read(&self) -> Result<(Prior, Option<Prior>), Failure> {
@@ -148,15 +161,17 @@ impl Guarded {
         Ok((stored, found))
     }
 
-    async fn restore(self: Arc<Self>, before: Prior) -> Result<(), String> {
+    async fn restore(self: Arc<Self>) -> Result<(), String> {
         let name = &self.request.subject.name;
-        let Ok(after) = self.request.look(&before).await else {
+        let baseline = self.baseline.lock().await;
+        let Some(before) = baseline.as_ref().filter(|_| self.stage != Stage::Changing) else { return Ok(()) };
+        let Ok(after) = self.request.look(before).await else {
             self.check_in_next_update();
             return Ok(());
         };
         let repaired = match &after {
-            Some(after) => self.update(&before, after).await,
-            None => self.recreate(&before).await,
+            Some(after) => self.update(before, after).await,
+            None => self.recreate(before).await,
         };
         let (damage, repair) = if after.is_some() { ("modified", "updated") } else { ("removed", "created") };
         match repaired {

@@ -68,21 +68,27 @@ impl EngineRequest {
         }
     }
 
-    /// Adds a hint to a failed Create if the old object still exists because of the default order.
+    /// Adds a hint to a failed Create if the old object of its replacement has not been deleted.
     pub(in crate::lifecycle) fn with_order_hint(&self, failure: Failure) -> Failure {
         let progress = self.progress();
         let old_exists = match progress.replaces {
-            Some(outputs) => self.deployment.objects.replacement(outputs, |it| !it.deleted) == Some(true),
+            Some(outputs) => self.deployment.objects.replacement(outputs, |it| !it.deleted && !it.gone) == Some(true),
             None => self.deployment.command.replaces(&self.subject.urn) && !progress.deleted,
         };
-        if !old_exists || progress.deletes_first.is_some() || self.is_state_only() {
-            return failure;
+        let name = &self.subject.name;
+        match progress.deletes_first {
+            _ if !old_exists || self.is_state_only() => failure,
+            None => failure.with_hint(&format!(
+                "if this error is a conflict with the old object, set `deleteBeforeReplace: true` on {name:?}. That \
+                 deletes the old object and its data first, even if the creation fails again"
+            )),
+            // With `retainOnDelete`, the engine records the deletion without making it, and then only ever creates.
+            Some(DeleteFirst::Conflict(_)) => failure.with_hint(&format!(
+                "if `retainOnDelete` kept the old object, give the new one another name or ID. To return to the old \
+                 object instead, revert the change and remove `pendingReplacement` from {name:?} with `pulumi state edit`"
+            )),
+            Some(_) => failure,
         }
-        failure.with_hint(&format!(
-            "the old object still exists. If the new one conflicts with it, set `deleteBeforeReplace: true` on {:?} \
-             to delete the old object first",
-            self.subject.name
-        ))
     }
 }
 

@@ -88,6 +88,19 @@ async fn removed_replacement_is_created_again() {
 }
 
 #[tokio::test]
+async fn object_with_a_pending_update_is_not_restored() {
+    let sdk = SdkProvider::default();
+    let old = sdk.deployed("old", json!({"name": "a"})).await;
+    let other = sdk.deployed("other", json!({"name": "b"})).await;
+    let mut run = sdk.run().await;
+    // Its new inputs make it similar to the deleted object, and its update renames it during the deletion.
+    run.register(&other, &old.inputs).await;
+    sdk.server().side_effect = Some(|objects| objects.clear());
+    run.delete(&old).await.unwrap();
+    assert_eq!((sdk.server().applies, sdk.names().len()), (3, 0));
+}
+
+#[tokio::test]
 async fn retried_deletion_fails_while_the_replacement_is_missing() {
     let sdk = SdkProvider::default();
     let old = sdk.deployed("t", json!({"name": "a"})).await;

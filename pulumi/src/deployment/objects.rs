@@ -64,11 +64,10 @@ impl InputSummary {
 /// The facts that relate one object to another.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(crate) struct Footprint {
-    pub(crate) type_name: String,
     /// The type and ID.
     pub(crate) object: Digest,
-    /// The last segment of the ID, which two types for one kind of object usually share.
-    pub(crate) short_id: Option<Digest>,
+    /// The strings by which the object may refer to others, whatever its type. Empty if the ID is known to identify it.
+    pub(crate) references: BTreeSet<Digest>,
     pub(crate) inputs: InputSummary,
 }
 
@@ -115,6 +114,8 @@ pub(crate) struct Relation {
     pub(crate) replaces: bool,
     /// The two objects have the same ID.
     pub(crate) same_id: bool,
+    /// Too many objects resemble the deleted one, so the next update checks this one.
+    pub(crate) is_deferred: bool,
 }
 
 /// What the deployment has done with a resource.
@@ -259,18 +260,21 @@ impl Objects {
             let differs_in_lists_only = overlaps
                 && new.inputs.values == old.inputs.values
                 && (is_applied || new.inputs.lists != old.inputs.lists);
-            let changes_type =
-                is_applied && new.type_name != old.type_name && new.short_id.is_some() && new.short_id == old.short_id;
-            let entry = || (Arc::clone(object), Relation { replaces, same_id });
+            let shared = new.references.intersection(&old.references).count();
+            let entry = || (Arc::clone(object), Relation { replaces, same_id, is_deferred: false });
             if replaces || same_id || differs_in_lists_only {
                 related.push(entry());
-            } else if overlaps || changes_type {
-                let shared = new.inputs.values.intersection(&old.inputs.values).count();
-                similar.push((Reverse((is_applied, shared)), entry()));
+            } else if shared > 0 && (overlaps || is_applied) {
+                similar.push((Reverse((overlaps, is_applied, shared)), entry()));
             }
         }
         similar.sort_by_key(|(rank, _)| *rank);
-        related.extend(similar.into_iter().take(MAX_SIMILAR).map(|(_, entry)| entry));
+        for (index, (Reverse((_, is_applied, shared)), (object, relation))) in similar.into_iter().enumerate() {
+            // An attachment or a membership refers to two objects.
+            if index < MAX_SIMILAR || (is_applied && shared >= 2) {
+                related.push((object, Relation { is_deferred: index >= MAX_SIMILAR, ..relation }));
+            }
+        }
         related
     }
 }

@@ -7,7 +7,6 @@ use denobridge_core::provider::ApplyResourceChangeRequest;
 use super::prior::Prior;
 use super::recovery::Current;
 use super::{Edit, EngineRequest};
-use crate::deployment::objects::Watch;
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
 use crate::state::Status;
@@ -34,7 +33,8 @@ impl EngineRequest {
         self.end_own_probes();
         let edit = Edit::none(outputs, old_inputs);
         if !in_deployment {
-            return self.delete_current(&edit, Vec::new()).await;
+            let Some(prior) = self.state_to_delete(&edit).await? else { return Ok(()) };
+            return self.destroy(prior).await;
         }
         let watches = self.watch_related(&edit).await?;
         let replacement = watches.iter().find_map(|watch| watch.report.replacement);
@@ -49,33 +49,33 @@ impl EngineRequest {
         // Otherwise, the update has already moved every dependent to the new object.
         let has_dependents = !self.is_state_only() && (is_first || self.deployment.command.is_partial());
         let mark_dependents = || has_dependents.then(|| self.mark_deleted(outputs));
+        let is_gone = replacement.is_some_and(|replacement| replacement.gone);
+        let prior = if is_gone { None } else { self.state_to_delete(&edit).await? };
         // The first mark survives a crash. The second covers resources that were checked during the deletion.
         mark_dependents();
-        if replacement.is_some_and(|replacement| replacement.gone) {
-            return Ok(());
-        }
-        if has_dependents && !is_first && replacement.is_some() {
+        let Some(prior) = prior else { return Ok(()) };
+        if has_dependents && self.deployment.command.is_partial() && (is_first || replacement.is_some()) {
             self.warn_once(&format!(
                 "this command skips some resources. If they use the old object of {:?}, they may be lost with it.\n\
                  hint: run `pulumi up` on this machine to update them",
                 self.subject.name
             ));
         }
-        let result = self.delete_current(&edit, watches).await;
+        let result = self.destroy_watched(prior, watches).await;
         mark_dependents();
         result.map_err(|failure| if is_first { failure.with_hint(BLOCKED_HINT) } else { failure })
     }
 
-    async fn delete_current(&self, edit: &Edit<'_>, watches: Vec<Watch>) -> Result<(), Failure> {
+    /// The object's current state, or `None` if a read finds that it no longer exists.
+    async fn state_to_delete(&self, edit: &Edit<'_>) -> Result<Option<Prior>, Failure> {
         let stored = self.prior(edit.outputs).await?;
-        let prior = match self.current(&stored, edit, false).await {
-            Ok(Current::Stored(prior) | Current::Refreshed(prior) | Current::Verified(prior)) => prior,
-            Ok(Current::Gone) => return Ok(()),
+        match self.current(&stored, edit, false).await {
+            Ok(Current::Stored(prior) | Current::Refreshed(prior) | Current::Verified(prior)) => Ok(Some(prior)),
+            Ok(Current::Gone) => Ok(None),
             // A half-created object may be unreadable. That must not make it impossible to delete.
-            Err(Failure::Provider(_)) if self.status(edit.outputs)? == Status::Tainted => stored,
-            Err(failure) => return Err(failure),
-        };
-        self.destroy_watched(prior, watches).await
+            Err(Failure::Provider(_)) if self.status(edit.outputs)? == Status::Tainted => Ok(Some(stored)),
+            Err(failure) => Err(failure),
+        }
     }
 
     /// Deletes the object, and retries once if a bridged provider failed on outdated state.

@@ -102,8 +102,9 @@ impl EngineRequest {
                 return Ok(Diff { response: no_changes(), deletes_first: None });
             }
             Current::Gone => {
+                let absence = self.describe_absence(edit);
                 self.warn_once(&format!(
-                    "{name:?} no longer exists, so it must be created again.\n\
+                    "{name:?} {absence}, so it must be created again.\n\
                      hint: if the `protect` option prevents that, run `pulumi up --refresh`"
                 ));
                 self.plan_creation(edit.inputs.clone()).await?;

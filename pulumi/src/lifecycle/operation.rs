@@ -345,6 +345,11 @@ impl EngineRequest {
         }
     }
 
+    /// Waits for logged messages to be delivered, so that they appear before the result of the request.
+    pub(super) async fn flush_log(&self) {
+        self.engine.flush(Duration::from_secs(5)).await;
+    }
+
     /// Formats the errors. An expired timeout comes first, because the provider only sees a cancellation.
     pub(crate) fn reasons(&self, diagnostics: &Diagnostics) -> Vec<String> {
         let mut reasons = distinct(error_texts(diagnostics, self.fields()));

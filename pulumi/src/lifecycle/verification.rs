@@ -68,6 +68,15 @@ impl EngineRequest {
         }
     }
 
+    /// Describes an object that a read did not find.
+    pub(super) fn describe_absence(&self, edit: &Edit<'_>) -> &'static str {
+        if self.causes(edit).iter().any(|cause| matches!(cause, Cause::Provider(_))) {
+            "was not found after a change to its provider (an object that exists elsewhere is not deleted)"
+        } else {
+            "no longer exists"
+        }
+    }
+
     /// Records that the object matches its state.
     pub(super) fn mark_verified(&self, edit: &Edit<'_>) {
         for cause in self.causes(edit) {
@@ -115,6 +124,7 @@ impl EngineRequest {
                         "could not check whether {:?} still matches its state, so the next update checks again: {error}",
                         self.subject.name
                     ));
+                    self.flush_log().await;
                 }
                 Ok(Current::Stored(stored.clone()))
             }

@@ -55,7 +55,7 @@ impl EngineRequest {
             _ => Risk::Pending,
         };
         self.track_replacement(old_outputs, risk == Risk::Past);
-        self.explain_order();
+        self.explain_order().await;
         let mut forecast = Forecast::new(self.subject.urn.clone(), risk, order.is_none());
         // A dependent can only block the deletion of an object that exists on a server.
         if risk == Risk::Pending || forecast.order_is_explicit {

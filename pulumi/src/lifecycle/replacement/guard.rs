@@ -4,6 +4,7 @@
 //! object to delete, and any damage is repaired.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use denobridge_core::call::PulumiMethod;
 use denobridge_core::cty::{Value, json};
@@ -22,7 +23,10 @@ use crate::errors::Failure;
 use crate::lifecycle::plan::Plan;
 use crate::lifecycle::prior::Prior;
 use crate::lifecycle::{Edit, EngineRequest};
-use crate::property_value::PropertyMap;
+use crate::property_value::{PropertyMap, PropertyValue};
+
+/// How long to wait before confirming that an object is missing. A server can briefly fail to find a new object.
+const CONFIRMATION_DELAY: Duration = Duration::from_secs(1);
 
 impl EngineRequest {
     /// Protects the resource's object from later deletions.
@@ -47,10 +51,19 @@ impl EngineRequest {
     }
 
     fn footprint(&self, outputs: &PropertyMap, inputs: &PropertyMap) -> Footprint {
+        let leaves = inputs.values().flat_map(|value| match value.plain() {
+            PropertyValue::Array(items) => items.iter().collect(),
+            value => vec![value],
+        });
+        let strings = leaves.filter_map(|leaf| match leaf.plain() {
+            PropertyValue::String(string) if !string.is_empty() => Some(string.clone()),
+            _ => None,
+        });
+        // Many Terraform resources have an ID that is only a label or a hash.
+        let references = strings.chain(self.short_name(outputs, "id")).filter(|_| self.is_bridged());
         Footprint {
-            type_name: self.type_name.to_string(),
             object: self.object_key(outputs),
-            short_id: self.short_name(outputs, "id").map(|id| Digest::of([id])),
+            references: references.map(|string| Digest::of([string])).collect(),
             inputs: InputSummary::new(&self.type_name, self.fields(), inputs),
         }
     }
@@ -131,6 +144,10 @@ struct Guarded {
 impl Guarded {
     async fn observe(self: Arc<Self>, relation: Relation) -> Result<Option<(Observation, Restore)>, String> {
         let (request, name) = (&self.request, &self.request.subject.name);
+        if relation.is_deferred {
+            self.check_in_next_update();
+            return Ok(None);
+        }
         // An earlier update created the replacement and then failed, perhaps because the deletion damaged it.
         let is_retry = relation.replaces && self.stage != Stage::Applied;
         let mut baseline = self.baseline.lock().await;
@@ -150,7 +167,11 @@ impl Guarded {
         if is_retry && baseline.is_none() && !matches!(self.repair_plan(&stored, &before).await, Ok(None)) {
             return Err(self.unresolved("differs from its stored state, so nothing was deleted"));
         }
-        let observation = request.observation(&before);
+        let mut observation = request.observation(&before);
+        if !request.is_bridged() && !relation.replaces {
+            // A script's identity is its ID, which need not be unique among its resources.
+            observation.identity = None;
+        }
         baseline.get_or_insert(before);
         Ok(Some((observation, Arc::clone(&self).restore().boxed())))
     }
@@ -165,7 +186,12 @@ impl Guarded {
         let name = &self.request.subject.name;
         let baseline = self.baseline.lock().await;
         let Some(before) = baseline.as_ref().filter(|_| self.stage != Stage::Changing) else { return Ok(()) };
-        let Ok(after) = self.request.look(before).await else {
+        let mut after = self.request.look(before).await;
+        if matches!(after, Ok(None)) {
+            tokio::time::sleep(CONFIRMATION_DELAY).await;
+            after = self.request.look(before).await;
+        }
+        let Ok(after) = after else {
             self.check_in_next_update();
             return Ok(());
         };

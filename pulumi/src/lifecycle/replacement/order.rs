@@ -59,12 +59,13 @@ impl EngineRequest {
 
     /// Explains an order that differs from the package's usual one. It is not a warning, because the program may have
     /// chosen an order, which the engine does not reveal.
-    pub(super) fn explain_order(&self) {
+    pub(super) async fn explain_order(&self) {
         if let Some(DeleteFirst::Conflict(common)) = self.progress().deletes_first {
             self.inform(&format!(
                 "the replacement of {:?} has the same {common}, so by default the old object is deleted first",
                 self.subject.name
             ));
+            self.flush_log().await;
         }
     }
 

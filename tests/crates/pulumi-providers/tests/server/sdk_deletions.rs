@@ -97,7 +97,23 @@ async fn object_with_a_pending_update_is_not_restored() {
     run.register(&other, &old.inputs).await;
     sdk.server().side_effect = Some(|objects| objects.clear());
     run.delete(&old).await.unwrap();
-    assert_eq!((sdk.server().applies, sdk.names().len()), (3, 0));
+    assert_eq!((sdk.names().len(), sdk.server().applies), (0, 3));
+}
+
+#[tokio::test]
+async fn similar_objects_are_restored_now_or_checked_later() {
+    let sdk = SdkProvider::default();
+    let inputs = |name: &str| json!({"name": name, "owner": "group", "hosts": ["user"]});
+    let old = sdk.deployed("old", inputs("label")).await;
+    let mut run = sdk.run().await;
+    let mut created = Vec::new();
+    for name in ["a", "b", "c", "d", "e"] {
+        created.push(run.create(&Stored::new(name, inputs(name)), 0.0).await.unwrap());
+    }
+    sdk.server().side_effect = Some(|objects| objects.retain(|name, _| !["a", "e"].contains(&name.as_str())));
+    run.delete(&old).await.unwrap();
+    assert_eq!(sdk.names(), ["a", "b", "c", "d"]);
+    assert_eq!(run.register(&created[4], &created[4].inputs).await.replaces, ["id"]);
 }
 
 #[tokio::test]

@@ -100,9 +100,11 @@ def _preview(result: StepResult) -> Iterator[Difference]:
     outcome = result.pulumi.outcome
     if result.step.config is None or not result.step.preview:
         return
+    # After Ctrl-C during a deletion, the engine can skip the remaining deletions and still report success.
+    stopped = not outcome.ok or (result.pulumi.fault_triggered and isinstance(result.step.fault, Interrupt))
     for name in sorted(outcome.planned | outcome.applied):
         planned, applied = outcome.planned.get(name), outcome.applied.get(name)
-        unfinished = not outcome.ok and (applied is None or planned == "replace")
+        unfinished = stopped and (applied is None or planned == "replace")
         if planned != applied and not unfinished:
             yield Difference(Kind.PREVIEW, name, f"previewed {planned}, applied {applied}")
     for name in sorted(outcome.previewed_steps.keys() & outcome.completed_steps.keys()):

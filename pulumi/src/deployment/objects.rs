@@ -100,8 +100,9 @@ impl Observation {
     }
 }
 
-/// Reads an object again after a deletion, and repairs any damage. Does nothing unless it is awaited.
-pub(crate) type Restore = BoxFuture<'static, Result<(), String>>;
+/// Reads an object again after a deletion, and repairs any damage. If the deletion was skipped, the argument is the
+/// object that was kept.
+pub(crate) type Restore = Box<dyn FnOnce(Option<Observation>) -> BoxFuture<'static, Result<(), String>> + Send + Sync>;
 
 /// Reads an object before a deletion. Returns `None` if there is nothing to protect, and an error to stop the deletion.
 pub(crate) type Observe =
@@ -237,13 +238,15 @@ impl Objects {
                 }
             }
         }
-        let restore = Box::pin(async move {
-            let _turn = turn;
-            let mut result = Ok(());
-            for restore in restores {
-                result = result.and(restore.await);
-            }
-            result
+        let restore: Restore = Box::new(move |kept| {
+            Box::pin(async move {
+                let _turn = turn;
+                let mut result = Ok(());
+                for restore in restores {
+                    result = result.and(restore(kept.clone()).await);
+                }
+                result
+            })
         });
         Ok(Watch { report: Report { replacement, related }, restore })
     }

@@ -10,7 +10,7 @@
 //! | Client | Server |
 //! |---|---|
 //! | the token and the [`Deletion`] | the [`Report`], or an error |
-//! | an empty object, after the deletion | the result of restoring the objects |
+//! | `null` after the deletion, or the object if it was kept | the result of restoring the objects |
 
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
@@ -23,7 +23,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::objects::{Deletion, Objects, Report, Watch};
+use super::objects::{Deletion, Objects, Report, Restore, Watch};
 use super::{lock, temporary};
 
 /// The maximum length of a message, in bytes.
@@ -113,7 +113,8 @@ async fn watch_peer(file: &Path, deletion: &Deletion) -> Option<Result<Watch, St
     if report.is_err() && !file.exists() {
         return None;
     }
-    let restore = Box::pin(async move { connection.request(&serde_json::Map::new()).await.map_err(lost)? });
+    let restore: Restore =
+        Box::new(move |kept| Box::pin(async move { connection.request(&kept).await.map_err(lost)? }));
     Some(report.map(|report| Watch { report, restore }))
 }
 
@@ -132,9 +133,9 @@ async fn serve(mut connection: Connection, token: String, objects: Arc<Objects>)
     let watch = objects.watch(&deletion).await;
     connection.send(&watch.as_ref().map(|watch| &watch.report)).await?;
     let Ok(watch) = watch else { return Ok(()) };
-    // A client that deletes nothing closes the connection instead.
-    connection.receive::<serde::de::IgnoredAny>().await?;
-    connection.send(&watch.restore.await).await
+    // If the object is already gone, the client closes the connection instead.
+    let kept = connection.receive().await?;
+    connection.send(&(watch.restore)(kept).await).await
 }
 
 struct Connection(BufReader<TcpStream>);

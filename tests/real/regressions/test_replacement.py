@@ -80,6 +80,17 @@ def test_unchanged_grant_survives_the_removal_of_an_overlapping_one(project):
     assert sql("select table_name from information_schema.table_privileges where grantee = '@'") == "one"
 
 
+def test_kept_grant_loses_the_privileges_of_the_removed_one(project):
+    pulumi = project("postgresql_grant")
+    sql = pulumi.workspace.sql
+    sql("create role @; create schema @ create table one()")
+    grant = {"database": "postgres", "schema": "@", "role": "@", "object_type": "table", "objects": ["one"]}
+    for name, privilege in (("writer", "DELETE"), ("reader", "SELECT")):
+        pulumi.up({name: resource("postgresql_grant", **grant, privileges=[privilege])}, preview=False).check()
+
+    assert sql("select privilege_type from information_schema.table_privileges where grantee = '@'") == "SELECT"
+
+
 def test_retained_object_in_the_way_explains_the_recovery(project):
     pulumi = project("postgresql_database")
     for encoding in ("UTF8", "LATIN1"):

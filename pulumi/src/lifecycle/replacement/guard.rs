@@ -93,6 +93,7 @@ impl EngineRequest {
     /// Deletes an object unless another resource refers to it, then restores the watched objects.
     pub(in crate::lifecycle) async fn destroy_watched(&self, old: Prior, watches: Vec<Watch>) -> Result<(), Failure> {
         let related: Vec<_> = watches.iter().flat_map(|watch| &watch.report.related).cloned().collect();
+        let mut kept = None;
         if !related.is_empty() {
             match self.look(&old).await {
                 Ok(None) => return Ok(()),
@@ -100,7 +101,7 @@ impl EngineRequest {
                     let found = self.observation(&found);
                     if let Some(Observation { name, .. }) = related.iter().find(|other| other.is_same_object(&found)) {
                         self.inform(&format!("kept the remote object, because {name:?} now manages it"));
-                        return Ok(());
+                        kept = Some(found);
                     }
                 }
                 // An object that cannot be read can often still be deleted.
@@ -108,9 +109,9 @@ impl EngineRequest {
             }
         }
         // A deletion that fails may have done part of its work.
-        let mut result = self.destroy(old).await;
+        let mut result = if kept.is_some() { Ok(()) } else { self.destroy(old).await };
         for watch in watches {
-            result = result.and(watch.restore.await.map_err(|reason| self.failed(&[reason])));
+            result = result.and((watch.restore)(kept.clone()).await.map_err(|reason| self.failed(&[reason])));
         }
         result
     }
@@ -173,7 +174,34 @@ impl Guarded {
             observation.identity = None;
         }
         baseline.get_or_insert(before);
-        Ok(Some((observation, Arc::clone(&self).restore().boxed())))
+        let (guarded, observed) = (Arc::clone(&self), observation.clone());
+        let restore: Restore = Box::new(move |kept| match kept {
+            None => guarded.restore().boxed(),
+            Some(kept) if kept.is_same_object(&observed) => guarded.take_over().boxed(),
+            Some(_) => std::future::ready(Ok(())).boxed(),
+        });
+        Ok(Some((observation, restore)))
+    }
+
+    /// Removes from a kept object whatever only the deleted resource declared, such as a privilege.
+    async fn take_over(self: Arc<Self>) -> Result<(), String> {
+        let _baseline = self.baseline.lock().await;
+        let converge = async {
+            let (stored, Some(found)) = self.read().await? else { return Ok(false) };
+            match self.plan_inputs(&stored, &found).await? {
+                None => Ok(true),
+                Some(plan) if plan.action == Action::Update && self.stage != Stage::Changing => {
+                    self.request.apply(plan, &self.inputs).await.map(|_| true)
+                }
+                Some(_) => Ok(false),
+            }
+        };
+        match converge.await {
+            Ok(true) => {}
+            Ok(false) => self.check_in_next_update(),
+            Err(error) => return Err(self.unresolved(&format!("could not be updated to match its inputs: {error}"))),
+        }
+        Ok(())
     }
 
     async fn read(&self) -> Result<(Prior, Option<Prior>), Failure> {
@@ -246,9 +274,12 @@ impl Guarded {
             let values = expected.value.attribute(&field.terraform).zip(found.value.attribute(&field.terraform));
             values.is_none_or(|(expected, found)| same_value(expected, found))
         });
-        if intact {
-            return Ok(None);
-        }
+        if intact { Ok(None) } else { self.plan_inputs(expected, found).await }
+    }
+
+    /// Plans the resource's inputs for the `found` object. Returns `None` if nothing would change.
+    async fn plan_inputs(&self, expected: &Prior, found: &Prior) -> Result<Option<Plan>, Failure> {
+        let request = &self.request;
         let mut inputs = self.inputs.clone();
         assets::load(&mut inputs).await?;
         let config = request.config_over(inputs, &expected.value, &self.ignored)?;

@@ -21,7 +21,7 @@ use crate::proto::pulumirpc::{CheckFailure, DiffResponse};
 use crate::translate::{TranslateError, TranslateProblem};
 
 /// Configuration keys that belong to the engine.
-pub(super) const ENGINE_SETTINGS: [&str; 4] = ["version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
+const ENGINE_SETTINGS: [&str; 4] = ["version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
 
 /// The Terraform version reported to providers: the first that supports every feature of the `Provider` trait.
 const TERRAFORM_VERSION: &str = "1.14.0";
@@ -165,12 +165,17 @@ impl EngineRequest {
     }
 }
 
+/// Whether a configuration key is the engine's bookkeeping.
+pub(super) fn is_engine_key(name: &str) -> bool {
+    ENGINE_SETTINGS.contains(&name) || name.starts_with("__")
+}
+
 /// Compares configurations. Never replaces the provider, because that would replace all its resources.
 pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse {
     let mut detailed = DetailedDiff::default();
     let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     for name in names {
-        if ENGINE_SETTINGS.contains(&name.as_str()) || name.starts_with("__") {
+        if is_engine_key(name) {
             continue;
         }
         let change = match (present(old, name), present(new, name)) {

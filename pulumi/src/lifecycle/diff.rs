@@ -9,7 +9,6 @@ use super::prior::Prior;
 use super::recovery::{Current, UNTAINT};
 use super::{EngineRequest, ignored, unknowns};
 use crate::deployment::objects::Stage;
-use crate::deployment::unverified::Cause;
 use crate::deployment::{DeleteFirst, Refresh};
 use crate::errors::Failure;
 use crate::property_value::PropertyMap;
@@ -93,7 +92,7 @@ impl EngineRequest {
             }
             // The engine would refuse the replacement and abandon the rest of the plan.
             Current::Gone if self.deployment.command.plan_forbids_replacement(&self.subject.urn) => {
-                self.mark_unverified(Cause::Object(self.object_key(edit.outputs)));
+                self.mark_unverified(edit.outputs);
                 self.mark_deleted(edit.outputs);
                 self.warn_once(&format!(
                     "{name:?} no longer exists, and the saved plan does not allow creating it.\n\

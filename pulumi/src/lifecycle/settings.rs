@@ -2,7 +2,7 @@
 
 use denobridge_sdk_gen::Field;
 
-use super::configure::ENGINE_SETTINGS;
+use super::configure::is_engine_key;
 use super::{EngineRequest, Subject};
 use crate::deployment::Deployment;
 use crate::deployment::digest::Digest;
@@ -14,8 +14,7 @@ use crate::property_value::{PropertyMap, PropertyValue};
 impl EngineRequest {
     /// Records the settings that Configure received.
     pub(super) fn track_settings(&self, settings: &PropertyMap) {
-        let own =
-            settings.iter().filter(|(name, _)| !ENGINE_SETTINGS.contains(&name.as_str()) && !name.starts_with("__"));
+        let own = settings.iter().filter(|(name, _)| !is_engine_key(name));
         // The `envVarMappings` option gives an instance its own environment, which can select another server.
         let mut environment: Vec<_> = std::env::vars_os().map(|(name, value)| format!("{name:?}={value:?}")).collect();
         environment.sort();

@@ -43,7 +43,12 @@ impl EngineRequest {
         self.public_output(outputs, attribute)?.rsplit(SEPARATORS).find(|part| !part.is_empty()).map(str::to_owned)
     }
 
-    pub(super) fn mark_unverified(&self, cause: Cause) {
+    /// Arranges for the object with these outputs to be read before its state is trusted again.
+    pub(super) fn mark_unverified(&self, outputs: &PropertyMap) {
+        self.add_cause(Cause::Object(self.object_key(outputs)));
+    }
+
+    fn add_cause(&self, cause: Cause) {
         if let Err(error) = self.deployment.unverified.add(&self.subject.urn, cause) {
             self.warn_once(&format!(
                 "failed to record that the next update must check {:?} and the resources that use it: {error}\n\
@@ -56,8 +61,9 @@ impl EngineRequest {
     /// Marks the resources that mention a deleted object's ID or name. The engine does not probe indirect dependents, or
     /// those that only use `dependsOn`.
     pub(super) fn mark_deleted(&self, outputs: &PropertyMap) {
-        for name in ["id", "name"].into_iter().filter_map(|attribute| self.short_name(outputs, attribute)) {
-            self.mark_unverified(Cause::Deleted(name));
+        let names = ["id", "name"].into_iter().filter_map(|attribute| self.short_name(outputs, attribute));
+        for name in names.collect::<BTreeSet<_>>() {
+            self.add_cause(Cause::Deleted(name));
         }
     }
 

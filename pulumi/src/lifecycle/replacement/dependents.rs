@@ -10,7 +10,6 @@ use super::conflict::{IdOrigin, scalar};
 use crate::deployment::DeleteFirst;
 use crate::deployment::digest::Digest;
 use crate::deployment::forecast::{Forecast, Outputs, Risk, find_word};
-use crate::deployment::unverified::Cause;
 use crate::errors::Failure;
 use crate::lifecycle::EngineRequest;
 use crate::lifecycle::diff::{Edit, no_changes};
@@ -163,7 +162,7 @@ impl EngineRequest {
         if forecast.risk == Risk::None || self.is_state_only() {
             return;
         }
-        self.mark_unverified(Cause::Object(self.object_key(edit.outputs)));
+        self.mark_unverified(edit.outputs);
         if forecast.risk == Risk::Past {
             return;
         }

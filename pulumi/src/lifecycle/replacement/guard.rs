@@ -18,7 +18,6 @@ use crate::deployment::digest::Digest;
 use crate::deployment::objects::{
     Deletion, Footprint, InputSummary, LiveObject, Observation, Relation, Restore, Stage, Watch,
 };
-use crate::deployment::unverified::Cause;
 use crate::errors::Failure;
 use crate::lifecycle::plan::Plan;
 use crate::lifecycle::prior::Prior;
@@ -152,9 +151,9 @@ impl Guarded {
         // An earlier update created the replacement and then failed, perhaps because the deletion damaged it.
         let is_retry = relation.replaces && self.stage != Stage::Applied;
         let mut baseline = self.baseline.lock().await;
-        let (stored, before) = match self.read().await {
+        let read = self.read().await.map(|(stored, found)| (stored, found.or_else(|| baseline.clone())));
+        let (stored, before) = match read {
             Ok((stored, Some(before))) => (stored, before),
-            Ok((stored, None)) if baseline.is_some() => (stored.clone(), baseline.clone().unwrap_or(stored)),
             Ok((_, None)) if is_retry => return Err(self.unresolved("no longer exists, so nothing was deleted")),
             Err(error) if relation.same_id => {
                 return Err(format!("{name:?} has the same ID and could not be read, so nothing was deleted: {error}"));
@@ -287,7 +286,7 @@ impl Guarded {
     }
 
     fn check_in_next_update(&self) {
-        self.request.mark_unverified(Cause::Object(self.request.object_key(&self.outputs)));
+        self.request.mark_unverified(&self.outputs);
     }
 
     /// The error for an object that only another update can restore.

@@ -6,7 +6,6 @@ through the Automation API (see `inline_host.ts`).
 
 import json
 import shutil
-import subprocess
 import tomllib
 from abc import ABC, abstractmethod
 from pathlib import Path
@@ -14,6 +13,7 @@ from typing import Any, ClassVar
 
 from harness import engine_events
 from harness.config import provider_of
+from harness.language_hosts import LanguageHosts
 from harness.outcome import Outcome
 from harness.pulumi import Installation
 from harness.sandbox import Command, SetupError, denobridge_binary, provider_binary, tool
@@ -31,15 +31,10 @@ class _Toolchain:
         (self.bin / "pulumi-resource-denobridge").symlink_to(denobridge_binary())
         (self.bin / "pulumi-language-python").symlink_to(tool("python-host/bin/pulumi-language-python"))
         # The Python host is too old to generate the SDK of a parameterized package.
-        self.generators = session.mkdir("generators")
-        for language in ("nodejs", "python"):
-            (self.generators / f"pulumi-language-{language}").symlink_to(tool("peers/pulumi-language-hosts"))
+        self.generators = session.shared(LanguageHosts).bin
         # Node.js finds these packages from every SDK and workspace.
         (session.directory / "node_modules").symlink_to(tool("languages/node_modules"))
-        if not shutil.which("node"):
-            raise SetupError("node is not on PATH\nhint: install Node.js 20 or later")
-        # A version manager's shim does not work with the sandbox's home folder.
-        self.node = subprocess.check_output(["node", "--print", "process.execPath"], text=True).strip()
+        self.node = session.shared(LanguageHosts).node
 
 
 class Program(ABC):

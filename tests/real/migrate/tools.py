@@ -10,6 +10,7 @@ from typing import Any
 
 from harness import engine_events, terraform
 from harness.faults import Gate, Reject
+from harness.language_hosts import LanguageHosts
 from harness.outcome import Outcome
 from harness.sandbox import TIMEOUT_SECONDS, denobridge_binary, provider_binary
 from harness.servers.key_service import KeyService
@@ -33,8 +34,9 @@ class Tools:
         self.write("terraformrc", f'provider_installation {{\nfilesystem_mirror {{\npath = "{self.mirror}"\n}}\n}}\n')
         for folder in ("bin", "backend", "tmp"):
             (self.root / folder).mkdir()
+        hosts = workspace.session.shared(LanguageHosts).bin
         workspace.env |= workspace.session.shared(KeyService).env | {
-            "PATH": f"{self.root / 'bin'}:{workspace.env['PATH']}",
+            "PATH": f"{self.root / 'bin'}:{hosts}:{workspace.env['PATH']}",
             "PULUMI_BACKEND_URL": f"file://{self.root / 'backend'}",
             "PULUMI_CONFIG_PASSPHRASE": "test",
             "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "1",

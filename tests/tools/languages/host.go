@@ -13,18 +13,23 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 )
 
-// host answers what generating an SDK takes of Pulumi's LanguageRuntime service; everything else is unimplemented.
+// host implements the parts of Pulumi's LanguageRuntime service that the tests use.
 type host struct {
 	pulumirpc.UnimplementedLanguageRuntimeServer
 	// What generated files say that they come from.
 	program  string
 	generate generator
+	// Nil for a language that only has an SDK generator.
+	runtime runtime
+	// The address of the CLI's Engine service.
+	engine string
 }
 
-// Handshake learns where the CLI listens. Nothing here has anything to tell it.
-func (*host) Handshake(
-	context.Context, *pulumirpc.LanguageHandshakeRequest,
+// Handshake stores the engine's address.
+func (h *host) Handshake(
+	_ context.Context, request *pulumirpc.LanguageHandshakeRequest,
 ) (*pulumirpc.LanguageHandshakeResponse, error) {
+	h.engine = request.EngineAddress
 	return &pulumirpc.LanguageHandshakeResponse{}, nil
 }
 

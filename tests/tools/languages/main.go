@@ -1,8 +1,8 @@
-// Pulumi's language hosts as far as `pulumi package gen-sdk` needs them. The hosts themselves are in Go modules that are not to
-// be had everywhere; the generators that they call are, and this program puts them behind the service that the CLI asks.
+// Stand-ins for Pulumi's language hosts, whose Go modules are not available everywhere. The executable's name selects
+// the language: pulumi-language-nodejs, -python or -go.
 //
-// The name that it was started under says which host it is: pulumi-language-nodejs, -python or -go. It runs no
-// programs: those of tests are run by the Automation API, which needs no language host.
+// Every host generates SDKs with Pulumi's generators. The Node.js and Python hosts also install and run projects. They
+// launch Pulumi's own runtimes from .tools/, and never contact a package registry.
 package main
 
 import (
@@ -30,7 +30,7 @@ func main() {
 	if !known {
 		fail(fmt.Errorf("started as %s, but this program is pulumi-language-nodejs, -python and -go", program))
 	}
-	if err := serve(&host{program: program, generate: generate}); err != nil {
+	if err := serve(&host{program: program, generate: generate, runtime: runtimes[language]}); err != nil {
 		fail(err)
 	}
 }
@@ -43,8 +43,8 @@ func serve(host *host) error {
 	flag.Parse()
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()
-	if engine := flag.Arg(0); engine != "" {
-		if err := rpcutil.Healthcheck(ctx, engine, healthCheckInterval, cancel); err != nil {
+	if host.engine = flag.Arg(0); host.engine != "" {
+		if err := rpcutil.Healthcheck(ctx, host.engine, healthCheckInterval, cancel); err != nil {
 			return err
 		}
 	}

@@ -9,17 +9,9 @@ import pytest
 from harness import hcl
 from harness.config import resource
 from harness.sandbox import ROOT, denobridge_binary
-from migrate.tools import VERSION
+from migrate.tools import VERSION, changed
 from regressions import aws_stack
 from scripts.host import write_package
-
-
-def changed(output):
-    """The names of the resources that the migration's plan or preview would change."""
-    if "` shows no changes." in output:
-        return set()
-    lines = output.split("Review them before you apply:\n")[1].split("\n\n")[0].splitlines()
-    return {line.partition(" (")[0].split()[-1].rpartition(".")[2] for line in lines}
 
 
 def return_to_terraform(tools, original):

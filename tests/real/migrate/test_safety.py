@@ -1,7 +1,6 @@
 """Checks that a migration refuses what it cannot do safely, and that it can be repeated."""
 
 import json
-import shutil
 import stat
 
 import pytest
@@ -69,9 +68,7 @@ def test_interrupted_and_partial_moves(tools):
     tools.write("tf/main.tf", PETS + PASSWORD + 'resource "terraform_data" "builtin" {}\n')
     tools.create("tf")
     # This stand-in for Pulumi fails the command that the file `fail` names.
-    real = shutil.which("pulumi", path=tools.workspace.env["PATH"])
-    tools.write("bin/pulumi", f'#!/bin/sh\n[ "$1 $2" = "$(cat {tools.root}/fail)" ] && exit 1\nexec {real} "$@"\n')
-    (tools.root / "bin/pulumi").chmod(0o755)
+    tools.stand_in("pulumi", f'[ "$1 $2" = "$(cat {tools.root}/fail)" ] && exit 1\nexec "$real" "$@"')
     first = ("to-pulumi", "tf", "pu", "--write", "--target=random_pet.a")
     for step in ("package add", "stack init", "stack import"):
         tools.write("fail", step)
@@ -187,27 +184,10 @@ def test_a_change_to_the_destination_stops_the_write(tools):
     tools.migrate("to-pulumi", "tf", "pu", "--write", "--no-verify")
     tools.write("out/main.tf", PASSWORD)
     # Someone applies while the migration runs `terraform init`.
-    real = shutil.which("terraform", path=tools.workspace.env["PATH"])
-    apply = f"{real} apply -auto-approve -target=random_password.c"
-    tools.write("bin/terraform", f'#!/bin/sh\n{real} "$@" && if [ "$1" = init ]; then {apply}; fi\n')
-    (tools.root / "bin/terraform").chmod(0o755)
+    apply = '"$real" apply -auto-approve -target=random_password.c'
+    tools.stand_in("terraform", f'"$real" "$@" && if [ "$1" = init ]; then {apply}; fi')
     assert "changed during the migration" in tools.migrate("to-terraform", "pu", "out", "--write", succeeds=False)
     assert list(tools.instances("out")) == ["random_password.c"]
-
-
-def test_settings_that_the_state_lacks_must_be_set_first(tools_for):
-    tools = tools_for("tls_private_key")
-    provider = 'provider "tls" {\n  alias = "b"\n  proxy {\n    url = var.url\n  }\n}\n'
-    key = 'resource "tls_private_key" "key" {\n  provider = tls.b\n  algorithm = "ED25519"\n}\n'
-    tools.write("tf/main.tf", provider + key + 'variable "url" {\n  default = "http://127.0.0.1:1"\n}\n')
-    tools.create("tf")
-    assert "config set tlsBProviderProxies0Url VALUE" in tools.migrate(
-        "to-pulumi", "tf", "pu", "--write", succeeds=False
-    )
-    assert tools.stack("pu") == {}
-    tools.pulumi("pu", "config", "set", "tlsBProviderProxies0Url", "http://127.0.0.1:2")
-    assert "`pulumi preview` shows no changes." in tools.migrate("to-pulumi", "tf", "pu", "--write")
-    assert "127.0.0.1:2" in json.dumps(tools.stack("pu")["tls.b"]["inputs"])
 
 
 def test_release_commands_name_the_workspace(tools):

@@ -4,21 +4,59 @@ import json
 import platform
 import shutil
 import subprocess
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
+
+import yaml
 
 from harness import engine_events, terraform
 from harness.faults import Gate, Reject
 from harness.language_hosts import LanguageHosts
 from harness.outcome import Outcome
-from harness.sandbox import TIMEOUT_SECONDS, denobridge_binary, provider_binary
+from harness.sandbox import TIMEOUT_SECONDS, denobridge_binary, provider_binary, tool
 from harness.servers.key_service import KeyService
 from harness.workspace import Workspace
 
 # The version under which the mirror offers every provider.
 VERSION = "7.8.9"
 _PLATFORM = f"{platform.system().lower()}_{'amd64' if platform.machine() == 'x86_64' else 'arm64'}"
+# A resource type of `tests/providers/everything`. It has every kind of attribute, and needs no server.
+EVERYTHING = "everything_everything"
+CLEAN_PREVIEW = "`pulumi preview` shows no changes."
+CLEAN_PLAN = "`terraform plan` shows no changes."
+_SECRET_SIGNATURE = "4dabf18193072939515e22adb298388d"
+
+
+def changed(output: str) -> set[str]:
+    """The names of the resources that the migration's plan or preview would change."""
+    if "` shows no changes." in output:
+        return set()
+    lines = output.split("Review them before you apply:\n")[1].split("\n\n")[0].splitlines()
+    return {line.partition(" (")[0].split()[-1].rpartition(".")[2] for line in lines}
+
+
+def has_secret(value: Any) -> bool:
+    """Whether a value of an exported stack contains a secret."""
+    return _SECRET_SIGNATURE in json.dumps(value)
+
+
+def reveal(value: Any) -> Any:
+    """Replace the secrets in a value of an exported stack with their plaintext."""
+    if isinstance(value, list):
+        return [reveal(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    if _SECRET_SIGNATURE in value:
+        return reveal(json.loads(value["plaintext"]))
+    return {key: reveal(item) for key, item in value.items()}
+
+
+def declaration(program: Any, name: str) -> Any:
+    """The entry of a YAML program for the resource with this Pulumi name."""
+    (entry,) = (entry for key, entry in program["resources"].items() if entry.get("name", key) == name)
+    return entry
 
 
 class Tools:
@@ -29,8 +67,9 @@ class Tools:
         self.transcript = ""
         self.mirror = self.root / "mirror"
         for name in workspace.providers:
+            binary = tool("bin/terraform-provider-everything") if name == "everything" else provider_binary(name)
             for host in ("registry.terraform.io", "registry.opentofu.org"):
-                self.offer(f"{host}/hashicorp/{name}", provider_binary(name))
+                self.offer(f"{host}/hashicorp/{name}", binary)
         self.write("terraformrc", f'provider_installation {{\nfilesystem_mirror {{\npath = "{self.mirror}"\n}}\n}}\n')
         for folder in ("bin", "backend", "tmp"):
             (self.root / folder).mkdir()
@@ -59,6 +98,22 @@ class Tools:
     def write(self, path: str | Path, text: str) -> None:
         (self.root / path).parent.mkdir(parents=True, exist_ok=True)
         (self.root / path).write_text(text)
+
+    def read(self, path: str) -> str:
+        return (self.root / path).read_text()
+
+    def stand_in(self, program: str, script: str) -> None:
+        """Put a shell script on PATH in place of a program, which the script can run as `$real`."""
+        real = tool(f"bin/{program}")
+        self.write(f"bin/{program}", f'#!/bin/sh\nreal="{real}"\n{script}\n')
+        (self.root / "bin" / program).chmod(0o755)
+
+    @contextmanager
+    def edit_program(self, folder: str) -> Iterator[Any]:
+        """Yield the content of a YAML program, and save the changes."""
+        program = yaml.safe_load(self.read(f"{folder}/Main.yaml"))
+        yield program
+        self.write(f"{folder}/Main.yaml", yaml.safe_dump(program, sort_keys=False))
 
     def edit(self, path: str, old: str, new: str) -> None:
         text = (self.root / path).read_text()
@@ -89,12 +144,14 @@ class Tools:
     def migrate(self, direction: str, source: str, destination: str, *flags: str, succeeds: bool = True) -> str:
         """Run a migration, which must not send any write to a server. Return its output."""
         gate = self.workspace.gate = Gate(Reject())
-        tool = "opentofu" if self.executable == "tofu" else "terraform"
-        arguments = [direction, "--from", source, "--to", destination, "--tool", tool, *flags]
+        name = "opentofu" if self.executable == "tofu" else "terraform"
+        arguments = [direction, "--from", source, "--to", destination, "--tool", name, *flags]
         result = self.run(denobridge_binary(), "migrate", *arguments, succeeds=succeeds)
         self.workspace.gate = Gate()
         if gate.triggered:
             raise AssertionError("the migration sent a write to a server")
+        if result.returncode not in (0, 1):
+            raise AssertionError(f"the migration exited with {result.returncode}:\n{result.stderr}")
         self.transcript += result.stdout + result.stderr
         return result.stdout + result.stderr
 
@@ -113,9 +170,16 @@ class Tools:
         result = self.workspace.run(["pulumi", "--non-interactive", "-C", folder, "-s", "dev", *arguments, *flags])
         return engine_events.outcome(*result, previews=False).check()
 
-    def create(self, folder: str) -> None:
+    def create(self, folder: str, *flags: str) -> None:
         self.terraform(folder, "init")
-        self.terraform_outcome(folder, "apply", "-auto-approve")
+        self.terraform_outcome(folder, "apply", "-auto-approve", *flags)
+
+    def recreate(self, folder: str) -> Outcome:
+        """Empty the stack and run its program, so that every value and dependency comes from the program."""
+        exported = json.loads(self.pulumi(folder, "stack", "export"))
+        exported["deployment"]["resources"] = []
+        self.pulumi(folder, "stack", "import", stdin=json.dumps(exported))
+        return self.pulumi_outcome(folder, "up")
 
     def instances(self, folder: str) -> dict[str, Any]:
         """The managed instances and their providers, by address."""
@@ -128,9 +192,9 @@ class Tools:
                 found[address + key] = instance | {"provider": resource["provider"], "sensitive_attributes": paths}
         return found
 
-    def stack(self, folder: str) -> dict[str, Any]:
+    def stack(self, folder: str, name: str = "dev") -> dict[str, Any]:
         """The stack's resources by name."""
-        exported = json.loads(self.pulumi(folder, "stack", "export", "--show-secrets"))
+        exported = json.loads(self.pulumi(folder, "stack", "export", "--show-secrets", "--stack", name))
         resources = exported["deployment"].get("resources", [])
         return {resource["urn"].split("::", 3)[3]: resource for resource in resources}
 

@@ -1,0 +1,143 @@
+"""Checks that providers keep their settings and their source addresses."""
+
+import json
+import re
+
+from migrate.tools import CLEAN_PREVIEW, EVERYTHING, has_secret, reveal
+
+TO_PULUMI = ("to-pulumi", "tf", "pu", "--write")
+
+SETTINGS = """
+variable "from_default" { default = "default" }
+variable "from_tfvars" { default = "overridden" }
+variable "from_auto" { default = "overridden" }
+variable "from_file" { default = "overridden" }
+variable "token" { sensitive = true }
+locals {
+  endpoint = "${var.from_default}-${var.from_file}"
+}
+provider "everything" {
+  endpoint = local.endpoint
+  token    = var.token
+  tags     = ["literal", var.from_tfvars, var.from_auto]
+}
+provider "everything" {
+  alias    = "other"
+  endpoint = var.from_file
+}
+resource "everything_everything" "first" {}
+resource "everything_everything" "second" {
+  provider = everything.other
+}
+"""
+
+
+def provider_inputs(stack, name):
+    """The settings of a resource's provider."""
+    urn = stack[name]["provider"].rpartition("::")[0]
+    (provider,) = (resource for resource in stack.values() if resource["urn"] == urn)
+    return provider["inputs"]
+
+
+def decoded(value):
+    """Some languages pass a provider's lists and objects as JSON."""
+    return json.loads(value) if isinstance(value, str) else value
+
+
+def test_settings_reach_every_new_stack(tools_for):
+    tools = tools_for(EVERYTHING)
+    tools.write("tf/main.tf", SETTINGS)
+    tools.write("tf/terraform.tfvars", 'from_tfvars = "tfvars"\nfrom_auto = "overridden"\ntoken = "hidden-token"\n')
+    tools.write("tf/team.auto.tfvars", 'from_auto = "auto"\nfrom_file = "overridden"\n')
+    tools.terraform("tf", "init")
+    for name in ("dev", "prod"):
+        tools.write(f"{name}.tfvars", f'from_file = "{name}"\n')
+        file = tools.root / f"{name}.tfvars"
+        tools.terraform("tf", "workspace", "new", name)
+        tools.terraform_outcome("tf", "apply", "-auto-approve", f"-var-file={file}")
+        assert CLEAN_PREVIEW in tools.migrate(*TO_PULUMI, "--stack", name, "--var-file", str(file))
+        migrated = tools.stack("pu", name)
+        assert tools.pulumi_outcome("pu", "up", "--stack", name).applied == {}
+        for stack in (migrated, tools.stack("pu", name)):
+            settings = provider_inputs(stack, "first")
+            assert settings["endpoint"] == f"default-{name}"
+            assert decoded(settings["tags"]) == ["literal", "tfvars", "auto"]
+            assert has_secret(settings["token"])
+            assert reveal(settings["token"]) == "hidden-token"
+            assert provider_inputs(stack, "second")["endpoint"] == name
+    assert tools.leaks(["hidden-"], "pu") == []
+
+
+UNSET = """
+variable "tags" { type = list(string) }
+variable "field" {}
+variable "url" {}
+provider "everything" {
+  tags = var.tags
+  nested {
+    field1 = var.field
+  }
+}
+provider "tls" {
+  alias = "b"
+  proxy {
+    url = var.url
+  }
+}
+resource "everything_everything" "first" {}
+resource "tls_private_key" "key" {
+  provider  = tls.b
+  algorithm = "ED25519"
+}
+"""
+
+
+def test_missing_settings_are_requested_first(tools_for):
+    tools = tools_for(EVERYTHING, "tls_private_key")
+    tools.write("tf/main.tf", UNSET)
+    tools.create("tf", '-var=tags=["a"]', "-var=field=b", "-var=url=http://127.0.0.1:1")
+    tools.stand_in("pulumi", f'echo "$*" >> "{tools.root}/commands"\nexec "$real" "$@"')
+    output = tools.migrate(*TO_PULUMI, succeeds=False)
+    assert "no state was written" in output
+    assert "preview" not in tools.read("commands").split()
+    assert tools.stack("pu") == {}
+
+    examples = dict(re.findall(r"^ +pulumi .*config set (\S+) (.*)$", output, re.MULTILINE))
+    assert "[" in examples.pop("everything:tags")
+    assert '{"field1"' in examples.pop("everything:nested").replace(" ", "")
+    (key,) = examples
+    assert re.fullmatch(r"([a-z0-9]+-)+url", key)
+
+    values = {"everything:tags": '["c"]', "everything:nested": '{"field1": "d"}', key: "http://127.0.0.1:2"}
+    for setting in values.items():
+        tools.pulumi("pu", "config", "set", *setting)
+    assert CLEAN_PREVIEW in tools.migrate(*TO_PULUMI)
+    stack = tools.stack("pu")
+    assert decoded(provider_inputs(stack, "first")["tags"]) == ["c"]
+    assert "127.0.0.1:2" in json.dumps(provider_inputs(stack, "key"))
+
+
+HOSTS = """
+terraform {
+  required_providers {
+    random = { source = "registry.terraform.io/hashicorp/random" }
+    tls    = { source = "hashicorp/tls" }
+  }
+}
+resource "random_pet" "name" {}
+resource "tls_private_key" "key" {
+  algorithm = "ED25519"
+}
+"""
+
+
+def test_opentofu_keeps_explicit_registry_host(tools_for):
+    tools = tools_for("random_pet", "tls_private_key", executable="tofu")
+    tools.write("tf/main.tf", HOSTS)
+    tools.create("tf")
+    tools.migrate(*TO_PULUMI, "--no-verify")
+    tools.migrate("to-terraform", "pu", "out", "--write")
+    assert {address: instance["provider"] for address, instance in tools.instances("out").items()} == {
+        "random_pet.name": 'provider["registry.terraform.io/hashicorp/random"]',
+        "tls_private_key.key": 'provider["registry.opentofu.org/hashicorp/tls"]',
+    }

@@ -40,6 +40,8 @@ class Estate:
         """`omitted` lists the keys and secrets to leave out."""
         random = Random(seed)
         self.texts = awkward.strings(random, 24, "text")
+        # These surround a secret, which makes their lines secret wherever they occur.
+        self.wrappers = awkward.strings(random, 4, "wrapper")
         secrets = awkward.strings(random, 6, "hidden-")
         keys = [key for key in (*awkward.KEYS, *awkward.strings(random, 8, "key")) if key not in omitted]
         secret_keys = [*awkward.SECRET_KEYS, *awkward.strings(random, 4, "hidden-key")]
@@ -69,7 +71,7 @@ class Estate:
 
     def write(self, tools):
         variables = {"plain": self.plain, "secret": self.secret, "instances": self.instances, "keys": self.keys}
-        variables |= {"texts": self.texts, "instance_keys": list(self.instances)}
+        variables |= {"texts": self.texts, "wrappers": self.wrappers, "instance_keys": list(self.instances)}
         resources = {
             name: {attribute: f"${{var.{group}.{name}.{attribute}}}" for attribute in attributes}
             for group in ("plain", "secret")
@@ -84,17 +86,18 @@ class Estate:
         modules = {name: {"source": "./pet", "label": f"module{index}"} for index, name in enumerate(self.modules)}
         ids |= {module["label"]: f"${{module.{name}.id}}" for name, module in modules.items()}
 
-        def templates(reference):
-            return [f"${{var.texts[{i}]}}${{{reference}}}${{var.texts[{i + 1}]}}" for i in range(len(self.texts) - 1)]
+        def templates(variable, reference):
+            parts = [f"${{var.{variable}[{index}]}}" for index in range(len(variables[variable]))]
+            return surround(parts, f"${{{reference}}}")
 
         resources |= {
             "ids": {"labels": ids},
             "entries": {"texts": [f"${{{EVERYTHING}.maps.labels[var.keys[{i}]]}}" for i in range(len(self.keys))]},
-            "templates": {"texts": templates("random_pet.source.id")},
+            "templates": {"texts": templates("texts", "random_pet.source.id")},
             "dollar": {"text": '${"$"}${random_pet.source.id}${"$"}'},
-            "secret_templates": {"texts": templates("random_password.source.result")[:4]},
+            "secret_templates": {"texts": templates("wrappers", "random_password.password.result")},
         }
-        passwords = {"source": {"length": 24}}
+        passwords = {"password": {"length": 24}}
         configuration = {
             "variable": {name: {"sensitive": name == "secret"} for name in variables},
             "resource": {EVERYTHING: resources, "random_pet": pets, "random_password": passwords},
@@ -111,21 +114,22 @@ class Estate:
         source = ids.pop("source")
         (password,) = (values["result"] for kind, _, values in resources if kind == "random_password")
 
-        def templates(value):
-            return [before + value + after for before, after in pairwise(self.texts)]
-
         expected = self.plain | {
             "ids": {"labels": ids},
             "entries": {"texts": [self.plain["maps"]["labels"][key] for key in self.keys]},
-            "templates": {"texts": templates(source)},
+            "templates": {"texts": surround(self.texts, source)},
             "dollar": {"text": f"${source}$"},
         }
         if secrets:
-            expected |= self.secret | {"secret_templates": {"texts": templates(password)[:4]}}
+            expected |= self.secret | {"secret_templates": {"texts": surround(self.wrappers, password)}}
         actual = {name: values for kind, name, values in resources if kind == EVERYTHING}
         for name, attributes in expected.items():
             for attribute, value in attributes.items():
                 assert canonical(actual[name].get(attribute)) == canonical(value), f"{name}.{attribute}"
+
+
+def surround(texts, middle):
+    return [before + middle + after for before, after in pairwise(texts)]
 
 
 def canonical(value):
@@ -188,6 +192,6 @@ def test_hcl_evaluates_to_the_input(tools, seed):
     variables = re.findall(r'^variable "(.+)"', tools.read("out/migrated.tf"), re.MULTILINE)
     tools.write("out/terraform.tfvars.json", json.dumps(dict.fromkeys(variables)))
     targets = [f"-target={EVERYTHING}.{name}" for name in ("ids", "entries", "templates", "dollar", *estate.plain)]
-    tools.terraform("out", "plan", "-out=plan", "-target=random_password.source", *targets)
+    tools.terraform("out", "plan", "-out=plan", "-target=random_password.password", *targets)
     planned = json.loads(tools.terraform("out", "show", "-json", "plan"))["planned_values"]
     estate.assert_matches(resources(planned), secrets=False)

@@ -27,6 +27,8 @@ pub use bridged::{
     unparameterized,
 };
 pub use error::{GenerateError, SchemaError};
+#[doc(hidden)]
+pub use languages::python::identifier as python_name;
 pub use names::{ComponentNames, Field, ObjectNames, PackageNames, ResourceId, Returns, Shape, Source};
 pub use native::ComponentKind;
 pub use options::{BasePlugin, PackageOptions, Refinements};

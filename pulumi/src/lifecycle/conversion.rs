@@ -10,7 +10,7 @@ use denobridge_core::call::PulumiMethod;
 use denobridge_core::cty::{Value, json};
 use denobridge_core::provider::{RawState, UpgradeResourceStateRequest};
 use denobridge_core::schema::Block;
-use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath};
+use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath, Shape};
 use serde_json::Value as Json;
 use thiserror::Error;
 use tokio_util::sync::CancellationToken;
@@ -18,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 use super::apply::has_write_only;
 use super::check::secret_inputs;
 use super::found_inputs::derived_inputs;
+use super::import_inputs::Rejected;
 use super::{EngineRequest, Limits, Subject, Surroundings};
 use crate::engine::EngineLog;
 use crate::errors::Failure;
@@ -175,11 +176,21 @@ impl ResourceConverter {
         object: &TerraformObject,
         configured: Option<PropertyMap>,
     ) -> Result<PulumiObject, ConversionError> {
-        let request = &self.0;
+        Ok(self.to_pulumi_with_rejected(object, configured).await?.0)
+    }
+
+    /// Like [`Self::to_pulumi`], but also returns the values that are lost, with the provider's reasons.
+    #[doc(hidden)]
+    pub async fn to_pulumi_with_rejected(
+        &self,
+        object: &TerraformObject,
+        configured: Option<PropertyMap>,
+    ) -> Result<(PulumiObject, Vec<Rejected>), ConversionError> {
+        let (request, mut rejected) = (&self.0, Vec::new());
         let is_configured = configured.is_some();
         let mut inputs = configured.unwrap_or_else(|| self.settable(&object.value));
         if request.is_bridged() {
-            inputs = request.valid_inputs(&inputs, is_configured).await?;
+            (inputs, rejected) = request.valid_inputs(&inputs, is_configured).await?;
         }
         let inputs = secret_inputs(inputs, self.names());
         let (config, _) = request.config(&inputs);
@@ -193,7 +204,7 @@ impl ResourceConverter {
             Status::Tainted.mark(&mut outputs).map_err(Failure::from)?;
         }
         let id = request.own_id(&value).filter(|id| !request.reveals_secret(id, &value));
-        Ok(PulumiObject { id: id.unwrap_or_else(|| request.subject.name.clone()), inputs, outputs })
+        Ok((PulumiObject { id: id.unwrap_or_else(|| request.subject.name.clone()), inputs, outputs }, rejected))
     }
 
     /// Converts a Pulumi resource. Returns the instance and the configuration that its inputs stand for.
@@ -224,6 +235,13 @@ impl ResourceConverter {
         let tainted = Status::of(&object.outputs).map_err(Failure::from)? == Status::Tainted;
         Ok((TerraformObject { value, kept, tainted }, config))
     }
+}
+
+/// Whether a value is the one that many providers store for an unset attribute.
+#[doc(hidden)]
+#[must_use]
+pub fn is_zero(value: &PropertyValue, shape: &Shape) -> bool {
+    super::changes::is_zero(value, shape)
 }
 
 /// The files may have changed since the last update, so their contents must come from the state.

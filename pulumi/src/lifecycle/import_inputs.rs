@@ -27,8 +27,19 @@ const MAX_TRIALS: usize = 500;
 struct Choice {
     path: PropertyPath,
     computed: bool,
+    is_zero: bool,
     is_empty_string: bool,
     included: bool,
+}
+
+/// A value that the inputs omit because the provider rejects it, and the provider's reason.
+pub(super) type Rejected = (PropertyPath, String);
+
+/// The result of a search.
+struct Outcome {
+    inputs: PropertyMap,
+    trial: Trial,
+    rejected: Vec<Rejected>,
 }
 
 /// The result of validating and planning a candidate.
@@ -54,21 +65,26 @@ impl Trial {
 impl EngineRequest {
     /// Reduces `all` configurable values of an object to inputs that are valid and plan no change.
     pub(super) async fn minimal_inputs(&self, found: &Prior, all: &PropertyMap) -> Result<PropertyMap, Failure> {
-        let (inputs, trial) = self.search(Some(found), all, self.initial_choices(all)?).await?;
-        self.warn_of_unreadable(&inputs, &trial);
-        Ok(inputs)
+        let outcome = self.search(Some(found), all, self.initial_choices(all)?).await?;
+        self.warn_of_unreadable(&outcome);
+        Ok(outcome.inputs)
     }
 
     /// Reduces `all` to valid inputs without planning, so the provider need not be configured. If the values are known to
     /// be `configured`, only those that cause an error are removed.
-    pub(super) async fn valid_inputs(&self, all: &PropertyMap, configured: bool) -> Result<PropertyMap, Failure> {
+    pub(super) async fn valid_inputs(
+        &self,
+        all: &PropertyMap,
+        configured: bool,
+    ) -> Result<(PropertyMap, Vec<Rejected>), Failure> {
         let mut choices = self.initial_choices(all)?;
         if configured {
             // Zero values often stand for an expression that returned null, so they are removed first.
             choices.sort_by_key(|choice| choice.included);
             choices.iter_mut().for_each(|choice| choice.included = true);
         }
-        Ok(self.search(None, all, choices).await?.0)
+        let Outcome { inputs, rejected, .. } = self.search(None, all, choices).await?;
+        Ok((inputs, rejected))
     }
 
     async fn search(
@@ -76,37 +92,39 @@ impl EngineRequest {
         found: Option<&Prior>,
         all: &PropertyMap,
         mut choices: Vec<Choice>,
-    ) -> Result<(PropertyMap, Trial), Failure> {
+    ) -> Result<Outcome, Failure> {
         let mut best = self.try_inputs(found, self.chosen(all, &choices), usize::MAX).await?;
-        let mut trials = 0..MAX_TRIALS;
+        let (mut trials, mut rejected) = (0..MAX_TRIALS, Vec::new());
+        let toggle =
+            |choices: &mut [Choice], group: &[usize]| group.iter().for_each(|at| choices[*at].included ^= true);
         while best.cost() != (0, 0) {
-            let names = best.blamed();
-            let (blamed, others): (Vec<_>, Vec<_>) = (0..choices.len())
-                .partition(|at| choices[*at].path.first_property().is_some_and(|name| names.contains(name)));
-            // An error need not name the attribute that causes it.
-            let is_rejected = !best.errors.is_empty() || best.changes.is_none();
-            let candidates = blamed.into_iter().chain(others.into_iter().filter(move |_| is_rejected));
-            let (errors, changes) = best.cost();
+            let ((errors, changes), before) = (best.cost(), best.errors.clone());
             let mut improvement = None;
-            for (index, _) in candidates.zip(&mut trials) {
-                choices[index].included ^= true;
+            for (group, _) in moves(&choices, &best).into_iter().zip(&mut trials) {
+                toggle(&mut choices, &group);
                 let trial = self.try_inputs(found, self.chosen(all, &choices), errors).await?;
-                choices[index].included ^= true;
+                toggle(&mut choices, &group);
                 // An empty string can satisfy "exactly one of" and hide that the real input cannot be read.
-                let is_placeholder =
-                    choices[index].is_empty_string && !choices[index].included && trial.cost().1 >= changes;
+                let first = &choices[group[0]];
+                let is_placeholder = first.is_empty_string && !first.included && trial.cost().1 >= changes;
                 if trial.cost() < best.cost() && !is_placeholder {
-                    (best, improvement) = (trial, Some(index));
+                    (best, improvement) = (trial, Some(group));
                     // A fix that causes a change is a last resort: the other side of a conflict may be the one to drop.
                     if best.cost().1 <= changes {
                         break;
                     }
                 }
             }
-            let Some(index) = improvement else { break };
-            choices[index].included ^= true;
+            let Some(group) = improvement else { break };
+            let choice = &choices[group[0]];
+            if choice.included && !choice.is_zero {
+                let mut resolved = before.into_iter().filter(|error| !best.errors.contains(error));
+                let lost = resolved.find(|error| !(choice.computed && is_conflict(&error.reason)));
+                rejected.extend(lost.map(|error| (choice.path.clone(), error.reason)));
+            }
+            toggle(&mut choices, &group);
         }
-        Ok((self.chosen(all, &choices), best))
+        Ok(Outcome { inputs: self.chosen(all, &choices), trial: best, rejected })
     }
 
     fn initial_choices(&self, all: &PropertyMap) -> Result<Vec<Choice>, Failure> {
@@ -120,11 +138,13 @@ impl EngineRequest {
         let mut choices = Vec::new();
         filter_fields(all, self.fields(), &mut PropertyPath::root(), &mut |path, field, value| {
             if !field.required {
-                let omitted = is_zero(value, &field.shape) || (path.steps().len() == 1 && is_redundant(field));
+                let is_zero = is_zero(value, &field.shape);
+                let omitted = is_zero || (path.steps().len() == 1 && is_redundant(field));
                 let is_empty_string = *value.plain() == "".into();
                 choices.push(Choice {
                     path: path.clone(),
                     computed: field.computed,
+                    is_zero,
                     is_empty_string,
                     included: !omitted,
                 });
@@ -179,8 +199,9 @@ impl EngineRequest {
         required.filter(|name| !inputs.contains_key(name)).collect()
     }
 
-    fn warn_of_unreadable(&self, inputs: &PropertyMap, trial: &Trial) {
+    fn warn_of_unreadable(&self, Outcome { inputs, trial, rejected }: &Outcome) {
         let mut names: BTreeSet<_> = self.missing_inputs(inputs).into_iter().collect();
+        names.extend(rejected.iter().map(|(path, _)| path.to_string()));
         names.extend(trial.errors.iter().map(|error| error.property.clone()).filter(|name| !name.is_empty()));
         names.extend(trial.changes.iter().flatten().cloned());
         let names: Vec<_> = names.iter().map(|name| format!("`{name}`")).collect();
@@ -189,13 +210,43 @@ impl EngineRequest {
             (0, 0) => return,
             _ => "rejected the imported inputs".to_owned(),
         };
-        let errors: String = trial.errors.iter().map(|error| format!("\n- {}", error.reason)).collect();
+        let reasons = trial.errors.iter().map(|error| &error.reason).chain(rejected.iter().map(|(_, reason)| reason));
+        let errors: String = reasons.map(|reason| format!("\n- {reason}")).collect();
         self.warn_once(&format!(
             "the provider for resource {:?} {problem}{errors}\n\
              hint: to manage the resource, set the affected inputs in the program or list them in `ignoreChanges`",
             self.subject.name
         ));
     }
+}
+
+/// The groups of choices to try changing, in order. Zero values go before any value that has information.
+fn moves(choices: &[Choice], best: &Trial) -> Vec<Vec<usize>> {
+    let names = best.blamed();
+    let (blamed, others): (Vec<_>, Vec<_>) =
+        (0..choices.len()).partition(|at| choices[*at].path.first_property().is_some_and(|name| names.contains(name)));
+    // An error need not name the attribute that causes it.
+    if best.errors.is_empty() && best.changes.is_some() {
+        return blamed.into_iter().map(|index| vec![index]).collect();
+    }
+    let is_removable = |index: &usize| choices[*index].is_zero && choices[*index].included;
+    let (mut moves, mut later) = (Vec::new(), Vec::new());
+    for candidates in [blamed, others] {
+        let (zeros, rest): (Vec<_>, Vec<_>) = candidates.into_iter().partition(is_removable);
+        moves.extend(zeros.iter().map(|index| vec![*index]));
+        // The elements of a set can have the same error, which stays until all of them are valid.
+        let empty_strings = zeros.iter().copied().filter(|index| choices[*index].is_empty_string).collect();
+        moves.extend([empty_strings, zeros].into_iter().filter(|group| group.len() > 1));
+        later.extend(rest.into_iter().map(|index| vec![index]));
+    }
+    moves.extend(later);
+    moves
+}
+
+/// Whether an error is about two attributes that exclude each other. The provider then derives one from the other.
+fn is_conflict(reason: &str) -> bool {
+    let reason = reason.to_lowercase();
+    reason.contains("conflict") || reason.contains("combination")
 }
 
 /// The number of primitive values, objects and empty collections that a plan changes. A value that is computed again is no change.

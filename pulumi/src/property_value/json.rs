@@ -41,7 +41,10 @@ pub fn encode_value(value: &PropertyValue) -> Json {
     from_wire(wire::encode_value(value))
 }
 
-fn is_secret(object: &Map<String, Json>) -> bool {
+/// Whether an object stands for a secret.
+#[doc(hidden)]
+#[must_use]
+pub fn is_secret(object: &Map<String, Json>) -> bool {
     object.get(SIGNATURE_KEY).is_some_and(|found| found == signature::SECRET)
 }
 

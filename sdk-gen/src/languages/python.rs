@@ -64,6 +64,16 @@ pub(crate) fn is_used_by_functions(name: &str) -> bool {
     USED_BY_FUNCTIONS.contains(&self::name(name).as_str())
 }
 
+/// The name of a property in a Python SDK.
+#[must_use]
+pub fn identifier(property: &str) -> String {
+    const KEYWORDS: &str = "and as assert async await break class continue def del elif else except exec finally for \
+                            from global if import in is lambda nonlocal not or pass print raise return try while with \
+                            yield";
+    let name = name(property);
+    if KEYWORDS.split(' ').any(|keyword| keyword == name) { name + "_" } else { name }
+}
+
 /// Converts a name to snake case like `PyName` in `pkg/codegen/python/python.go`, without escaping keywords. A digit or
 /// `s` after an acronym belongs to the acronym.
 pub(crate) fn name(name: &str) -> String {

@@ -169,6 +169,14 @@ impl Target {
         Some(Self { module, resource })
     }
 
+    /// Selects the instances of `pattern`, which may lack keys.
+    pub fn of(pattern: &Address) -> Self {
+        Self {
+            module: pattern.module.clone(),
+            resource: Some([Step::plain(&pattern.type_name), pattern.resource.clone()]),
+        }
+    }
+
     pub fn selects(&self, address: &Address) -> bool {
         let (own, other) = (&self.module.0, &address.module.0);
         let is_inside = own.len() <= other.len() && own.iter().zip(other).all(|(own, other)| own.selects(other));

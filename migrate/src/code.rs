@@ -1,14 +1,9 @@
 //! Writes HCL syntax, which both Terraform and Pulumi's code generators read.
 
-use std::collections::HashMap;
 use std::fmt::Write as _;
 
-use denobridge_core::cty::{Path, PathStep, Value};
+use denobridge_core::cty::{Path, PathStep};
 use denobridge_core::mask::names_a_secret;
-use denobridge_sdk_gen::{Field, ObjectNames};
-
-/// A shorter string is too likely to equal another resource's output by chance.
-const SHORTEST_REFERENCE: usize = 5;
 
 /// A list that fits into this many characters is written on one line.
 const INLINE_WIDTH: usize = 60;
@@ -29,7 +24,7 @@ impl Expression {
         Self::Code(quoted(text))
     }
 
-    fn render(&self, depth: usize) -> String {
+    pub fn render(&self, depth: usize) -> String {
         let lines = |lines: Vec<String>| {
             let indent = "  ".repeat(depth);
             lines.iter().map(|line| format!("\n{indent}  {line}")).collect::<String>() + "\n" + &indent
@@ -134,40 +129,6 @@ pub(crate) fn traversal(path: &Path) -> String {
 /// Whether a provider setting may be a credential. Many providers do not declare their credentials as sensitive.
 pub(crate) fn is_credential(name: &str) -> bool {
     names_a_secret(name) || name.ends_with("_key")
-}
-
-/// The strings in a resource's state that the code of its dependents can refer to, instead of repeating them.
-#[derive(Default)]
-pub(crate) struct Exports(HashMap<(String, bool), String>);
-
-impl Exports {
-    /// Collects the ID, the read-only attributes and the secrets. `reference` returns the code for a field.
-    pub fn of(
-        names: &ObjectNames,
-        state: &Value,
-        is_secret: impl Fn(&Field) -> bool,
-        reference: impl Fn(&Field) -> Option<String>,
-    ) -> Self {
-        let mut fields: Vec<_> = names.fields().collect();
-        // Of several fields with the same value, the last one is kept.
-        fields.sort_by_key(|field| (&*field.terraform == "id", std::cmp::Reverse(field.terraform.len())));
-        let export = |field: &Field| {
-            let text = state.attribute(&field.terraform)?.as_str().filter(|text| text.len() >= SHORTEST_REFERENCE)?;
-            let is_exported = is_secret(field) || !field.is_input() || &*field.terraform == "id";
-            is_exported.then_some(((text.to_owned(), is_secret(field)), reference(field)?))
-        };
-        Self(fields.into_iter().filter_map(export).collect())
-    }
-
-    /// The first of `dependencies` that exports `text` with the same secrecy, and the code that refers to it.
-    pub fn find<'a>(
-        mut dependencies: impl Iterator<Item = (usize, &'a Self)>,
-        text: &str,
-        is_secret: bool,
-    ) -> Option<(usize, &'a str)> {
-        let key = (text.to_owned(), is_secret);
-        dependencies.find_map(|(index, exports)| Some((index, exports.0.get(&key)?.as_str())))
-    }
 }
 
 /// The dependencies that code must list, because neither a reference nor another dependency implies them. All indexes

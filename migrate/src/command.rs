@@ -1,16 +1,22 @@
 //! Runs Terraform, OpenTofu and Pulumi. State and secrets pass through pipes, never through arguments or files.
 
-use std::io::ErrorKind;
+use std::ffi::OsStr;
+use std::io::{self, ErrorKind};
 use std::path::Path;
-use std::process::Stdio;
+use std::process::{ExitStatus, Stdio};
+use std::time::{Duration, Instant};
 
-use tokio::io::AsyncWriteExt as _;
+use denobridge_process::children::{Spawned, Watcher, WatcherProgram, spawn_without_terminal};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 
 use crate::{Error, Result};
 
+/// The time that a cancelled command has to finish a write and release its lock.
+const GRACE_PERIOD: Duration = Duration::from_secs(10);
+
 /// A command of one of the tools.
 pub(crate) struct Command {
-    process: tokio::process::Command,
+    process: std::process::Command,
     program: &'static str,
     /// The program and its subcommand.
     title: String,
@@ -27,18 +33,18 @@ pub(crate) struct Output {
 
 impl Command {
     pub fn new(program: &'static str, folder: &Path, subcommand: &str) -> Self {
-        let mut process = tokio::process::Command::new(program);
+        let mut process = std::process::Command::new(program);
         process.args(subcommand.split(' ')).current_dir(folder);
         process.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         Self { process, program, title: format!("{program} {subcommand}"), input: Vec::new() }
     }
 
-    pub fn arguments(mut self, arguments: impl IntoIterator<Item = impl AsRef<std::ffi::OsStr>>) -> Self {
+    pub fn arguments(mut self, arguments: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Self {
         self.process.args(arguments);
         self
     }
 
-    pub fn variable(mut self, name: &str, value: &str) -> Self {
+    pub fn variable(mut self, name: &str, value: impl AsRef<OsStr>) -> Self {
         self.process.env(name, value);
         self
     }
@@ -49,23 +55,15 @@ impl Command {
 
     /// Runs the command, and fails only if it cannot start.
     pub async fn output(self) -> Result<Output> {
-        let Self { mut process, program, title, input } = self;
-        let failed = |error: std::io::Error| match error.kind() {
+        let Self { process, program, title, input } = self;
+        let failed = |error: io::Error| match error.kind() {
             ErrorKind::NotFound => Error::new(format!("failed to run `{title}`: {program} is not on PATH")),
             _ => Error::new(format!("failed to run `{title}`: {error}")),
         };
-        let mut child = process.spawn().map_err(failed)?;
-        let stdin = child.stdin.take();
-        // A command that stops reading reports the reason through its exit status.
-        let write = async { stdin?.write_all(&input).await.ok() };
-        let output = tokio::join!(write, child.wait_with_output()).1.map_err(failed)?;
-        let text = |bytes| String::from_utf8(bytes).unwrap_or_else(|it| String::from_utf8_lossy(it.as_bytes()).into());
-        Ok(Output {
-            succeeded: output.status.success(),
-            stdout: text(output.stdout),
-            stderr: text(output.stderr),
-            title,
-        })
+        // A library cannot assume that its executable can run as a watcher.
+        let spawned = spawn_without_terminal(process, Watcher::new(WatcherProgram::None)).await.map_err(failed)?;
+        let (status, stdout, stderr) = Running(spawned).finish(&input).await.map_err(failed)?;
+        Ok(Output { succeeded: status.success(), stdout, stderr, title })
     }
 
     /// Runs the command, and returns its stdout if it succeeds.
@@ -75,16 +73,42 @@ impl Command {
     }
 }
 
+/// A command and its descendants, which stop if the migration is cancelled.
+struct Running(Spawned);
+
+impl Running {
+    async fn finish(mut self, input: &[u8]) -> io::Result<(ExitStatus, String, String)> {
+        async fn read(pipe: Option<impl AsyncRead + Unpin>) -> io::Result<String> {
+            let mut bytes = Vec::new();
+            if let Some(mut pipe) = pipe {
+                pipe.read_to_end(&mut bytes).await?;
+            }
+            Ok(String::from_utf8(bytes).unwrap_or_else(|it| String::from_utf8_lossy(it.as_bytes()).into()))
+        }
+        let child = &mut self.0.child;
+        let stdin = child.stdin.take();
+        // A command that stops reading reports the reason through its exit status.
+        let write = async { stdin?.write_all(input).await.ok() };
+        let (_, stdout, stderr) = tokio::join!(write, read(child.stdout.as_mut()), read(child.stderr.as_mut()));
+        Ok((child.wait().await?, stdout?, stderr?))
+    }
+}
+
+impl Drop for Running {
+    /// Dropping the group afterwards kills the processes that remain.
+    fn drop(&mut self) {
+        let (Spawned { child, group, .. }, deadline) = (&mut self.0, Instant::now() + GRACE_PERIOD);
+        group.terminate();
+        while matches!(child.try_wait(), Ok(None)) && Instant::now() < deadline {
+            std::thread::sleep(Duration::from_millis(20));
+        }
+    }
+}
+
 impl Output {
     /// An error with `diagnostics` and stderr. It omits stdout, which may hold state.
     pub fn failure(&self, diagnostics: &str) -> Error {
         let lines = diagnostics.lines().chain(self.stderr.lines()).filter(|line| !line.trim().is_empty());
         Error::new(format!("`{}` failed:{}", self.title, lines.map(|line| format!("\n  {line}")).collect::<String>()))
     }
-}
-
-/// Quotes an argument of a command that the user is to run.
-pub(crate) fn shell_word(word: &str) -> String {
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_./:=".contains(it);
-    if word.chars().all(is_plain) { word.to_owned() } else { shlex::try_quote(word).unwrap_or_default().into_owned() }
 }

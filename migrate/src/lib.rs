@@ -5,10 +5,12 @@
 //! 1. Read both states through the tools' own commands (`terraform`, `pulumi`).
 //! 2. Convert each resource with [`denobridge_pulumi::conversion`], and print a `report`.
 //! 3. Generate `code` for the resources that the destination does not declare.
-//! 4. Back up the destination, check that it has not changed, and add all resources in one write.
-//! 5. Run a plan or preview, and print the commands that release the resources in the source.
+//! 4. Plan or preview that code against a scratch copy of the future state, and stop if this `rehearsal` shows changes.
+//! 5. Back up the destination, check that it has not changed, and add all resources in one write.
+//! 6. Print the commands that release the resources in the source.
 //!
-//! Steps 3 to 5 require [`Options::write`]. Each can be repeated, so an interrupted run can simply be started again.
+//! Steps 3 to 6 require [`Options::write`]. Each can be repeated, so an interrupted run can simply be started again.
+//! Dropping the future of a migration stops the command that it is running.
 
 mod address;
 mod code;
@@ -18,8 +20,11 @@ mod names;
 mod order;
 mod package;
 mod portability;
+mod program;
 mod pulumi;
+mod rehearsal;
 mod report;
+mod shell;
 mod terraform;
 mod to_pulumi;
 mod to_terraform;
@@ -35,8 +40,8 @@ use denobridge_pulumi::{Parameter, ServedPackage};
 use thiserror::Error;
 
 pub use terraform::Flavor;
-pub use to_pulumi::to_pulumi;
-pub use to_terraform::to_terraform;
+pub use to_pulumi::{to_pulumi, to_pulumi_with};
+pub use to_terraform::{to_terraform, to_terraform_with};
 
 /// The name of denobridge's Pulumi plugin, and of the generic provider under both tools.
 const DENOBRIDGE: &str = "denobridge";
@@ -64,6 +69,16 @@ pub struct Options {
     pub partial: bool,
     /// Whether to run plans and previews.
     pub verify: bool,
+}
+
+/// Decisions that a migration does not make by itself.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Overrides {
+    /// Whether to write the state even if the rehearsal fails or shows changes.
+    pub accept_changes: bool,
+    /// The files to pass to Terraform with `-var-file`. The paths are absolute.
+    pub variable_files: Vec<PathBuf>,
 }
 
 /// The services of the denobridge executable that a migration needs.

@@ -66,6 +66,10 @@ impl Identifiers {
         self.taken.entry(identifier.into()).or_insert(2);
     }
 
+    pub fn is_taken(&self, identifier: &str) -> bool {
+        self.taken.contains_key(identifier)
+    }
+
     /// Returns `wanted`, with a numeric suffix if it is taken.
     pub fn unique(&mut self, wanted: &str) -> String {
         let mut identifier = wanted.to_owned();

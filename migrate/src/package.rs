@@ -62,9 +62,12 @@ impl StoredParameter {
 }
 
 /// The plugin that serves a package, as the package's schema declares it.
+#[derive(Clone)]
 pub(crate) struct Plugin {
     pub name: String,
     pub version: String,
+    pub package: String,
+    pub package_version: String,
     /// `None` for the generic package.
     pub parameter: Option<StoredParameter>,
 }
@@ -82,6 +85,7 @@ impl Plugin {
         let base =
             |field: &str, default: &str| parameterization["baseProvider"][field].as_str().unwrap_or(default).to_owned();
         let parameter = parameterization["parameter"].as_str().and_then(StoredParameter::decode);
-        Ok(Self { name: base("name", &package.name), version: base("version", &package.version), parameter })
+        let (name, version) = (base("name", &package.name), base("version", &package.version));
+        Ok(Self { name, version, package: package.name.clone(), package_version: package.version.clone(), parameter })
     }
 }

@@ -28,13 +28,6 @@ impl Row {
     }
 }
 
-/// A resource that a plan or preview would change.
-pub(crate) struct Change {
-    pub action: String,
-    pub resource: String,
-    pub properties: Vec<String>,
-}
-
 #[derive(Default)]
 pub(crate) struct Report {
     pub rows: Vec<Row>,
@@ -46,6 +39,8 @@ pub(crate) struct Report {
     pub variables: Vec<String>,
     /// Behavior that the destination cannot reproduce, and other things to review.
     pub warnings: BTreeSet<String>,
+    /// The resources that each further warning applies to.
+    pub affected: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Report {
@@ -57,6 +52,11 @@ impl Report {
         self.warnings.insert(warning.into());
     }
 
+    /// Adds a warning that is printed once, with all resources that it applies to.
+    pub fn warn_about(&mut self, resource: impl ToString, warning: String) {
+        self.affected.entry(warning).or_default().insert(resource.to_string());
+    }
+
     /// Prints the report, and returns whether the migration should go on to write.
     pub fn conclude(&self, options: &Options, console: &Console) -> Result<bool> {
         if !self.rows.is_empty() {
@@ -65,7 +65,9 @@ impl Report {
         console.list("Cannot move:", self.reasons(console));
         console.list("Skipped:", &self.skipped);
         console.list("Variables in generated code:", &self.variables);
-        console.list("Warnings:", &self.warnings);
+        let shared =
+            self.affected.iter().map(|(warning, all)| format!("{warning}: {}", Vec::from_iter(all.clone()).join(", ")));
+        console.list("Warnings:", self.warnings.iter().cloned().chain(shared));
         let (moved, blocked) = (self.rows.iter().filter(|row| row.is_moved).count(), self.blocked.len());
         console.print(&format!("\n{} to move, {moved} already moved, {blocked} cannot move.", self.rows.len() - moved));
         if !options.write {
@@ -102,24 +104,4 @@ impl Report {
         };
         rows.iter().map(line).collect::<Vec<_>>().join("\n")
     }
-}
-
-/// Prints the result of the final plan or preview, which is `None` if it was skipped.
-pub(crate) fn print_changes(command: &str, changes: Option<Result<Vec<Change>>>, console: &Console) -> Result<()> {
-    let line = |Change { action, resource, properties }: &Change| match properties.as_slice() {
-        [] => format!("{action} {resource}"),
-        _ => format!("{action} {resource} ({})", console.secrets.mask(&properties.join(", "))),
-    };
-    match changes {
-        None => console.print(&format!("\nRun `{command}` to verify the migration.")),
-        Some(Ok(changes)) if changes.is_empty() => console.print(&format!("\n`{command}` shows no changes.")),
-        Some(Ok(changes)) => {
-            console
-                .list(&format!("`{command}` shows changes. Review them before you apply:"), changes.iter().map(line));
-        }
-        Some(Err(error)) => {
-            return Err(error.hint("the state was written. Fix the error, then run this command again to verify it"));
-        }
-    }
-    Ok(())
 }

@@ -35,6 +35,14 @@ impl WorkFolder {
     }
 }
 
+/// A temporary folder that only its owner can open.
+pub(crate) fn scratch_folder() -> Result<tempfile::TempDir> {
+    let mut builder = tempfile::Builder::new();
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+    builder.prefix("denobridge-migrate-").tempdir().map_err(Error::io("create a folder in", &std::env::temp_dir()))
+}
+
 /// The error for a destination that changed during the migration.
 pub(crate) fn changed_meanwhile() -> Error {
     Error::new("the destination state changed during the migration, so it was not written")

@@ -1,5 +1,7 @@
 //! The format of `pulumi stack export`. Existing entries are never re-encoded.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
@@ -9,6 +11,7 @@ pub(crate) const STACK_TYPE: &str = "pulumi:pulumi:Stack";
 pub(crate) const PROVIDER_PREFIX: &str = "pulumi:providers:";
 
 /// A stack's state.
+#[derive(Clone)]
 pub(crate) struct Deployment {
     document: Json,
     pub resources: Vec<Entry>,
@@ -33,9 +36,12 @@ pub(crate) struct Entry {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub provider: String,
     pub dependencies: Vec<String>,
+    /// The resources that each input refers to. A preview has null for an input without any.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub property_dependencies: BTreeMap<String, Option<Vec<String>>>,
     pub protect: bool,
     pub ignore_changes: Vec<String>,
-    #[serde(skip_serializing)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub retain_on_delete: bool,
     #[serde(skip_serializing)]
     pub external: bool,
@@ -50,7 +56,7 @@ pub(crate) struct Entry {
 }
 
 /// An operation that was interrupted before Pulumi learned its result.
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 pub(crate) struct PendingOperation {
     #[serde(rename = "type")]
     pub action: String,
@@ -91,8 +97,8 @@ impl Deployment {
         Ok(())
     }
 
-    pub fn to_json(&self) -> String {
-        self.document.to_string()
+    pub fn document(&self) -> &Json {
+        &self.document
     }
 }
 

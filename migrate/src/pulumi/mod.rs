@@ -2,6 +2,7 @@
 
 pub(crate) mod deployment;
 pub(crate) mod project;
+pub(crate) mod scratch;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -9,8 +10,10 @@ use std::path::Path;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use self::deployment::{Deployment, Entry};
-use crate::command::{Command, shell_word};
+use self::deployment::{Deployment, Entry, STACK_TYPE, name_in};
+use crate::command::Command;
+use crate::rehearsal::Change;
+use crate::shell::Shell;
 use crate::work_folder::changed_meanwhile;
 use crate::{Error, Options, Result};
 
@@ -29,13 +32,19 @@ pub(crate) struct Stack<'a> {
     pub name: String,
 }
 
+/// A stack's configuration, by `NAMESPACE:KEY`.
+pub(crate) type Settings = BTreeMap<String, Setting>;
+
 /// A value in a stack's configuration.
 #[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Setting {
     #[serde(default)]
     pub value: String,
     #[serde(default)]
     pub secret: bool,
+    /// A list or object, whose JSON text is the value.
+    pub object_value: Option<Json>,
 }
 
 /// A step of a preview.
@@ -47,7 +56,21 @@ pub(crate) struct Step {
     /// Secrets are replaced with `[secret]`.
     pub new_state: Option<Entry>,
     #[serde(default)]
-    pub diff_reasons: Vec<String>,
+    diff_reasons: Vec<String>,
+}
+
+impl Step {
+    pub fn change(&self) -> Option<Change> {
+        let token = self.urn.split("::").nth(2).and_then(|types| types.rsplit('$').next()).unwrap_or_default();
+        // A replacement also has the steps `create-replacement` and `delete-replaced`.
+        let is_change = !matches!(self.op.as_str(), "same" | "read" | "refresh") && !self.op.contains("-replace");
+        (is_change && token != STACK_TYPE).then(|| Change {
+            action: self.op.clone(),
+            id: self.urn.clone(),
+            title: format!("{token} {}", name_in(&self.urn)),
+            properties: self.diff_reasons.clone(),
+        })
+    }
 }
 
 impl<'a> Stack<'a> {
@@ -65,10 +88,10 @@ impl<'a> Stack<'a> {
         command(self.folder, subcommand).arguments(["--stack", &self.name])
     }
 
-    /// The start of a command for the user to run.
-    pub fn command_line(&self, subcommand: &str) -> String {
-        let (folder, name) = (shell_word(&self.folder.to_string_lossy()), shell_word(&self.name));
-        format!("pulumi -C {folder} -s {name} {subcommand}")
+    /// A command for the user to run.
+    pub fn command_line<'w>(&self, words: impl IntoIterator<Item = &'w str>) -> String {
+        let (shell, folder) = (Shell::current(), self.folder.to_string_lossy());
+        format!("{} {}", shell.command(["pulumi", "-C", &folder, "-s", &self.name]), shell.command(words))
     }
 
     /// The name in URNs.
@@ -93,7 +116,7 @@ impl<'a> Stack<'a> {
 
     /// Replaces the state. Pulumi checks its integrity and encrypts its secrets.
     pub async fn import(&self, deployment: &Deployment) -> Result<()> {
-        self.command("stack import").input(deployment.to_json()).run().await.map(drop)
+        self.command("stack import").input(deployment.document().to_string()).run().await.map(drop)
     }
 
     /// Returns a state that names its secrets provider, which an import needs to encrypt secrets. A new stack in Pulumi
@@ -113,39 +136,42 @@ impl<'a> Stack<'a> {
         self.command("stack init").run().await.map(drop)
     }
 
-    /// The configuration, by `NAMESPACE:KEY`.
-    pub async fn configuration(&self) -> Result<BTreeMap<String, Setting>> {
+    pub async fn configuration(&self) -> Result<Settings> {
         let json = self.command("config").arguments(["--json", "--show-secrets"]).run().await?;
         serde_json::from_str(&json).map_err(|error| Error::invalid_json("the stack's configuration", &error))
     }
 
-    pub async fn configure(&self, key: &str, Setting { value, secret }: &Setting) -> Result<()> {
-        let set = self.command("config set").arguments([if *secret { "--secret" } else { "--plaintext" }, key]);
-        // Pulumi removes one trailing newline.
-        set.input(format!("{value}\n")).run().await.map(drop)
+    pub async fn configure(&self, key: &str, value: &str, is_secret: bool) -> Result<()> {
+        let set = self.command("config set").arguments([if is_secret { "--secret" } else { "--plaintext" }, key]);
+        // Pulumi removes one trailing line break.
+        set.input(format!("{value}{}", if cfg!(windows) { "\r\n" } else { "\n" })).run().await.map(drop)
     }
 
     /// Runs a preview. The steps include unchanged resources.
-    pub async fn preview(&self) -> Result<Vec<Step>> {
-        #[derive(Default, Deserialize)]
-        #[serde(default)]
-        struct Preview {
-            steps: Vec<Step>,
-            diagnostics: Vec<Json>,
-        }
-        let output = self.command("preview").arguments(["--json", "--show-sames"]).output().await?;
-        match serde_json::from_str::<Preview>(&output.stdout) {
-            Ok(preview) if output.succeeded => Ok(preview.steps),
-            Err(error) if output.succeeded => Err(Error::invalid_json("the output of `pulumi preview`", &error)),
-            failed => {
-                let diagnostics = failed.unwrap_or_default().diagnostics;
-                let shown = diagnostics.iter().filter(|it| it["severity"] == "error" || it["severity"] == "info#err");
-                Err(output.failure(&shown.filter_map(|it| it["message"].as_str()).collect::<Vec<_>>().join("\n")))
-            }
-        }
+    pub async fn preview(&self, refreshes: bool) -> Result<Vec<Step>> {
+        run_preview(self.command("preview"), refreshes).await
     }
 }
 
+async fn run_preview(preview: Command, refreshes: bool) -> Result<Vec<Step>> {
+    #[derive(Default, Deserialize)]
+    #[serde(default)]
+    struct Preview {
+        steps: Vec<Step>,
+        diagnostics: Vec<Json>,
+    }
+    let output =
+        preview.arguments(["--json", "--show-sames"]).arguments(refreshes.then_some("--refresh")).output().await?;
+    match serde_json::from_str::<Preview>(&output.stdout) {
+        Ok(preview) if output.succeeded => Ok(preview.steps),
+        Err(error) if output.succeeded => Err(Error::invalid_json("the output of `pulumi preview`", &error)),
+        failed => {
+            let diagnostics = failed.unwrap_or_default().diagnostics;
+            let shown = diagnostics.iter().filter(|it| it["severity"] == "error" || it["severity"] == "info#err");
+            Err(output.failure(&shown.filter_map(|it| it["message"].as_str()).collect::<Vec<_>>().join("\n")))
+        }
+    }
+}
 /// An identifier for a provider resource or a state's lineage.
 pub(crate) fn random_uuid() -> String {
     let digits = format!("{:032x}", rand::random::<u128>());

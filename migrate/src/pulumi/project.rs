@@ -41,6 +41,14 @@ impl Project {
         self.runtime.as_str().or(self.runtime["name"].as_str()).unwrap_or_default()
     }
 
+    /// Whether adding a package would install it into the Python on PATH.
+    pub fn uses_global_python(&self, folder: &Path) -> bool {
+        let options = &self.runtime["options"];
+        let has_lock_file = || ["uv.lock", "poetry.lock"].iter().any(|name| folder.join(name).exists());
+        let manages_environment = options["toolchain"].as_str().map_or_else(has_lock_file, |name| name != "pip");
+        self.runtime() == "python" && options["virtualenv"].is_null() && !manages_environment
+    }
+
     pub fn lists(&self, package: &str) -> bool {
         self.packages.contains_key(package)
     }

@@ -1,21 +1,17 @@
 //! Reads the structure of a Terraform configuration, without evaluating it.
-//!
-//! Native syntax is converted to Terraform's JSON syntax, in which an expression is a string that contains `${`.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
-use denobridge_core::cty;
-use denobridge_process::user_file;
-use hcl_edit::Decorate as _;
-use hcl_edit::expr::{Expression, ObjectKey};
-use hcl_edit::structure::{Body, Structure};
+use hcl_edit::expr::Expression;
 use serde_json::{Map, Value as Json, json};
 
-use super::Flavor;
 use super::state::{ProviderBlock, provider_type};
-use crate::address::{Address, Key, Module, parse_path};
-use crate::{Error, Result};
+use super::syntax::{argument_names, argument_source, blocks, dynamic_blocks, labeled, parse_file};
+use super::{Flavor, data_folder};
+use crate::Result;
+use crate::address::{Address, Key, Module};
 
 /// Limits the modules that call each other through local paths.
 const MAX_MODULE_DEPTH: usize = 32;
@@ -31,13 +27,46 @@ pub(crate) struct Configuration {
 /// The blocks of one module.
 #[derive(Default)]
 struct ModuleFiles {
-    /// By `TYPE.NAME`.
-    resources: HashMap<String, Json>,
-    calls: Map<String, Json>,
+    /// By `TYPE.NAME`, `data.TYPE.NAME`, `module.NAME`, `var.NAME`, `output.NAME` or `local`.
+    blocks: HashMap<String, Block>,
     /// By `LOCAL_NAME` or `LOCAL_NAME.ALIAS`.
     providers: Map<String, Json>,
     required_providers: Option<Map<String, Json>>,
-    variables: Vec<String>,
+    has_encryption: bool,
+}
+
+/// A block, after its overrides.
+#[derive(Default)]
+pub(crate) struct Block {
+    pub body: Json,
+    /// Each argument is parsed on first use.
+    arguments: HashMap<String, OnceLock<Option<Expression>>>,
+}
+
+impl Block {
+    pub fn names(&self) -> impl Iterator<Item = &String> {
+        argument_names(&self.body).into_iter()
+    }
+
+    pub fn has(&self, name: &str) -> bool {
+        self.arguments.contains_key(name)
+    }
+
+    /// An argument, or the blocks of one type. Returns `None` if it is absent or cannot be parsed.
+    pub fn argument(&self, name: &str) -> Option<&Expression> {
+        let parse = || hcl_edit::parser::parse_expr(&argument_source(&self.body, name)).ok();
+        self.arguments.get(name)?.get_or_init(parse).as_ref()
+    }
+
+    /// Whether its instances have keys.
+    pub fn is_repeated(&self) -> bool {
+        self.has("count") || self.has("for_each")
+    }
+
+    fn merge(&mut self, body: &Json) {
+        merge(&mut self.body, body);
+        self.arguments.extend(blocks(body).flat_map(argument_names).map(|name| (name.clone(), OnceLock::new())));
+    }
 }
 
 /// The provider of a type that a configuration uses.
@@ -55,11 +84,11 @@ impl Configuration {
         let mut pending = vec![(Module::default(), folder.to_owned())];
         while let Some((module, folder)) = pending.pop() {
             let files = ModuleFiles::read(&folder, flavor)?;
-            for (name, call) in files.calls.iter().filter(|_| module.0.len() < MAX_MODULE_DEPTH) {
+            for (name, call) in files.named("module").filter(|_| module.0.len() < MAX_MODULE_DEPTH) {
                 let mut child = module.clone();
                 child.0.push(crate::address::Step::plain(name));
                 let key = child.0.iter().map(|step| step.name.as_str()).collect::<Vec<_>>().join(".");
-                let local = call["source"].as_str().filter(|it| it.starts_with("./") || it.starts_with("../"));
+                let local = call.body["source"].as_str().filter(|it| it.starts_with("./") || it.starts_with("../"));
                 let location = local.map(|path| folder.join(path)).or_else(|| installed.get(&key).cloned());
                 pending.extend(location.map(|location| (child, location)));
             }
@@ -75,7 +104,13 @@ impl Configuration {
 
     /// The body of the `resource` block for an address.
     pub fn resource(&self, address: &Address) -> Option<&Json> {
-        self.module(&address.module)?.resources.get(&format!("{}.{}", address.type_name, address.resource.name))
+        Some(&self.block(&address.module, &format!("{}.{}", address.type_name, address.resource.name))?.body)
+    }
+
+    /// The block `TYPE.NAME`, `data.TYPE.NAME`, `module.NAME`, `var.NAME` or `output.NAME`. All local values are the
+    /// arguments of the block `local`.
+    pub fn block(&self, module: &Module, name: &str) -> Option<&Block> {
+        self.module(module)?.blocks.get(name)
     }
 
     /// Whether the address has a block, and the kind of key that each `count` and `for_each` produces.
@@ -87,8 +122,8 @@ impl Configuration {
         };
         let steps = &address.module.0;
         let calls_fit = steps.iter().enumerate().all(|(depth, step)| {
-            let caller = self.module(&Module(steps[..depth].to_vec()));
-            caller.and_then(|files| files.calls.get(&step.name)).is_some_and(|call| fits(call, &step.key))
+            let call = self.block(&Module(steps[..depth].to_vec()), &format!("module.{}", step.name));
+            call.is_some_and(|call| fits(&call.body, &step.key))
         });
         calls_fit && self.resource(address).is_some_and(|body| fits(body, &address.resource.key))
     }
@@ -108,8 +143,8 @@ impl Configuration {
             Some(Requirement { local_name: name.to_owned(), source, is_in_root: module.is_root() })
         });
         explicit.or_else(|| {
-            let mut resources = self.modules.iter().flat_map(|(_, files)| files.resources.keys());
-            let is_used = resources.any(|resource| resource.split(['_', '.']).next() == Some(wanted));
+            let mut resources = self.modules.iter().flat_map(|(_, files)| files.blocks.keys());
+            let is_used = resources.any(|name| name.split_once(['_', '.']).is_some_and(|(start, _)| start == wanted));
             let source = format!("hashicorp/{wanted}");
             is_used.then(|| Requirement { local_name: wanted.to_owned(), source, is_in_root: true })
         })
@@ -120,16 +155,15 @@ impl Configuration {
         self.modules.first().is_some_and(|(_, root)| root.required_providers.is_some())
     }
 
-    /// The input variables of the root module.
-    pub fn variables(&self) -> &[String] {
-        self.modules.first().map_or(&[], |(_, root)| &root.variables)
+    /// Whether OpenTofu encrypts the state or the plan.
+    pub fn has_encryption(&self) -> bool {
+        self.modules.first().is_some_and(|(_, root)| root.has_encryption)
     }
 }
 
 /// The folders that `init` has installed modules into, by module key.
 fn installed_modules(root: &Path) -> HashMap<String, PathBuf> {
-    let data = root.join(std::env::var_os("TF_DATA_DIR").unwrap_or_else(|| ".terraform".into()));
-    let manifest = std::fs::read(data.join("modules/modules.json")).unwrap_or_default();
+    let manifest = std::fs::read(data_folder(root).join("modules/modules.json")).unwrap_or_default();
     let manifest: Json = serde_json::from_slice(&manifest).unwrap_or_default();
     let entry = |module: &Json| Some((module["Key"].as_str()?.to_owned(), root.join(module["Dir"].as_str()?)));
     blocks(&manifest["Modules"]).filter_map(entry).collect()
@@ -140,14 +174,16 @@ impl ModuleFiles {
         let mut module = Self::default();
         for path in configuration_files(folder, flavor) {
             let file = parse_file(&path)?;
-            for (type_name, named) in labeled(&file["resource"]) {
-                for (name, body) in labeled(named) {
-                    merge(module.resources.entry(format!("{type_name}.{name}")).or_default(), body);
+            let mut add = |name: String, body| module.blocks.entry(name).or_default().merge(body);
+            for (kind, prefix) in [("resource", ""), ("data", "data.")] {
+                for (type_name, named) in labeled(&file[kind]) {
+                    labeled(named).for_each(|(name, body)| add(format!("{prefix}{type_name}.{name}"), body));
                 }
             }
-            for (name, body) in labeled(&file["module"]) {
-                merge(module.calls.entry(name).or_insert(Json::Null), body);
+            for (kind, prefix) in [("module", "module"), ("variable", "var"), ("output", "output")] {
+                labeled(&file[kind]).for_each(|(name, body)| add(format!("{prefix}.{name}"), body));
             }
+            blocks(&file["locals"]).for_each(|body| add("local".to_owned(), body));
             for (name, body) in labeled(&file["provider"]).flat_map(|(name, all)| blocks(all).map(move |it| (name, it)))
             {
                 let key = body["alias"].as_str().map_or_else(|| name.clone(), |alias| format!("{name}.{alias}"));
@@ -157,9 +193,13 @@ impl ModuleFiles {
                 let entries = labeled(required).map(|(name, entry)| (name.clone(), entry.clone()));
                 module.required_providers.get_or_insert_default().extend(entries);
             }
-            module.variables.extend(labeled(&file["variable"]).map(|(name, _)| name.clone()));
+            module.has_encryption |= blocks(&file["terraform"]).any(|settings| settings.get("encryption").is_some());
         }
         Ok(module)
+    }
+
+    fn named(&self, kind: &str) -> impl Iterator<Item = (&str, &Block)> {
+        self.blocks.iter().filter_map(move |(name, block)| Some((name.strip_prefix(kind)?.strip_prefix('.')?, block)))
     }
 
     /// The local name and the source address of the required provider of this type.
@@ -173,7 +213,33 @@ impl ModuleFiles {
 
 /// Adds the arguments of a block. Those of an override file come last, and replace earlier ones.
 fn merge(target: &mut Json, body: &Json) {
-    labeled(body).for_each(|(name, value)| target[name] = value.clone());
+    let mut merged = if let Json::Object(earlier) = target.take() { earlier } else { Map::new() };
+    let earlier = json!({"dynamic": merged.get("dynamic")});
+    let mut generators: Vec<_> = dynamic_blocks(&earlier).collect();
+    for body in blocks(body) {
+        // Blocks replace all earlier blocks of their type, whether static or dynamic.
+        let replaced = argument_names(body);
+        merged.retain(|name, _| name == "lifecycle" || !replaced.contains(&name));
+        generators.retain(|(name, _)| !replaced.contains(name));
+        generators.extend(dynamic_blocks(body));
+        for (name, value) in labeled(body) {
+            let slot = merged.entry(name).or_insert(Json::Null);
+            if name == "lifecycle" && !slot.is_null() {
+                // Its arguments are replaced one by one, and an empty list replaces nothing.
+                let all = labeled(slot).chain(labeled(value).filter(|(_, value)| **value != json!([])));
+                *slot = all.map(|(name, value)| (name.clone(), value.clone())).collect();
+            } else {
+                slot.clone_from(value);
+            }
+        }
+    }
+    if dynamic_blocks(&earlier).next().is_some() || !generators.is_empty() {
+        merged.shift_remove("dynamic");
+    }
+    if !generators.is_empty() {
+        merged.insert("dynamic".to_owned(), generators.into_iter().map(|(name, it)| json!({name: it})).collect());
+    }
+    *target = merged.into();
 }
 
 /// The files that the tool loads, in the order in which it merges them.
@@ -197,114 +263,10 @@ fn configuration_files(folder: &Path, flavor: Flavor) -> Vec<PathBuf> {
     files.into_iter().map(|(_, path)| path).collect()
 }
 
-/// Errors omit the parser's message, which quotes a line that may hold a secret.
-fn parse_file(path: &Path) -> Result<Json> {
-    let text = user_file::read_text(path).map_err(Error::io("read", path))?;
-    let parsed = match path.extension().is_some_and(|extension| extension == "json") {
-        true => serde_json::from_str(&text).map_err(|error| error.line()),
-        false => hcl_edit::parser::parse_body(&text).map(|body| from_body(&body)).map_err(|it| it.location().line()),
-    };
-    parsed.map_err(|line| Error::io("parse", path)(format!("invalid syntax on line {line}")))
-}
-
-fn from_body(body: &Body) -> Json {
-    let mut object = Map::new();
-    for structure in body {
-        match structure {
-            Structure::Attribute(attribute) => {
-                object.insert(attribute.key.as_str().to_owned(), from_expression(&attribute.value));
-            }
-            Structure::Block(block) => {
-                let labels = block.labels.iter().rev();
-                let content = labels.fold(from_body(&block.body), |content, label| json!({label.as_str(): content}));
-                if let Json::Array(all) = object.entry(block.ident.as_str()).or_insert_with(|| json!([])) {
-                    all.push(content);
-                }
-            }
-        }
-    }
-    Json::Object(object)
-}
-
-fn from_expression(expression: &Expression) -> Json {
-    let structured = match expression {
-        Expression::Null(_) => Some(Json::Null),
-        Expression::Bool(value) => Some((*value.value()).into()),
-        Expression::Number(number) => number.value().to_string().parse().ok().map(Json::Number),
-        Expression::String(text) => Some(text.as_str().into()),
-        Expression::Array(items) => Some(items.iter().map(from_expression).collect()),
-        Expression::Object(entries) => {
-            let entries = entries.iter().map(|(key, value)| match key {
-                ObjectKey::Ident(name) => Some((name.as_str(), from_expression(value.expr()))),
-                ObjectKey::Expression(key) => Some((key.as_str()?, from_expression(value.expr()))),
-            });
-            entries.collect()
-        }
-        _ => None,
-    };
-    structured.unwrap_or_else(|| {
-        let mut bare = expression.clone();
-        bare.decor_mut().clear();
-        format!("${{{bare}}}").into()
-    })
-}
-
-/// Whether a string is an expression or a template.
-pub(crate) fn is_expression(text: &str) -> bool {
-    text.contains("${") || text.contains("%{")
-}
-
-/// The blocks of one type, which JSON syntax writes as an object or as an array.
-pub(crate) fn blocks(json: &Json) -> impl Iterator<Item = &Json> {
-    json.as_array().map_or(std::slice::from_ref(json), Vec::as_slice).iter().filter(|block| !block.is_null())
-}
-
-/// The blocks of one type, by their first label.
-fn labeled(json: &Json) -> impl Iterator<Item = (&String, &Json)> {
-    blocks(json).filter_map(Json::as_object).flatten()
-}
-
-/// The `content` of each `dynamic` block in `body` that generates blocks of type `name`.
-pub(crate) fn dynamic_blocks<'a>(body: &'a Json, name: &'a str) -> impl Iterator<Item = &'a Json> {
-    let generators = labeled(&body["dynamic"]).filter(move |(label, _)| *label == name);
-    generators.flat_map(|(_, generator)| blocks(generator)).map(|generator| &generator["content"])
-}
-
-/// The meta-arguments of a resource that affect its lifecycle.
-#[derive(Default)]
-pub(crate) struct Lifecycle {
-    pub prevent_destroy: bool,
-    pub create_before_destroy: bool,
-    pub ignores_all: bool,
-    pub ignore_changes: Vec<cty::Path>,
-    /// The settings that Pulumi has no counterpart for, or whose values are expressions.
-    pub unsupported: Vec<String>,
-}
-
-impl Lifecycle {
-    pub fn of(resource: &Json) -> Self {
-        let mut lifecycle = Self::default();
-        let bare = |text: &str| text.strip_prefix("${").and_then(|it| it.strip_suffix('}')).unwrap_or(text).to_owned();
-        for (name, value) in labeled(&resource["lifecycle"]) {
-            match (name.as_str(), value) {
-                ("prevent_destroy", Json::Bool(flag)) => lifecycle.prevent_destroy = *flag,
-                ("create_before_destroy", Json::Bool(flag)) => lifecycle.create_before_destroy = *flag,
-                ("ignore_changes", Json::String(all)) if bare(all) == "all" => lifecycle.ignores_all = true,
-                ("ignore_changes", Json::Array(paths)) => {
-                    let paths = paths.iter().filter_map(|path| parse_path(&bare(path.as_str()?)));
-                    lifecycle.ignore_changes.extend(paths);
-                }
-                _ => lifecycle.unsupported.push(name.clone()),
-            }
-        }
-        lifecycle.unsupported.extend(resource.get("provisioner").map(|_| "provisioner".to_owned()));
-        lifecycle
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::terraform::lifecycle::Lifecycle;
 
     fn read(files: &[(&str, &str)], flavor: Flavor) -> Result<Configuration> {
         let folder = tempfile::tempdir().unwrap();
@@ -323,7 +285,7 @@ mod tests {
     fn both_syntaxes_and_override_files_describe_the_same_lifecycle() {
         let native = "resource t a {\n lifecycle {\n ignore_changes = [\n# why\n tags[\"a.b\"], rule.0.x ]\n}\n}\n";
         let json = r#"{"resource": {"t": {"a": {"lifecycle": {"ignore_changes": ["tags[\"a.b\"]", "rule[0].x"]}}}}}"#;
-        let overridden = "resource t a {\n lifecycle { ignore_changes = all }\n}\n";
+        let overridden = "resource t a {\n lifecycle { ignore_changes = [other] }\n}\n";
         for files in
             [&[("a.tf", native)][..], &[("a.tf.json", json)], &[("a_override.tf", native), ("z.tf", overridden)]]
         {
@@ -331,6 +293,21 @@ mod tests {
             let paths: Vec<_> = lifecycle.ignore_changes.iter().map(crate::code::traversal).collect();
             assert_eq!(paths, [r#"tags["a.b"]"#, "rule[0].x"]);
         }
+    }
+
+    #[test]
+    fn overrides_merge_lifecycle_and_replace_blocks() {
+        let generator = |name| format!("dynamic {name} {{\n for_each = x\n content {{}}\n}}\n");
+        let lifecycle = "lifecycle {\n prevent_destroy = true\n ignore_changes = [a]\n}\n";
+        let base = format!("resource t a {{\n{lifecycle}{}{}c {{}}\n}}", generator("a"), generator("b"));
+        let lifecycle = "lifecycle {\n destroy = false\n ignore_changes = []\n}\n";
+        let changes = format!("resource t a {{\n{lifecycle}a {{}}\n{}}}", generator("c"));
+        let configuration = read(&[("main.tf", &base), ("override.tf", &changes)], Flavor::Terraform).unwrap();
+        let body = configuration.resource(&address("t.a")).unwrap();
+        let lifecycle = Lifecycle::of(body);
+        assert!(lifecycle.prevent_destroy && lifecycle.retains && lifecycle.ignore_changes.len() == 1);
+        assert_eq!(dynamic_blocks(body).map(|(name, _)| name).collect::<Vec<_>>(), ["b", "c"]);
+        assert_eq!((body.get("a"), body.get("c")), (Some(&json!([{}])), None));
     }
 
     #[test]

@@ -1,17 +1,21 @@
 //! Reads and writes a Terraform or OpenTofu workspace.
 
 pub(crate) mod configuration;
+pub(crate) mod lifecycle;
+pub(crate) mod origins;
+mod plan;
+pub(crate) mod scratch;
 pub(crate) mod sensitivity;
 pub(crate) mod state;
+pub(crate) mod syntax;
+pub(crate) mod variables;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use serde_json::Value as Json;
-
-use self::state::State;
-use crate::command::{Command, shell_word};
-use crate::report::Change;
-use crate::{Error, Options, Result};
+use crate::command::Command;
+use crate::shell::Shell;
+use crate::work_folder::scratch_folder;
+use crate::{Error, Options, Overrides, Result};
 
 /// The tool that manages a Terraform state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,26 +37,49 @@ impl Flavor {
     }
 }
 
+/// The folder in which `init` installs providers and modules.
+fn data_folder(root: &Path) -> PathBuf {
+    root.join(std::env::var_os("TF_DATA_DIR").filter(|it| !it.is_empty()).unwrap_or_else(|| ".terraform".into()))
+}
+
 /// The selected workspace of a root module.
+#[derive(Clone, Copy)]
 pub(crate) struct Workspace<'a> {
     pub folder: &'a Path,
     pub flavor: Flavor,
+    variable_files: &'a [PathBuf],
 }
 
 impl<'a> Workspace<'a> {
-    pub fn new(options: &'a Options) -> Self {
-        Self { folder: &options.terraform_folder, flavor: options.flavor }
+    pub fn new(options: &'a Options, overrides: &'a Overrides) -> Self {
+        Self { folder: &options.terraform_folder, flavor: options.flavor, variable_files: &overrides.variable_files }
     }
 
     fn command(&self, subcommand: &str) -> Command {
         Command::new(self.flavor.program(), self.folder, subcommand).arguments(["-no-color"])
     }
 
-    /// The start of a command for the user to run. It names the workspace, because the user may select another one.
-    pub async fn command_line(&self, subcommand: &str) -> Result<String> {
-        let workspace = shell_word(self.command("workspace show").run().await?.trim());
-        let folder = shell_word(&self.folder.to_string_lossy());
-        Ok(format!("TF_WORKSPACE={workspace} {} -chdir={folder} {subcommand}", self.flavor.program()))
+    fn variable_flags(&self) -> impl Iterator<Item = String> {
+        self.variable_files.iter().map(|file| format!("-var-file={}", file.display()))
+    }
+
+    /// The flags for a command that only OpenTofu passes variables to, for its backend and encryption.
+    fn early_variable_flags(&self) -> impl Iterator<Item = String> {
+        self.variable_flags().filter(|_| self.flavor == Flavor::OpenTofu)
+    }
+
+    async fn name(&self) -> Result<String> {
+        Ok(self.command("workspace show").run().await?.trim().to_owned())
+    }
+
+    /// The commands for the user that remove these addresses from the state. Each names the workspace, because the user
+    /// may select another one.
+    pub async fn removal_commands(&self, addresses: &[String]) -> Result<Vec<String>> {
+        let (shell, name, folder) = (Shell::current(), self.name().await?, format!("-chdir={}", self.folder.display()));
+        let flags: Vec<_> = self.early_variable_flags().collect();
+        let start = [self.flavor.program(), &folder, "state", "rm"].into_iter().chain(flags.iter().map(String::as_str));
+        let command = |address: &String| shell.command(start.clone().chain([address.as_str()]));
+        Ok(addresses.iter().map(|address| shell.with_variable("TF_WORKSPACE", &name, &command(address))).collect())
     }
 
     /// The state as JSON, or an empty string if there is none.
@@ -60,45 +87,42 @@ impl<'a> Workspace<'a> {
         if !self.folder.is_dir() {
             return Ok(String::new());
         }
-        self.command("state pull").run().await.map_err(|error| match self.flavor {
-            Flavor::Terraform if error.0.contains("Unsupported") => error.hint("for OpenTofu, pass --tool opentofu"),
-            _ => error,
+        self.command("state pull").arguments(self.early_variable_flags()).run().await.map_err(|error| {
+            match self.flavor {
+                Flavor::Terraform if error.0.contains("Unsupported") => {
+                    error.hint("for OpenTofu, pass --tool opentofu")
+                }
+                _ => error,
+            }
         })
     }
 
     /// Replaces the state. The tool takes the lock, and rejects the state unless its serial is the highest.
-    pub async fn push(&self, state: &State) -> Result<()> {
-        let json = serde_json::to_vec(state).map_err(Error::new)?;
-        self.command("state push").arguments(["-"]).input(json).run().await.map(drop)
+    pub async fn push(&self, state: &str) -> Result<()> {
+        self.command("state push")
+            .arguments(self.early_variable_flags())
+            .arguments(["-"])
+            .input(state)
+            .run()
+            .await
+            .map(drop)
     }
 
     pub async fn init(&self) -> Result<()> {
-        self.command("init").arguments(["-input=false"]).run().await.map(drop)
+        self.command("init").arguments(["-input=false"]).arguments(self.early_variable_flags()).run().await.map(drop)
     }
 
     pub async fn format(&self, code: String) -> Result<String> {
         self.command("fmt").arguments(["-"]).input(code).run().await
     }
 
-    /// Runs a plan with these input variables, unless the environment already sets them.
-    pub async fn plan<'v>(&self, variables: impl Iterator<Item = (&'v str, &'v str)>) -> Result<Vec<Change>> {
-        let variables = variables.map(|(name, value)| (format!("TF_VAR_{name}"), value));
-        let variables = variables.filter(|(name, _)| std::env::var_os(name).is_none());
-        let plan = self.command("plan").arguments(["-input=false", "-json"]);
-        let output = variables.fold(plan, |plan, (name, value)| plan.variable(&name, value)).output().await?;
-        let events = output.stdout.lines().filter_map(|line| serde_json::from_str::<Json>(line).ok());
-        let text = |json: &Json| json.as_str().unwrap_or_default().to_owned();
-        let (mut changes, mut errors) = (Vec::new(), String::new());
-        for event in events {
-            let (change, diagnostic) = (&event["change"], &event["diagnostic"]);
-            if event["type"] == "planned_change" && change["action"] != "read" {
-                let (action, resource) = (text(&change["action"]), text(&change["resource"]["addr"]));
-                changes.push(Change { action, resource, properties: Vec::new() });
-            } else if diagnostic["severity"] == "error" {
-                let parts = ["address", "summary", "detail"].map(|field| text(&diagnostic[field]));
-                errors += &(parts.into_iter().filter(|it| !it.is_empty()).collect::<Vec<_>>().join(": ") + "\n");
-            }
-        }
-        if output.succeeded { Ok(changes) } else { Err(output.failure(&errors)) }
+    /// Whether this version of the tool accepts `destroy = false` in a resource's `lifecycle`.
+    pub async fn can_retain(&self) -> Result<bool> {
+        let folder = scratch_folder()?;
+        let (file, code) =
+            (folder.path().join("main.tf"), "resource terraform_data probe {\nlifecycle { destroy = false }\n}\n");
+        std::fs::write(&file, code).map_err(Error::io("write", &file))?;
+        let validate = Workspace { folder: folder.path(), ..*self }.command("validate");
+        Ok(validate.variable("TF_DATA_DIR", folder.path()).output().await?.succeeded)
     }
 }

@@ -88,6 +88,13 @@ impl State {
         Ok(state)
     }
 
+    /// The lineage and serial of a state, which change with every write. Other parts have no stable order.
+    pub fn revision(text: &str) -> Result<Option<(String, u64)>> {
+        let state = Self::parse(text)?;
+        // The tool can invent a lineage for a state that was never written.
+        Ok((state.serial > 0 || !state.resources.is_empty()).then_some((state.lineage, state.serial)))
+    }
+
     /// Every instance of a managed resource, including deposed objects.
     pub fn instances(&self) -> Result<Vec<(Address, &Resource, &Instance)>> {
         let mut instances = Vec::new();
@@ -172,9 +179,12 @@ impl ProviderBlock {
 
     /// The name of the explicit Pulumi provider that stands for this block, or `None` for the default provider.
     pub fn pulumi_name(&self) -> Option<String> {
+        (!self.module.is_root() || self.alias.is_some()).then(|| self.title())
+    }
+
+    pub fn title(&self) -> String {
         let alias = self.alias.as_ref().map(|alias| format!(".{alias}")).unwrap_or_default();
-        let is_default = self.module.is_root() && alias.is_empty();
-        (!is_default).then(|| format!("{}{}{alias}", self.module, provider_type(&self.source)))
+        format!("{}{}{alias}", self.module, provider_type(&self.source))
     }
 
     /// The inverse of [`Self::pulumi_name`].

@@ -1,6 +1,6 @@
 //! Resolves dependencies. Terraform records them between blocks, and Pulumi between instances.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use denobridge_core::cty::Value;
 
@@ -24,8 +24,13 @@ struct Group<'a> {
     by_key: HashMap<&'a Option<Key>, Vec<usize>>,
 }
 
-/// Returns the indexes that each node depends on. Adds a warning for each dependency that is lost or narrowed.
-pub(super) fn resolve(nodes: &[Node<'_>], warnings: &mut BTreeSet<String>) -> Vec<Vec<usize>> {
+/// Returns the indexes that each node depends on. Adds a warning for each dependency that is narrowed, or that is lost
+/// because its block has instances that are `staying`.
+pub(super) fn resolve(
+    nodes: &[Node<'_>],
+    staying: &HashSet<String>,
+    warnings: &mut BTreeSet<String>,
+) -> Vec<Vec<usize>> {
     // Each instance is listed under its block, and under its resource in one module instance.
     let mut groups = HashMap::<String, Group<'_>>::new();
     for (index, Node { address, state, .. }) in nodes.iter().enumerate() {
@@ -45,8 +50,7 @@ pub(super) fn resolve(nodes: &[Node<'_>], warnings: &mut BTreeSet<String>) -> Ve
             let sibling =
                 recorded.strip_prefix(&module.without_keys().to_string()).map(|rest| format!("{module}{rest}"));
             let Some(group) = sibling.and_then(|it| groups.get(&it)).or(groups.get(recorded)) else {
-                // A data source is followed by its type and name. Its own dependencies are recorded too.
-                if recorded.rsplit('.').nth(2) != Some("data") || recorded.rsplit('.').nth(3) == Some("module") {
+                if staying.contains(recorded) {
                     warnings.insert(format!("{block} depends on {recorded}, which is not part of this migration"));
                 }
                 continue;
@@ -98,7 +102,7 @@ mod tests {
         });
         let (parts, mut warnings) = (parts.collect::<Vec<_>>(), BTreeSet::new());
         let nodes: Vec<_> = parts.iter().map(|(address, state, recorded)| Node { address, state, recorded }).collect();
-        (resolve(&nodes, &mut warnings), warnings)
+        (resolve(&nodes, &HashSet::from(["module.data.t.gone".to_owned()]), &mut warnings), warnings)
     }
 
     #[test]
@@ -107,7 +111,7 @@ mod tests {
             ("module.m[0].t.a", ""),
             ("module.m[1].t.a", ""),
             ("module.m[1].t.b", "module.m.t.a"),
-            ("t.c", "module.m.t.a data.t.d module.data.t.gone"),
+            ("t.c", "module.m.t.a data.t.d t.empty module.data.t.gone"),
         ];
         let (found, warnings) = resolved(&instances.map(|(address, on)| (address.to_owned(), on, String::new())));
         assert_eq!(found, [vec![], vec![], vec![1], vec![0, 1]]);

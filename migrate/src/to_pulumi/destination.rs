@@ -1,6 +1,6 @@
 //! Compares converted resources with those that the stack already has.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_pulumi::property_value::{PropertyMap, json};
@@ -13,6 +13,7 @@ use crate::{Error, Result};
 /// The resources that the stack has, or will have.
 pub(super) struct Destination<'d> {
     existing: ByName<'d>,
+    names: HashSet<&'d str>,
     /// The managed objects by type, ID and outputs. Some providers give all their resources the same ID.
     by_state: HashMap<(&'d str, &'d str, String), &'d Entry>,
     claimed: HashMap<(Arc<str>, String), Address>,
@@ -32,11 +33,20 @@ impl<'d> Destination<'d> {
             let Ok(outputs) = json::decode(&entry.outputs) else { continue };
             by_state.entry((entry.token.as_str(), entry.id.as_str(), canonical(&outputs))).or_insert(entry);
         }
-        Ok(Self { existing: by_name(entries()), by_state, claimed: HashMap::new() })
+        Ok(Self {
+            existing: by_name(entries()),
+            names: entries().map(Entry::name).collect(),
+            by_state,
+            claimed: HashMap::new(),
+        })
+    }
+
+    pub fn has_name(&self, name: &str) -> bool {
+        self.names.contains(name)
     }
 
     /// Rejects a resource that would overwrite another one, or that would be managed twice.
-    pub fn admit(&mut self, resource: Resource) -> Result<Resource> {
+    pub fn admit(&mut self, mut resource: Resource) -> Result<Resource> {
         let key = (Arc::clone(&resource.token), resource.destination.clone());
         if let Some(other) = self.claimed.insert(key, resource.address.clone()) {
             return Err(Error::new(format!("it has the same Pulumi name as {other}")).hint("change the name map"));
@@ -45,6 +55,12 @@ impl<'d> Destination<'d> {
             !entry.external && json::decode(&entry.outputs).is_ok_and(|it| it == resource.pulumi.outputs)
         };
         match resource.find_in(&self.existing)? {
+            // Pulumi may have updated a resource of an earlier stage.
+            Some(entry) if !resource.is_selected && entry.id == resource.pulumi.id => {
+                resource.pulumi.outputs = json::decode(&entry.outputs).map_err(Error::new)?;
+                Ok(Resource { is_moved: true, ..resource })
+            }
+            _ if !resource.is_selected => Err(Error::new("it has not moved")),
             Some(entry) if is_same(entry) => Ok(Resource { is_moved: true, ..resource }),
             Some(entry) => Err(Error::new(format!("the stack already has {}, with a different state", entry.urn))
                 .hint("if that is another object, choose a different name with --names")),

@@ -1,18 +1,18 @@
 //! Builds the new entries of the stack's state, at the places where the program declares the resources.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
 use denobridge_pulumi::property_value::{Output, PropertyMap, PropertyValue, json, wire};
 use serde_json::{Map, Value as Json, json};
 
 use super::plan::{Plan, Provider, Resource, by_name};
-use super::program::Variable;
-use super::setup::Settings;
+use super::variables::Variable;
 use crate::order;
 use crate::package::Plugin;
+use crate::program::Kind;
 use crate::pulumi::deployment::{Deployment, Entry, PROVIDER_PREFIX, STACK_TYPE, is_default_provider, name_in};
-use crate::pulumi::{Step, random_uuid};
+use crate::pulumi::{Settings, Step, random_uuid};
 use crate::{Error, Result};
 
 /// The text that stands for a secret in a preview.
@@ -38,6 +38,17 @@ struct Additions<'a> {
     entries: Vec<Entry>,
     positions: HashMap<String, usize>,
     warnings: BTreeSet<String>,
+    unmatched: BTreeSet<String>,
+}
+
+pub(super) struct Placed {
+    /// In dependency order.
+    pub entries: Vec<Entry>,
+    /// The URN of each resource of the plan.
+    pub urns: Vec<String>,
+    pub warnings: BTreeSet<String>,
+    /// The configuration keys of default providers that differ from the `provider` blocks.
+    pub unmatched: BTreeSet<String>,
 }
 
 impl Additions<'_> {
@@ -53,24 +64,20 @@ impl Additions<'_> {
 
 impl Placement<'_> {
     /// Takes the places from a preview. Returns the resources that the program does not declare.
-    pub fn follow(&mut self, steps: Vec<Step>) -> Vec<String> {
-        let is_declared = |step: &Step| matches!(step.op.as_str(), "create" | "same" | "update" | "replace");
-        self.declared = steps.into_iter().filter(is_declared).filter_map(|step| step.new_state).collect();
+    pub fn follow(&mut self, steps: &[Step]) -> Vec<String> {
+        let is_declared = |step: &&Step| matches!(step.op.as_str(), "create" | "same" | "update" | "replace");
+        self.declared = steps.iter().filter(is_declared).filter_map(|step| step.new_state.clone()).collect();
         let declared = by_name(&self.declared);
-        let undeclared = self.new_resources().filter(|resource| matches!(resource.find_in(&declared), Ok(None)));
+        let undeclared = self.plan.new_resources().filter(|resource| matches!(resource.find_in(&declared), Ok(None)));
         undeclared.map(|it| format!("{} {} ({})", it.token, it.destination, it.address)).collect()
-    }
-
-    fn new_resources(&self) -> impl Iterator<Item = &Resource> {
-        self.plan.resources.iter().filter(|resource| !resource.is_moved)
     }
 
     fn urn(&self, token: &str, name: &str) -> String {
         format!("urn:pulumi:{}::{}::{token}::{name}", self.stack, self.project)
     }
 
-    /// The entries to append to `deployment` in this order, and warnings about them.
-    pub fn entries(&self, deployment: &Deployment) -> Result<(Vec<Entry>, BTreeSet<String>)> {
+    /// The entries to append to `deployment`.
+    pub fn entries(&self, deployment: &Deployment) -> Result<Placed> {
         let live = || deployment.resources.iter().filter(|entry| !entry.delete);
         let mut additions = Additions {
             existing: live().map(|entry| (entry.urn.as_str(), entry)).collect(),
@@ -79,6 +86,7 @@ impl Placement<'_> {
             entries: Vec::new(),
             positions: HashMap::new(),
             warnings: BTreeSet::new(),
+            unmatched: BTreeSet::new(),
         };
         let root = self.urn(STACK_TYPE, &format!("{}-{}", self.project, self.stack));
         if additions.get(&root).is_none() {
@@ -96,7 +104,8 @@ impl Placement<'_> {
             }
         }
         add_parents(&mut additions)?;
-        Ok((sorted(additions.entries, &additions.positions), additions.warnings))
+        let Additions { entries, positions, existing, warnings, unmatched, .. } = additions;
+        Ok(Placed { entries: sorted(entries, &positions, existing.into_keys()), urns, warnings, unmatched })
     }
 
     /// The entry for a resource, whose URN is the last of `urns`.
@@ -116,21 +125,30 @@ impl Placement<'_> {
             return Err(Error::new("only a preview can supply the parent for its URN").hint("omit --no-verify"));
         }
         let (protect, ignores) = (resource.lifecycle.prevent_destroy, !resource.ignore_changes.is_empty());
+        let retain_on_delete = resource.lifecycle.retains;
         if let Some(declared) = place {
             let lost = [
                 (protect && !declared.protect, "protect"),
+                (retain_on_delete && !declared.retain_on_delete, "retainOnDelete"),
                 (ignores && declared.ignore_changes.is_empty(), "ignoreChanges"),
             ];
             let lost = lost.into_iter().filter(|(is_lost, _)| *is_lost);
             additions.warnings.extend(lost.map(|(_, option)| format!("the program does not set `{option}` on {urn}")));
         }
         let provider = self.provider(&self.plan.providers[resource.provider], place, root, additions)?;
-        let earlier = place
-            .into_iter()
-            .flat_map(|entry| &entry.dependencies)
-            .filter(|it| additions.existing.contains_key(it.as_str()));
+        // Before it deletes a resource first, the engine only considers the dependents that have such an input.
+        let referenced = |(name, all): (&String, &BTreeSet<usize>)| {
+            (name.clone(), Some(all.iter().map(|index| urns[*index].clone()).collect()))
+        };
+        let mut property_dependencies: BTreeMap<_, _> = match place {
+            Some(declared) => declared.property_dependencies.clone(),
+            None => resource.references.iter().map(referenced).collect(),
+        };
+        property_dependencies.retain(|_, urns| urns.as_ref().is_some_and(|urns| !urns.is_empty()));
+        let recorded = resource.dependencies.iter().map(|index| &urns[*index]);
+        let declared = place.into_iter().flat_map(|entry| &entry.dependencies);
         let dependencies: BTreeSet<_> =
-            resource.dependencies.iter().map(|index| &urns[*index]).chain(earlier).collect();
+            recorded.chain(declared).chain(property_dependencies.values().flatten().flatten()).cloned().collect();
         Ok(Entry {
             custom: true,
             id: resource.pulumi.id.clone(),
@@ -139,8 +157,10 @@ impl Placement<'_> {
             outputs: json::encode(&resource.pulumi.outputs),
             parent: place.map_or(root, |entry| &entry.parent).to_owned(),
             provider,
-            dependencies: dependencies.into_iter().cloned().collect(),
+            dependencies: dependencies.into_iter().collect(),
+            property_dependencies,
             protect,
+            retain_on_delete,
             ignore_changes: resource.ignore_changes.iter().map(ToString::to_string).collect(),
             urn,
             ..Entry::default()
@@ -166,24 +186,17 @@ impl Placement<'_> {
         let mut inputs = PropertyMap::new();
         if is_default {
             inputs = self.default_settings(package.name());
-            for (name, value) in &provider.settings {
-                let differs = |set: &PropertyValue| {
-                    matches!(value.plain(), PropertyValue::String(_)) && set.plain() != value.plain()
-                };
-                if inputs.get(name).is_none_or(differs) {
-                    let key = format!("{}:{name}", package.name());
-                    additions
-                        .warnings
-                        .insert(format!("the configuration key {key} does not match the Terraform provider block"));
-                }
-            }
+            let variables = self.variables.iter().filter(|variable| variable.package() == Some(package.name()));
+            let is_unmatched =
+                |it: &&Variable| self.settings.get(&it.key).is_none_or(|set| it.conflicts_with(&set.value));
+            additions.unmatched.extend(variables.filter(is_unmatched).map(|variable| variable.key.clone()));
         }
         if let Some(known) = additions.get(&urn) {
             return Ok(known.reference());
         }
         let mut entry = Entry { urn, token, custom: true, id: random_uuid(), ..Entry::default() };
         if !is_default {
-            inputs = self.filled(&provider.settings, additions);
+            inputs = self.filled(&provider.settings.values, additions);
             root.clone_into(&mut entry.parent);
         }
         inputs.insert("version".to_owned(), package.version().into());
@@ -235,10 +248,11 @@ impl Placement<'_> {
             }
             PropertyValue::Output(Output { dependencies, .. }) => {
                 let variable = additions.variables.get(dependencies.first()?.as_str())?;
-                let setting = self.settings.get(&variable.qualified_key(self.project))?;
-                let parsed = serde_json::from_str(&setting.value).ok().filter(|_| variable.kind != "string");
-                let value = json::decode_value(parsed.unwrap_or_else(|| setting.value.as_str().into())).ok()?;
-                if setting.secret { value.into_secret() } else { value }
+                let setting = self.settings.get(&variable.qualified_key(self.project));
+                let text = setting.map(|setting| &setting.value).or(variable.value.as_ref())?;
+                let parsed = serde_json::from_str(text).ok().filter(|_| variable.kind != Kind::String);
+                let value = json::decode_value(parsed.unwrap_or_else(|| text.as_str().into())).ok()?;
+                if variable.is_secret || setting.is_some_and(|it| it.secret) { value.into_secret() } else { value }
             }
             PropertyValue::Unknown => return None,
             known => known.clone(),
@@ -288,8 +302,13 @@ fn add_parents(additions: &mut Additions<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Puts each entry after its parent, its provider and its dependencies, as Pulumi requires.
-fn sorted(mut entries: Vec<Entry>, positions: &HashMap<String, usize>) -> Vec<Entry> {
+/// Puts each entry after its parent, its provider and its dependencies, as Pulumi requires. Removes the dependencies on
+/// resources that the stack will not have.
+fn sorted<'e>(
+    mut entries: Vec<Entry>,
+    positions: &HashMap<String, usize>,
+    existing: impl Iterator<Item = &'e str>,
+) -> Vec<Entry> {
     let edges = |entry: &Entry| -> Vec<usize> {
         let urns = [entry.parent.as_str(), entry.provider_urn()]
             .into_iter()
@@ -298,5 +317,11 @@ fn sorted(mut entries: Vec<Entry>, positions: &HashMap<String, usize>) -> Vec<En
     };
     let edges: Vec<_> = entries.iter().map(edges).collect();
     order::sort(&mut entries, &edges);
+    let mut earlier: HashSet<_> = existing.map(str::to_owned).collect();
+    for entry in &mut entries {
+        let lists = entry.property_dependencies.values_mut().flatten().chain([&mut entry.dependencies]);
+        lists.for_each(|urns| urns.retain(|urn| earlier.contains(urn)));
+        earlier.insert(entry.urn.clone());
+    }
     entries
 }

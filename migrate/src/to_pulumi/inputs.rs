@@ -1,94 +1,119 @@
-//! Derives Pulumi inputs from Terraform blocks.
+//! Derives a resource's Pulumi inputs. Its block tells which arguments are set, and the state supplies their values.
 //!
-//! A resource's block tells which arguments are set, and the state supplies their values. The state has no provider
-//! settings or write-only values, so those are taken from literals in the block, or are left unknown.
+//! The state has no write-only values, so those are taken from literals in the block, or are left unknown.
 
-use std::sync::Arc;
-
-use denobridge_core::cty::{Marks, Type, Value, json};
+use denobridge_pulumi::conversion::is_zero;
 use denobridge_pulumi::property_value::{PropertyMap, PropertyValue};
 use denobridge_pulumi::translate::outputs;
-use denobridge_sdk_gen::{Field, ObjectNames, Shape};
+use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
 use serde_json::Value as Json;
 
-use crate::code::is_credential;
-use crate::terraform::configuration::{blocks, dynamic_blocks, is_expression};
+use super::settings::literal;
+use crate::address::Address;
+use crate::terraform::origins::{Origins, Selector, Tracer};
 
-/// Reduces the `settable` values of an object to those that any of `bodies` sets.
-pub(super) fn configured(names: &ObjectNames, bodies: &[&Json], settable: &PropertyMap) -> PropertyMap {
-    let input = |field: &Field| {
-        let name = &*field.terraform;
-        let written = bodies.iter().flat_map(|body| body.get(name).into_iter().chain(dynamic_blocks(body, name)));
-        let written: Vec<_> = written.filter(|json| !json.is_null()).collect();
-        let value = match written.as_slice() {
-            [] if !field.required => return None,
-            [only] if field.write_only => outputs::only(field, &literal(only, &field.shape)).1,
-            _ if field.write_only => PropertyValue::Unknown,
-            _ => configured_parts(settable.get(&*field.pulumi)?, &field.shape, &written),
-        };
-        Some((field.pulumi.to_string(), value))
-    };
-    names.fields().filter(|field| field.is_input()).filter_map(input).collect()
+/// Reduces the `settable` values of a resource to those that its block may set.
+pub(super) fn configured(
+    tracer: Tracer<'_>,
+    address: &Address,
+    names: &ObjectNames,
+    settable: &PropertyMap,
+) -> PropertyMap {
+    Arguments { tracer, address, path: Vec::new() }.object(names, settable)
 }
 
-fn configured_parts(value: &PropertyValue, shape: &Shape, written: &[&Json]) -> PropertyValue {
-    let bodies: Vec<_> = written.iter().copied().flat_map(blocks).collect();
-    match (value, shape) {
-        _ if bodies.is_empty() || !bodies.iter().all(|body| body.is_object()) => value.clone(),
-        (PropertyValue::Secret(inner), _) => configured_parts(inner, shape, &bodies).into_secret(),
-        (PropertyValue::Object(entries), Shape::Object(names)) => {
-            PropertyValue::Object(configured(names, &bodies, entries))
-        }
-        (PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => {
-            configured_parts(value, element, &bodies)
-        }
-        (PropertyValue::Array(items), Shape::List(element) | Shape::Set(element)) => {
-            // The elements of a list correspond to its blocks, unless a `dynamic` block generates some of them.
-            let is_aligned = matches!(shape, Shape::List(_)) && items.len() == bodies.len() && written.len() == 1;
-            let item = |(index, item)| {
-                configured_parts(item, element, if is_aligned { &bodies[index..=index] } else { &bodies })
-            };
-            PropertyValue::Array(items.iter().enumerate().map(item).collect())
-        }
-        _ => value.clone(),
+/// The selector for an element of a value with this shape.
+pub(super) fn element_selector(shape: &Shape, position: usize) -> Selector {
+    match (shape, i64::try_from(position)) {
+        (Shape::Set(_), _) | (_, Err(_)) => Selector::Element,
+        (_, Ok(index)) => Selector::Index(index),
     }
 }
 
-/// The settings in a `provider` block. Credentials are secret.
-pub(super) fn settings(names: &ObjectNames, body: &Json) -> PropertyMap {
-    outputs::root(&object(names, body), names)
+struct Arguments<'a> {
+    tracer: Tracer<'a>,
+    address: &'a Address,
+    path: Vec<Selector>,
 }
 
-fn object(names: &ObjectNames, body: &Json) -> Value {
-    let attribute = |field: &Field| {
-        let name = &*field.terraform;
-        let value = match dynamic_blocks(body, name).next() {
-            Some(_) => Value::unknown(field.ty.clone()),
-            None => literal(body.get(name)?, &field.shape),
-        };
-        let is_secret = is_credential(name) && field.shape == Shape::String;
-        Some((Arc::clone(&field.terraform), value.with_marks(if is_secret { Marks::SECRET } else { Marks::NONE })))
-    };
-    Value::object(names.fields().filter_map(attribute))
-}
-
-/// The value of an argument, in which each expression is unknown.
-fn literal(written: &Json, shape: &Shape) -> Value {
-    let element = shape.element().unwrap_or(&Shape::Dynamic);
-    match (written, shape) {
-        (Json::String(text), _) if is_expression(text) => Value::unknown(Type::Dynamic),
-        (Json::Array(_) | Json::Object(_), Shape::Object(names)) => {
-            blocks(written).next().map_or(Value::null(Type::Dynamic), |body| object(names, body))
-        }
-        (Json::Object(_), Shape::List(_) | Shape::Set(_)) => Value::tuple([literal(written, element)]),
-        (Json::Array(items), _) => Value::tuple(items.iter().map(|item| literal(item, element))),
-        (Json::Object(entries), _) => {
-            Value::object(entries.iter().map(|(key, entry)| (key.as_str(), literal(entry, element))))
-        }
-        // Terraform converts between primitive types, but Pulumi's code generators do not.
-        (_, Shape::String | Shape::Number | Shape::Bool) => {
-            json::from_json(written, &shape.ty()).unwrap_or_else(|_| Value::unknown(shape.ty()))
-        }
-        _ => json::from_json(written, &json::implied_type(written)).unwrap_or_else(|_| Value::unknown(Type::Dynamic)),
+impl Arguments<'_> {
+    fn at<T>(&mut self, selector: Selector, convert: impl FnOnce(&mut Self) -> T) -> T {
+        self.path.push(selector);
+        let converted = convert(self);
+        self.path.pop();
+        converted
     }
+
+    fn object(&mut self, names: &ObjectNames, entries: &PropertyMap) -> PropertyMap {
+        let input = |field: &Field| {
+            let value = self.at(Selector::Name(field.terraform.to_string()), |it| it.field(field, entries))?;
+            Some((field.pulumi.to_string(), value))
+        };
+        names.fields().filter(|field| field.is_input()).filter_map(input).collect()
+    }
+
+    fn field(&mut self, field: &Field, entries: &PropertyMap) -> Option<PropertyValue> {
+        if field.write_only {
+            return self.write_only(field);
+        }
+        let value = entries.get(&*field.pulumi)?;
+        let is_set = field.required || !is_unset(field, value, &self.tracer.resource(self.address, &self.path));
+        is_set.then(|| self.parts(value, &field.shape))
+    }
+
+    fn write_only(&self, field: &Field) -> Option<PropertyValue> {
+        let origins = self.tracer.resource(self.address, &self.path);
+        let written = match (origins.only(), self.path.as_slice()) {
+            (Some(Json::Null), _) if !field.required => return None,
+            // The text of a constant is not a template.
+            (Some(Json::String(text)), _) if origins.variables.is_empty() => return Some(text.as_str().into()),
+            (Some(constant), _) if origins.variables.is_empty() && !constant.is_array() => Some(constant),
+            (_, [_]) => self.tracer.configuration.resource(self.address).and_then(|body| body.get(&*field.terraform)),
+            _ => None,
+        };
+        Some(
+            written
+                .map_or(PropertyValue::Unknown, |it| outputs::only(field, &literal(it, &field.shape, &mut |_| None)).1),
+        )
+    }
+
+    fn parts(&mut self, value: &PropertyValue, shape: &Shape) -> PropertyValue {
+        match (value, shape) {
+            (PropertyValue::Secret(inner), _) => self.parts(inner, shape).into_secret(),
+            (PropertyValue::Object(entries), Shape::Object(names)) => {
+                PropertyValue::Object(self.object(names, entries))
+            }
+            (PropertyValue::Object(entries), Shape::Map(element)) => {
+                let entry = |(key, entry): (&String, _)| {
+                    (key.clone(), self.at(Selector::Name(key.clone()), |it| it.parts(entry, element)))
+                };
+                PropertyValue::Object(entries.iter().map(entry).collect())
+            }
+            // A list with at most one element is represented by that element.
+            (PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => {
+                self.at(Selector::Element, |it| it.parts(value, element))
+            }
+            (PropertyValue::Array(items), Shape::List(element) | Shape::Set(element)) => {
+                let item = |(index, item)| self.at(element_selector(shape, index), |it| it.parts(item, element));
+                PropertyValue::Array(items.iter().enumerate().map(item).collect())
+            }
+            _ => value.clone(),
+        }
+    }
+}
+
+/// Whether the argument was null, so that the provider chose the stored value.
+fn is_unset(field: &Field, value: &PropertyValue, origins: &Origins) -> bool {
+    let is_block = matches!(field.source, Source::Block(_));
+    if !is_zero(value, &field.shape) {
+        return origins.variables.is_empty()
+            && if is_block { origins.is_empty() } else { origins.only() == Some(&Json::Null) };
+    }
+    // Many providers store a zero value for null. A constant may have been converted from a string.
+    let is_zero = |constant: &Json| match constant {
+        Json::Null => false,
+        Json::String(text) => matches!(text.as_str(), "" | "0" | "false"),
+        other => *other == false || other.as_f64() == Some(0.0) || other.is_array(),
+    };
+    is_block || (!origins.is_open && origins.constants.contains(&Json::Null) && !origins.constants.iter().any(is_zero))
 }

@@ -3,106 +3,156 @@
 mod dependencies;
 mod destination;
 mod entries;
+mod existing;
+mod expressions;
+mod identifiers;
 mod inputs;
 mod packages;
 mod plan;
 mod program;
+mod references;
+mod rehearsal;
+mod settings;
 mod setup;
+mod source;
+mod variables;
 
 use std::collections::HashSet;
 
 use self::entries::Placement;
 use self::plan::Plan;
-use self::program::Program;
+use self::rehearsal::Rehearsal;
 use self::setup::Setup;
-use crate::command::shell_word;
+use self::source::Source;
 use crate::console::Console;
-use crate::pulumi::deployment::{Deployment, STACK_TYPE, name_in};
+use crate::program::Language;
+use crate::pulumi::deployment::Deployment;
 use crate::pulumi::project::Project;
 use crate::pulumi::{Stack, Step};
-use crate::report::{Change, Report, print_changes};
+use crate::rehearsal::{Change, failure, print_changes};
+use crate::report::Report;
 use crate::terraform::Workspace;
 use crate::terraform::state::State;
 use crate::work_folder::{WorkFolder, changed_meanwhile};
-use crate::{Error, Host, Options, Result};
+use crate::{Error, Host, Options, Overrides, Result};
 
 /// Moves resources from Terraform to Pulumi. A new project is generated in `language`.
 ///
 /// # Errors
 /// A tool fails, or [`Options::write`] is set and the migration is not safe.
 pub async fn to_pulumi(host: &dyn Host, options: &Options, language: &str) -> Result<()> {
-    let mut console = Console::new();
-    migrate(host, options, language, &mut console).await.map_err(|error| console.redacted(&error))
+    to_pulumi_with(host, options, language, &Overrides::default()).await
 }
 
-async fn migrate(host: &dyn Host, options: &Options, language: &str, console: &mut Console) -> Result<()> {
-    let workspace = Workspace::new(options);
+/// Like [`to_pulumi()`], with the user's decisions.
+///
+/// # Errors
+/// See [`to_pulumi()`].
+pub async fn to_pulumi_with(host: &dyn Host, options: &Options, language: &str, overrides: &Overrides) -> Result<()> {
+    let mut console = Console::new();
+    migrate(host, options, language, overrides, &mut console).await.map_err(|error| console.redacted(&error))
+}
+
+async fn migrate(
+    host: &dyn Host,
+    options: &Options,
+    language: &str,
+    overrides: &Overrides,
+    console: &mut Console,
+) -> Result<()> {
+    let workspace = Workspace::new(options, overrides);
     if !workspace.folder.is_dir() {
         return Err(Error::new(format!("the folder {} does not exist", workspace.folder.display())));
     }
     let state = State::parse(&workspace.pull().await?)?;
     let project = Project::read(&options.pulumi_folder)?;
-    let language = project.as_ref().map_or(language, Project::runtime);
-    let stack = Stack::select(options, project.is_some()).await?;
+    let language = &Language::named(project.as_ref().map_or(language, Project::runtime));
+    let stack = &Stack::select(options, project.is_some()).await?;
     let existing = if project.is_some() { stack.export().await? } else { None };
 
-    let mut report = Report::default();
-    let mut plan = Plan::new(host, options, &state, project.as_ref(), existing.as_ref(), &mut report, console).await?;
-    let program = Program::new(&mut plan, language, console);
-    report.variables = program.variables.iter().map(ToString::to_string).collect();
+    let (source, mut report) = (Source::read(host, options, workspace, &state, project.as_ref())?, Report::default());
+    let mut plan = Plan::new(&source, existing.as_ref(), &mut report, console).await?;
+    let generated = &program::generate(&mut plan, &source, language, console);
+    report.variables = generated.variables.iter().map(ToString::to_string).collect();
+    if let Language::Other(name) = language {
+        report.warn(format!("code generation for {name} is untested; only the rehearsal checks the result"));
+    }
     if !report.conclude(options, console)? {
         return Ok(());
     }
 
-    if plan.resources.iter().any(|resource| !resource.is_moved) {
+    let changes = if plan.new_resources().next().is_some() {
         host.require_plugin()?;
-        let folder = WorkFolder::create(&options.pulumi_folder)?;
-        let setup = Setup { options, stack: &stack, folder: &folder, plan: &plan, program: &program, language };
-        write(&setup, existing, console).await?;
-    }
-    let mut changes = None;
-    if options.verify {
+        let (folder, plugins) = (&WorkFolder::create(&options.pulumi_folder)?, &plan.packages.plugins()?);
+        let setup = Setup { options, stack, folder, plan: &plan, plugins, generated, language };
+        write(&setup, existing, &workspace, overrides.accept_changes, console).await?
+    } else if options.verify {
         console.step("Running `pulumi preview`");
-        changes = Some(stack.preview().await.map(changes_in));
-    }
-    print_changes("pulumi preview", changes, console)?;
+        Some(Ok(stack.preview(false).await?.iter().filter_map(Step::change).collect()))
+    } else {
+        None
+    };
+    print_changes("pulumi preview", changes, console);
     let title = "Terraform still manages these resources. Once the preview is correct, delete their blocks and run:";
-    console.list(title, release_commands(&workspace.command_line("state rm").await?, &state, &plan)?);
+    console.list(title, workspace.removal_commands(&moved_addresses(&source, &plan)).await?);
     Ok(())
 }
 
-async fn write(setup: &Setup<'_>, existing: Option<Deployment>, console: &mut Console) -> Result<()> {
-    let Setup { options, stack, plan, .. } = setup;
-    let plugins = plan.packages.plugins()?;
-    let (project, is_new) = setup.project(&plugins, console).await?;
+/// Returns the result of the rehearsal, if there was one.
+async fn write(
+    setup: &Setup<'_>,
+    existing: Option<Deployment>,
+    workspace: &Workspace<'_>,
+    accepts_changes: bool,
+    console: &mut Console,
+) -> Result<Option<Result<Vec<Change>>>> {
+    let Setup { options, stack, plan, plugins, .. } = setup;
+    let (project, is_new) = setup.project(console).await?;
     let deployment = match existing {
         Some(deployment) => deployment,
         None => setup.empty_stack(console).await?,
     };
     let mut deployment = stack.with_secrets_provider(deployment).await?;
-    let configuration = setup.configuration(&project, console).await?;
+    let settings = &setup.configuration(&project, &deployment, console).await?;
     let mut placement = Placement {
         plan,
-        plugins: &plugins,
+        plugins,
         folder: &options.pulumi_folder,
         project: &project.name,
         stack: stack.short_name(),
-        settings: &configuration,
-        variables: &setup.program.variables,
+        settings,
+        variables: &setup.generated.variables,
         declared: Vec::new(),
     };
-    // The inputs of an explicit provider depend on the language, so only a preview can supply them.
-    let is_predictable = is_new && plan.providers.iter().all(|provider| provider.block.pulumi_name().is_none());
-    if options.verify && !is_predictable {
+    let mut earlier = Vec::new();
+    if options.verify && !is_new {
         console.step("Running `pulumi preview` to find the resources in the program");
         let hint = "no state was written. Fix the program, or pass --no-verify to write the state without a preview";
-        let undeclared = placement.follow(stack.preview().await.map_err(|error| error.hint(hint))?);
+        earlier = stack.preview(false).await.map_err(|error| error.hint(hint))?;
+        let undeclared = placement.follow(&earlier);
         if !undeclared.is_empty() {
-            return Err(setup.offer_code(&plugins, &project, &configuration, &undeclared).await?);
+            return Err(setup.offer_code(&project, &undeclared).await?);
         }
     }
-    let (entries, warnings) = placement.entries(&deployment)?;
-    console.list("Warnings:", warnings);
+    let (mut placed, mut changes) = (placement.entries(&deployment)?, None);
+    if !placed.unmatched.is_empty() && !accepts_changes {
+        return Err(setup.unmatched_settings(&placed.unmatched));
+    }
+    if options.verify {
+        console.step("Rehearsing `pulumi preview` with a copy of the new state");
+        let rehearsal = Rehearsal { plan, stack, project: &project.name, placed: &placed };
+        let steps = rehearsal.preview(deployment.clone(), settings, &earlier).await;
+        let found = steps.as_ref().map(|steps| rehearsal.changes(steps)).map_err(Error::clone);
+        if !accepts_changes {
+            rehearsal.compare(found.as_ref().map_err(failure)?, workspace, console).await?;
+        }
+        // Only a preview can supply the inputs of an explicit provider, which depend on the language.
+        if steps.is_ok_and(|steps| placement.follow(&steps).is_empty()) {
+            placed = placement.entries(&deployment)?;
+        }
+        changes = Some(found);
+    }
+    console.list("Warnings:", placed.warnings);
 
     console.step("Writing the state");
     let backup = stack.export_encrypted().await?;
@@ -110,35 +160,21 @@ async fn write(setup: &Setup<'_>, existing: Option<Deployment>, console: &mut Co
         return Err(changed_meanwhile());
     }
     let backup = setup.folder.back_up(&backup)?;
-    deployment.add(entries)?;
+    deployment.add(placed.entries)?;
     stack.import(&deployment).await?;
-    setup.finish();
     console.print(&format!("\nWrote the stack {}. Its previous state is in {}.", stack.name, backup.display()));
-    Ok(())
+    Ok(changes)
 }
 
-fn changes_in(steps: Vec<Step>) -> Vec<Change> {
-    let is_change = |step: &Step| {
-        let is_stack = step.new_state.as_ref().is_some_and(|entry| entry.token == STACK_TYPE);
-        // A replacement also has the steps `create-replacement` and `delete-replaced`.
-        !is_stack && !matches!(step.op.as_str(), "same" | "read" | "refresh") && !step.op.contains("-replace")
-    };
-    let change = |Step { op, urn, diff_reasons, .. }| {
-        let token = urn.split("::").nth(2).and_then(|types| types.rsplit('$').next()).unwrap_or_default();
-        Change { action: op, resource: format!("{token} {}", name_in(&urn)), properties: diff_reasons }
-    };
-    steps.into_iter().filter(is_change).map(change).collect()
-}
-
-/// A command for each resource whose instances all moved, and for each other instance that moved.
-fn release_commands(command: &str, state: &State, plan: &Plan) -> Result<Vec<String>> {
-    let moved: HashSet<_> = plan.resources.iter().map(|resource| &resource.address).collect();
-    let staying = state.instances()?.into_iter().filter(|(address, ..)| !moved.contains(address));
-    let staying: HashSet<_> = staying.map(|(address, ..)| address.resource_address()).collect();
+/// The address of each resource whose instances all moved, and of each other instance that moved.
+fn moved_addresses(source: &Source<'_>, plan: &Plan) -> Vec<String> {
+    let moved: HashSet<_> = plan.selected().map(|resource| &resource.address).collect();
+    let staying = source.addresses.iter().filter(|address| !moved.contains(address));
+    let staying: HashSet<_> = staying.map(|address| address.resource_address()).collect();
     let mut seen = HashSet::new();
-    let addresses = plan.resources.iter().map(|resource| match resource.address.resource_address() {
+    let addresses = plan.selected().map(|resource| match resource.address.resource_address() {
         whole if staying.contains(&whole) => resource.address.to_string(),
         whole => whole,
     });
-    Ok(addresses.filter(|it| seen.insert(it.clone())).map(|it| format!("{command} {}", shell_word(&it))).collect())
+    addresses.filter(|it| seen.insert(it.clone())).collect()
 }

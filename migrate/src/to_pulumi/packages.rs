@@ -1,18 +1,23 @@
 //! Selects and loads the Pulumi package for each Terraform provider.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
 use denobridge_process::files::{relative, without_dots};
 use denobridge_pulumi::Parameter;
 use denobridge_pulumi::conversion::Converter;
+use denobridge_sdk_gen::ComponentKind;
 
+use super::source::Source;
 use crate::console::Console;
 use crate::package::{self, Plugin};
-use crate::pulumi::project::{AddedPackage, Project};
+use crate::pulumi::project::AddedPackage;
 use crate::report::Report;
 use crate::terraform::state::provider_type;
-use crate::{DENOBRIDGE, Error, Flavor, Host, Options, Result};
+use crate::{DENOBRIDGE, Error, Flavor, Result};
+
+/// A provider with more resource types is added with only those in use, because its SDK would take minutes to generate.
+const LARGE_PROVIDER: usize = 100;
 
 pub(super) struct Package {
     pub converter: Converter,
@@ -22,6 +27,8 @@ pub(super) struct Package {
     added: Option<AddedPackage>,
     /// The absolute path of local scripts or of a local provider.
     pub location: Option<PathBuf>,
+    /// The project's entry includes too few types, so the package must be added again.
+    pub is_extended: bool,
 }
 
 impl Package {
@@ -59,7 +66,7 @@ impl Packages {
     pub async fn of(
         &mut self,
         source: &str,
-        (host, options, project): (&dyn Host, &Options, Option<&Project>),
+        context: &Source<'_>,
         report: &mut Report,
         console: &mut Console,
     ) -> Result<usize> {
@@ -67,7 +74,7 @@ impl Packages {
             return known.clone();
         }
         console.step(&format!("Loading the provider {source}"));
-        let index = load(source, host, options, project, report).await.and_then(|package| {
+        let index = load(source, context, report).await.and_then(|package| {
             if self.all.iter().any(|other| other.name() == package.name()) {
                 let hint = format!("rename one with --package '{source}={source} VERSION --provider-name NAME'");
                 return Err(Error::new(format!("two providers have the package name {}", package.name())).hint(hint));
@@ -90,21 +97,26 @@ impl Packages {
     }
 }
 
-async fn load(
-    source: &str,
-    host: &dyn Host,
-    options: &Options,
-    project: Option<&Project>,
-    report: &mut Report,
-) -> Result<Package> {
-    let name = provider_type(source);
+/// Adds the `types` that the `--include` options lack, if there are such options. Returns whether it added any.
+fn include(arguments: &mut Vec<String>, types: &BTreeSet<&str>) -> bool {
+    let separate = arguments.windows(2).filter(|pair| pair[0] == "--include").map(|pair| pair[1].as_str());
+    let lists = separate.chain(arguments.iter().filter_map(|argument| argument.strip_prefix("--include=")));
+    let included: BTreeSet<_> = lists.flat_map(|list| list.split(',')).collect();
+    let missing: Vec<_> =
+        types.iter().copied().filter(|name| !included.is_empty() && !included.contains(name)).collect();
+    arguments.extend((!missing.is_empty()).then(|| format!("--include={}", missing.join(","))));
+    !missing.is_empty()
+}
+
+async fn load(source: &str, context: &Source<'_>, report: &mut Report) -> Result<Package> {
+    let (&Source { host, options, project, .. }, name) = (context, provider_type(source));
     if source == "terraform.io/builtin/terraform" {
         return Err(Error::new("it is built into Terraform, so no Pulumi package can manage it"));
     }
     let folder = &options.pulumi_folder;
     if name == DENOBRIDGE {
         let converter = package::load(host, Parameter::None, folder).await?;
-        return Ok(Package { converter, arguments: Vec::new(), added: None, location: None });
+        return Ok(Package { converter, arguments: Vec::new(), added: None, location: None, is_extended: false });
     }
     let locked = host.locked_package(&options.terraform_folder, source)?;
     let given = options.packages.get(source).or(options.packages.get(name));
@@ -118,7 +130,9 @@ async fn load(
         // The resources keep the order that their configuration was written for.
         arguments.push("--replacement-order=terraform".to_owned());
     }
-    let converter =
+    let types = context.types_of(source);
+    let is_extended = added.is_some() && include(&mut arguments, &types);
+    let mut converter =
         package::load(host, Parameter::Arguments(arguments.clone()), folder).await.map_err(|mut error| {
             if error.0.contains("`provider_installation`") && source.starts_with(Flavor::Terraform.registry()) {
                 error =
@@ -128,9 +142,17 @@ async fn load(
                 "to get the provider from another source, pass --package '{name}=ADDRESS VERSION' or {name}=PATH"
             ))
         })?;
+    let size = converter.package().package.names.tokens().filter(|(kind, _)| *kind == ComponentKind::Resource).count();
+    if size > LARGE_PROVIDER
+        && added.is_none()
+        && !arguments.iter().any(|it| it.starts_with("--include") || it.starts_with("--exclude"))
+    {
+        arguments.push(format!("--include={}", Vec::from_iter(types).join(",")));
+        converter = package::load(host, Parameter::Arguments(arguments.clone()), folder).await?;
+    }
     let is_path = |argument: &&String| argument.starts_with('.') || Path::new(argument).is_absolute();
     let location = arguments.iter().find(is_path).map(|path| without_dots(&folder.join(path)));
-    let package = Package { converter, arguments, added, location };
+    let package = Package { converter, arguments, added, location, is_extended };
     if let Some([address, version]) = locked.as_deref()
         && address == source
         && package.location.is_none()

@@ -1,12 +1,11 @@
 //! Converts the selected Terraform instances, and compares them with the destination.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_core::cty::Path;
 use denobridge_core::mask::Secrets;
 use denobridge_pulumi::conversion::{PulumiObject, ResourceConverter, TerraformObject};
-use denobridge_pulumi::property_value::PropertyMap;
 use denobridge_pulumi::state::Kept;
 use denobridge_pulumi::translate::inputs::{Origin, root};
 use denobridge_sdk_gen::{ComponentKind, PropertyPath};
@@ -15,17 +14,17 @@ use super::dependencies::{self, Node};
 use super::destination::Destination;
 use super::inputs;
 use super::packages::Packages;
-use crate::address::{Address, Target};
+use super::settings::{Evaluator, Settings};
+use super::source::Source;
+use crate::address::Address;
 use crate::console::Console;
-use crate::names::NameMap;
 use crate::portability::{inexact_number, stranded_path};
 use crate::pulumi::deployment::{Deployment, Entry, name_in};
-use crate::pulumi::project::Project;
 use crate::report::{Report, Row};
-use crate::terraform::configuration::{Configuration, Lifecycle};
+use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::sensitivity;
-use crate::terraform::state::{self, Instance, ProviderBlock, State, TAINTED};
-use crate::{Error, Host, Options, Result};
+use crate::terraform::state::{self, Instance, ProviderBlock, TAINTED};
+use crate::{Error, Result};
 
 /// The resources to move.
 #[derive(Default)]
@@ -39,7 +38,7 @@ pub(super) struct Plan {
 pub(super) struct Provider {
     pub package: usize,
     pub block: ProviderBlock,
-    pub settings: PropertyMap,
+    pub settings: Settings,
 }
 
 pub(super) struct Resource {
@@ -55,12 +54,28 @@ pub(super) struct Resource {
     pub ignore_changes: Vec<PropertyPath>,
     /// Ascending indexes of earlier resources.
     pub dependencies: Vec<usize>,
+    /// The resources that each input of the generated code refers to.
+    pub references: BTreeMap<String, BTreeSet<usize>>,
     pub is_moved: bool,
+    /// False for a resource of an earlier stage, which the selected ones depend on.
+    pub is_selected: bool,
 }
 
 impl Resource {
     pub fn name(&self) -> &str {
         name_in(&self.destination)
+    }
+
+    /// The resource options with a boolean value.
+    pub fn flags(&self) -> Vec<(&'static str, bool)> {
+        let Lifecycle { prevent_destroy, create_before_destroy, retains, .. } = self.lifecycle;
+        // Pulumi cannot revert a delete-first replacement of an object that it retains.
+        let flags = [
+            prevent_destroy.then_some(("protect", true)),
+            retains.then_some(("retainOnDelete", true)),
+            (create_before_destroy || retains).then_some(("deleteBeforeReplace", false)),
+        ];
+        flags.into_iter().flatten().collect()
     }
 
     /// Derives the Pulumi state, in which copies of `secrets` are encrypted too.
@@ -75,8 +90,10 @@ impl Resource {
         let Self { address, converter, terraform, pulumi, lifecycle, .. } = self;
         let (names, body) = (converter.names(), source.configuration.resource(address));
         terraform.value = sensitivity::mark_copies(&terraform.value, secrets);
-        let configured = body.map(|body| inputs::configured(names, &[body], &converter.settable(&terraform.value)));
-        *pulumi = converter.to_pulumi(terraform, configured).await?;
+        let settable = || converter.settable(&terraform.value);
+        let configured = body.map(|_| inputs::configured(source.tracer(), address, names, &settable()));
+        let rejected;
+        (*pulumi, rejected) = converter.to_pulumi_with_rejected(terraform, configured).await?;
         let config = root(&pulumi.inputs, names, Origin::Program).0;
         console.secrets.add_marked(&config);
         let implied = sensitivity::sensitive_paths(converter.block()?, &terraform.value, &config);
@@ -84,10 +101,19 @@ impl Resource {
 
         let block = address.block_address();
         if body.is_none() {
-            report.warn(format!("{block} is not in the configuration, so its inputs are inferred from its state"));
+            report.warn_about(&block, "inputs are inferred from the state, because there is no block".to_owned());
+        }
+        for (path, reason) in rejected {
+            let reason = console.secrets.mask(&reason);
+            report.warn(format!(
+                "`{path}` of {address} is omitted, because the provider rejects its stored value: {reason}"
+            ));
         }
         for setting in &lifecycle.unsupported {
-            report.warn(format!("`{setting}` of {block} is not carried over"));
+            report.warn_about(&block, format!("`{setting}` is not carried over"));
+        }
+        for setting in &lifecycle.assumed {
+            report.warn_about(&block, format!("an expression in `lifecycle` is carried over as `{setting}`"));
         }
         for field in names.fields().filter(|field| pulumi.inputs.contains_key(&*field.pulumi)) {
             let Some(value) = terraform.value.attribute(&field.terraform) else { continue };
@@ -119,55 +145,46 @@ pub(super) fn by_name<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> ByNam
     index
 }
 
-/// Everything that the conversion of an instance reads.
-struct Source<'a> {
-    host: &'a dyn Host,
-    options: &'a Options,
-    project: Option<&'a Project>,
-    configuration: Configuration,
-    names: NameMap,
-    deposed: HashSet<Address>,
-}
-
 impl Plan {
     pub async fn new(
-        host: &dyn Host,
-        options: &Options,
-        state: &State,
-        project: Option<&Project>,
+        source: &Source<'_>,
         existing: Option<&Deployment>,
         report: &mut Report,
         console: &mut Console,
     ) -> Result<Self> {
-        let mut instances = selected(state, options)?;
-        let deposed =
-            instances.iter().filter(|(.., it)| it.deposed.is_some()).map(|(address, ..)| address.clone()).collect();
-        let mut seen = HashSet::new();
-        instances.retain(|(address, ..)| seen.insert(address.clone()));
-        let configuration = Configuration::read(&options.terraform_folder, options.flavor)?;
-        let names = NameMap::read(options.names.as_deref())?;
-        report.warnings.extend(names.unused(instances.iter().map(|(address, ..)| address)));
-        if !state.outputs.is_empty() {
+        let selected = source.selected()?;
+        report.warnings.extend(source.names.unused(selected.iter().map(|(address, ..)| address)));
+        if !source.state.outputs.is_empty() {
             report.warn("the outputs of the root module are not moved");
         }
-        let source = Source { host, options, project, configuration, names, deposed };
         let mut destination = Destination::new(existing)?;
-        let (mut plan, mut decoded, mut recorded) = (Self::default(), Vec::new(), Vec::new());
-        for (address, resource, instance) in &instances {
-            match plan.decode(&source, address, resource, instance, report, console).await {
-                Ok(resource) => decoded.push((resource, instance)),
+        let (mut plan, mut decoded) = (Self::default(), Vec::new());
+        for (address, resource, instance) in &selected {
+            match plan.decode(source, address, resource, instance, report, console).await {
+                Ok(resource) => decoded.push((resource, *instance)),
                 Err(reason) => report.block(address, reason),
             }
         }
-        // Any resource can hold a copy of another's secret, so all secrets must be known before the conversion.
-        for (.., instance) in state.instances()?.into_iter().filter(|(address, ..)| !seen.contains(address)) {
+        plan.evaluate_settings(source, report, console).await;
+        let recorded: HashSet<_> = selected.iter().flat_map(|(.., instance)| &instance.dependencies).collect();
+        let selected: HashSet<_> = selected.iter().map(|(address, ..)| address).collect();
+        for (address, resource, instance) in source.instances.iter().filter(|(address, ..)| !selected.contains(address))
+        {
+            // Any resource can hold a copy of another's secret, so all secrets must be known before the conversion.
             console.secrets.add_marked(&sensitivity::without_schema(instance));
+            if recorded.contains(&address.block_address())
+                && destination.has_name(name_in(&source.destination(address)))
+            {
+                let earlier = plan.decode(source, address, resource, instance, &mut Report::default(), console).await;
+                decoded.extend(earlier.map(|resource| (Resource { is_selected: false, ..resource }, *instance)));
+            }
         }
-        let (secrets, total) = (console.secrets.long(), decoded.len());
+        let (secrets, total, mut recorded) = (console.secrets.long(), decoded.len(), Vec::new());
         for (done, (mut resource, instance)) in decoded.into_iter().enumerate() {
             console.converted(done, total);
-            let converted = resource.convert(&source, instance, &secrets, report, console).await;
-            let address = resource.address.clone();
+            let (address, mut ignored) = (resource.address.clone(), Report::default());
+            let report = if resource.is_selected { &mut *report } else { &mut ignored };
+            let converted = resource.convert(source, instance, &secrets, report, console).await;
             match converted.and_then(|()| destination.admit(resource)) {
                 Ok(resource) => {
                     plan.resources.push(resource);
@@ -176,9 +193,30 @@ impl Plan {
                 Err(reason) => report.block(address, reason),
             }
         }
-        plan.sort(&recorded, report);
-        report.rows = plan.resources.iter().map(row).collect();
+        plan.sort(source, &recorded, report);
+        report.rows = plan.selected().map(row).collect();
         Ok(plan)
+    }
+
+    pub fn selected(&self) -> impl Iterator<Item = &Resource> {
+        self.resources.iter().filter(|resource| resource.is_selected)
+    }
+
+    pub fn new_resources(&self) -> impl Iterator<Item = &Resource> {
+        self.resources.iter().filter(|resource| !resource.is_moved)
+    }
+
+    async fn evaluate_settings(&mut self, source: &Source<'_>, report: &mut Report, console: &mut Console) {
+        let names =
+            |provider: &Provider| &*self.packages.all[provider.package].converter.package().package.names.provider;
+        let blocks: Vec<_> = self.providers.iter().map(|provider| (&provider.block, names(provider))).collect();
+        let evaluator =
+            Evaluator { workspace: &source.workspace, tracer: source.tracer(), variables: &source.variables };
+        let all = evaluator.settings(&blocks, report, console).await;
+        for ((_, names), settings) in blocks.iter().zip(&all) {
+            console.secrets.add_marked(&root(&settings.values, names, Origin::Program).0);
+        }
+        self.providers.iter_mut().zip(all).for_each(|(provider, settings)| provider.settings = settings);
     }
 
     /// Reads an instance. Its Pulumi state is still empty.
@@ -202,7 +240,7 @@ impl Plan {
         let missing = || Error::new(format!("the package {} has no such resource type", package.name()));
         let tokens = &package.converter.package().package.names;
         let token = Arc::clone(tokens.token(ComponentKind::Resource, &address.type_name).ok_or_else(missing)?);
-        let destination = source.names.pulumi_name(address).cloned().unwrap_or_else(|| address.pulumi_name());
+        let destination = source.destination(address);
         let converter = package.converter.resource(&token, name_in(&destination))?.ok_or_else(missing)?;
 
         let (value, schema_version) = converter.decode(instance.schema_version, attributes).await?;
@@ -211,7 +249,10 @@ impl Plan {
         let tainted = instance.status.as_deref() == Some(TAINTED);
         let terraform = TerraformObject { value, kept: Kept { schema_version, ..instance.kept()? }, tainted };
         let (names, body) = (converter.names(), source.configuration.resource(address));
-        let lifecycle = body.map(Lifecycle::of).unwrap_or_default();
+        let mut lifecycle = body.map(Lifecycle::of).unwrap_or_default();
+        lifecycle.create_before_destroy |= source.created_first.contains(&address.block_address());
+        // OpenTofu records `destroy = false`, so that it also applies after the block is removed.
+        lifecycle.retains |= instance.other.get("skip_destroy").is_some_and(|flag| *flag == true);
         let all = names.fields().filter(|field| lifecycle.ignores_all && field.is_input());
         let all = all.map(|field| Path::root().attribute(Arc::clone(&field.terraform)));
         let ignored = all.chain(lifecycle.ignore_changes.iter().cloned()).map(|path| names.to_pulumi(&path));
@@ -229,7 +270,9 @@ impl Plan {
             lifecycle,
             ignore_changes,
             dependencies,
+            references: BTreeMap::new(),
             is_moved,
+            is_selected: true,
         })
     }
 
@@ -246,43 +289,23 @@ impl Plan {
         if let Some(known) = self.providers.iter().position(|provider| provider.block == block) {
             return Ok(known);
         }
-        let context = (source.host, source.options, source.project);
-        let package = self.packages.of(&block.source, context, report, console).await?;
-        let names = &self.packages.all[package].converter.package().package.names.provider;
-        let settings =
-            source.configuration.provider(&block).map(|body| inputs::settings(names, body)).unwrap_or_default();
-        console.secrets.add_marked(&root(&settings, names, Origin::Program).0);
-        self.providers.push(Provider { package, block, settings });
+        let package = self.packages.of(&block.source, source, report, console).await?;
+        self.providers.push(Provider { package, block, settings: Settings::default() });
         Ok(self.providers.len() - 1)
     }
 
     /// Resolves the dependencies, and puts the resources in their order.
-    fn sort(&mut self, recorded: &[&[String]], report: &mut Report) {
+    fn sort(&mut self, source: &Source<'_>, recorded: &[&[String]], report: &mut Report) {
         let nodes = self.resources.iter().zip(recorded);
         let nodes: Vec<_> =
             nodes.map(|(it, recorded)| Node { address: &it.address, state: &it.terraform.value, recorded }).collect();
-        let edges = dependencies::resolve(&nodes, &mut report.warnings);
-        for (index, dependencies) in crate::order::sort(&mut self.resources, &edges).into_iter().enumerate() {
+        let blocks = source.addresses.iter().map(Address::block_address).collect();
+        let edges = dependencies::resolve(&nodes, &blocks, &mut report.warnings);
+        let edges = crate::order::sort_in_groups(&mut self.resources, &edges, |it| &it.address.module);
+        for (index, dependencies) in edges.into_iter().enumerate() {
             self.resources[index].dependencies = dependencies;
         }
     }
-}
-
-/// The instances that the targets select.
-fn selected<'s>(state: &'s State, options: &Options) -> Result<Vec<(Address, &'s state::Resource, &'s Instance)>> {
-    let mut instances = state.instances()?;
-    if instances.is_empty() {
-        let folder = options.terraform_folder.display();
-        return Err(Error::new(format!("the Terraform workspace in {folder} has no resources"))
-            .hint("specify the root module with --from, and check which workspace is selected"));
-    }
-    let target = |text: &String| {
-        let target = Target::parse(text).filter(|it| instances.iter().any(|(address, ..)| it.selects(address)));
-        target.ok_or_else(|| Error::new(format!("--target {text} matches no managed resource")))
-    };
-    let targets = options.targets.iter().map(target).collect::<Result<Vec<_>>>()?;
-    instances.retain(|(address, ..)| targets.is_empty() || targets.iter().any(|target| target.selects(address)));
-    Ok(instances)
 }
 
 fn row(resource: &Resource) -> Row {
@@ -290,7 +313,8 @@ fn row(resource: &Resource) -> Row {
         (resource.terraform.tainted, "tainted"),
         (resource.lifecycle.prevent_destroy, "protect"),
         (!resource.ignore_changes.is_empty(), "ignoreChanges"),
-        (resource.lifecycle.create_before_destroy, "deleteBeforeReplace: false"),
+        (resource.lifecycle.retains, "retainOnDelete"),
+        (resource.lifecycle.create_before_destroy || resource.lifecycle.retains, "deleteBeforeReplace: false"),
     ];
     Row::new(resource.is_moved, &resource.address, format!("{} {}", resource.token, resource.name()), options)
 }

@@ -1,328 +1,170 @@
-//! Generates the starting program in PCL, the input language of Pulumi's code generators.
+//! Builds the program for the resources that are not in the stack yet.
 
-use std::collections::HashMap;
-use std::fmt::{self, Display};
+use std::collections::{BTreeSet, HashSet};
 
-use denobridge_core::cty::Path;
-use denobridge_core::mask::{Secrets, is_long};
-use denobridge_pulumi::property_value::{Output, PropertyMap, PropertyValue, json};
-use denobridge_sdk_gen::{ObjectNames, PropertyPath, PropertyStep, Shape};
+use denobridge_pulumi::property_value::PropertyMap;
 
+use super::existing::ExistingProgram;
+use super::expressions::{Owner, Writer};
+use super::identifiers;
+use super::packages::Package;
 use super::plan::{Plan, Resource};
-use crate::code::{Body, Exports, Expression, explicit_dependencies, traversal};
+use super::references::References;
+use super::source::Source;
+use super::variables::{Variable, shape_of};
+use crate::address::{Address, Module, Target};
 use crate::console::Console;
-use crate::names::{Identifiers, camel_case};
-use crate::package::Plugin;
-use crate::pulumi::deployment::{PROVIDER_PREFIX, name_in};
+use crate::program::{Declaration, Import, Language, Program, ROOT_SECTION};
+use crate::pulumi::deployment::PROVIDER_PREFIX;
+use crate::terraform::configuration::Configuration;
+use crate::terraform::syntax::{blocks, without_interpolation};
 
-/// A key in the stack's configuration.
-pub(super) struct Variable {
-    /// `PACKAGE:SETTING` for a default provider, or a name in the project's namespace.
-    pub key: String,
-    /// The type in PCL.
-    pub kind: &'static str,
-    pub is_secret: bool,
-    pub is_provider_setting: bool,
-    /// `None` if the user must set it.
-    pub value: Option<String>,
-    origin: String,
-}
-
-impl Variable {
-    pub fn configures_default_provider(&self) -> bool {
-        self.key.contains(':')
-    }
-
-    pub fn qualified_key(&self, project: &str) -> String {
-        if self.configures_default_provider() { self.key.clone() } else { format!("{project}:{}", self.key) }
-    }
-}
-
-impl Display for Variable {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let value = if self.value.is_some() { "copied" } else { "you must set it" };
-        write!(out, "{}: {} ({}{value})", self.key, self.origin, if self.is_secret { "secret; " } else { "" })
-    }
-}
-
-pub(super) struct Program {
-    resources: Body,
+/// A program, and the configuration that it needs.
+pub(super) struct Generated {
+    pub program: Program,
     pub variables: Vec<Variable>,
 }
 
-impl Program {
-    /// Generates code for the resources that are not in the stack yet. Each unknown input of the plan becomes an output
-    /// that depends on the variable which supplies its value.
-    pub fn new(plan: &mut Plan, language: &str, console: &Console) -> Self {
-        let mut writer = Writer::new(console.secrets.long(), language);
-        plan.packages.all.iter().for_each(|package| writer.identifiers.reserve(package.name()));
-        let mut code = Body::default();
-        let providers: Vec<_> =
-            (0..plan.providers.len()).map(|index| writer.provider(plan, index, &mut code)).collect();
-        let mut identifiers = Vec::new();
-        for index in 0..plan.resources.len() {
-            let (earlier, [resource, ..]) = plan.resources.split_at_mut(index) else { break };
-            let class = resource.token.rsplit(':').next().unwrap_or_default();
-            let identifier = writer.identifiers.unique(&camel_case(&format!("{} {class}", resource.name())));
-            if !resource.is_moved {
-                // The existing program has its own identifiers for the resources that moved earlier.
-                writer.dependencies =
-                    resource.dependencies.iter().copied().filter(|it| !earlier[*it].is_moved).collect();
-                (writer.owner, writer.is_provider) = ((identifier.clone(), resource.address.to_string()), false);
-                let name = name_in(&resource.destination);
-                let mut body = writer.body(name, resource.converter.names(), &mut resource.pulumi.inputs);
-                let listed =
-                    explicit_dependencies(&writer.dependencies, &writer.referenced, |it| &earlier[it].dependencies);
-                let options =
-                    options(resource, &providers[resource.provider], listed.iter().map(|it| &identifiers[*it]));
-                if !options.is_empty() {
-                    body.block("options", &[], &options);
-                }
-                code.block("resource", &[&identifier, &resource.token], &body);
-            }
-            writer.exports.push(exports(resource, &identifier));
-            identifiers.push(identifier);
+/// Records the references of each resource in the plan. Each unknown input becomes an output that depends on the variable
+/// which supplies its value.
+pub(super) fn generate(plan: &mut Plan, source: &Source<'_>, language: &Language, console: &Console) -> Generated {
+    let (existing, mut identifiers) = (ExistingProgram::read(&source.options.pulumi_folder), identifiers::available());
+    let import = |package: &Package| {
+        let identifier = identifiers.unique(&language.identifier(package.name()));
+        Import { package: package.name().to_owned(), identifier }
+    };
+    let mut program = Program { imports: plan.packages.all.iter().map(import).collect(), ..Program::default() };
+    existing.identifiers().for_each(|identifier| identifiers.reserve(identifier));
+    let names = identifiers::of_resources(&plan.resources, &source.addresses, (language, &existing), &mut identifiers);
+    let mut inputs: Vec<PropertyMap> =
+        plan.resources.iter_mut().map(|it| std::mem::take(&mut it.pulumi.inputs)).collect();
+
+    let Plan { packages, providers, resources } = &mut *plan;
+    let mut writer = Writer {
+        language,
+        secrets: console.secrets.long(),
+        tracer: source.tracer(),
+        resources,
+        names: &names,
+        references: References::new(resources),
+        identifiers,
+        configuration: Default::default(),
+        owner: Owner::default(),
+    };
+    let mut provider_names = vec![None; providers.len()];
+    for (index, provider) in providers.iter_mut().enumerate() {
+        if resources.iter().all(|resource| resource.is_moved || resource.provider != index) {
+            continue;
         }
-        Self { resources: code, variables: writer.variables }
-    }
-
-    /// The source of the program. Local packages have absolute paths, because code is generated in another folder.
-    pub fn source(&self, plan: &Plan, plugins: &[Plugin]) -> String {
-        let mut source = Body::default();
-        for (package, plugin) in plan.packages.all.iter().zip(plugins) {
-            let mut body = strings([("baseProviderName", &plugin.name), ("baseProviderVersion", &plugin.version)]);
-            if let Some(mut parameter) = plugin.parameter.clone() {
-                if let Some(location) = &package.location {
-                    parameter = parameter.located_at(&location.to_string_lossy());
-                }
-                let fields = [("name", package.name()), ("version", package.version()), ("value", &parameter.encode())];
-                body.block("parameterization", &[], &strings(fields));
-            }
-            source.block("package", &[], &body);
-        }
-        for variable in self.variables.iter().filter(|variable| !variable.configures_default_provider()) {
-            let mut body = Body::default();
-            if variable.is_secret {
-                body.attribute("secret", &Expression::code(true));
-            }
-            source.block("config", &[&variable.key, variable.kind], &body);
-        }
-        source.append(&self.resources);
-        source.into_text()
-    }
-}
-
-fn strings<const N: usize>(attributes: [(&str, &str); N]) -> Body {
-    let mut body = Body::default();
-    attributes.into_iter().for_each(|(name, text)| body.attribute(name, &Expression::string(text)));
-    body
-}
-
-fn options<'a>(resource: &Resource, provider: &Option<String>, dependencies: impl Iterator<Item = &'a String>) -> Body {
-    let mut body = Body::default();
-    if let Some(provider) = provider {
-        body.attribute("provider", &Expression::code(provider));
-    }
-    body.references("dependsOn", dependencies);
-    if resource.lifecycle.prevent_destroy {
-        body.attribute("protect", &Expression::code(true));
-    }
-    if resource.lifecycle.create_before_destroy {
-        body.attribute("deleteBeforeReplace", &Expression::code(false));
-    }
-    body.references("ignoreChanges", resource.ignore_changes.iter().map(property_traversal));
-    body
-}
-
-fn property_traversal(path: &PropertyPath) -> String {
-    traversal(&path.steps().iter().fold(Path::root(), |path, step| match step {
-        PropertyStep::Name(name) => path.attribute(&**name),
-        PropertyStep::Index(index) => path.index(i64::try_from(*index).unwrap_or(i64::MAX)),
-    }))
-}
-
-fn exports(resource: &Resource, identifier: &str) -> Exports {
-    let (state, object) = (&resource.terraform.value, &resource.pulumi);
-    let has_own_id = state.attribute("id").and_then(|id| id.as_str()) == Some(&object.id);
-    Exports::of(
-        resource.converter.names(),
-        state,
-        |field| object.outputs.get(&*field.pulumi).is_some_and(PropertyValue::is_secret),
-        |field| match &*field.terraform {
-            "id" => has_own_id.then(|| format!("{identifier}.id")),
-            _ => Some(format!("{identifier}.{}", field.pulumi)),
-        },
-    )
-}
-
-/// Converts inputs to expressions, in which references and variables replace all secrets.
-#[derive(Default)]
-struct Writer {
-    secrets: Secrets,
-    is_yaml: bool,
-    identifiers: Identifiers,
-    variables: Vec<Variable>,
-    /// The variable for each long secret, which several resources may use.
-    shared: HashMap<String, String>,
-    exports: Vec<Exports>,
-    /// The identifier and the Terraform address of the current resource or provider.
-    owner: (String, String),
-    is_provider: bool,
-    dependencies: Vec<usize>,
-    referenced: Vec<usize>,
-}
-
-impl Writer {
-    fn new(secrets: Secrets, language: &str) -> Self {
-        let mut writer = Self { secrets, is_yaml: language == "yaml", ..Self::default() };
-        ["config", "pulumi"].into_iter().for_each(|name| writer.identifiers.reserve(name));
-        writer
-    }
-
-    /// Writes an explicit provider and returns its identifier. A default provider only has variables.
-    fn provider(&mut self, plan: &mut Plan, index: usize, code: &mut Body) -> Option<String> {
-        if plan.resources.iter().all(|resource| resource.is_moved || resource.provider != index) {
-            return None;
-        }
-        let provider = &mut plan.providers[index];
-        let package = &plan.packages.all[provider.package];
+        let package = &packages.all[provider.package];
+        let (fields, settings) = (&package.converter.package().package.names.provider, &mut provider.settings);
         let Some(name) = provider.block.pulumi_name() else {
-            for (setting, value) in &provider.settings {
-                self.variables.push(Variable {
-                    key: format!("{}:{setting}", package.name()),
-                    kind: "any",
-                    is_secret: value.contains_secret()
-                        || text_of(value).is_some_and(|text| self.secrets.contains(&text)),
-                    is_provider_setting: true,
-                    value: text_of(value),
-                    origin: "a setting of the default provider".to_owned(),
-                });
+            for (field, value) in
+                settings.values.iter().filter_map(|(name, value)| Some((fields.by_pulumi(name)?, value)))
+            {
+                let key = format!("{}:{}", package.name(), field.pulumi);
+                let mut variable =
+                    Variable::new(key, value, shape_of(field), "a setting of the default provider".to_owned());
+                variable.is_provider_setting = true;
+                variable.is_secret |= variable.value.as_ref().is_some_and(|text| writer.secrets.contains(text));
+                writer.configuration.variables.push(variable);
             }
-            return None;
+            continue;
         };
-        let identifier = self.identifiers.unique(&camel_case(&format!("{name} provider")));
-        (self.owner, self.is_provider) = ((identifier.clone(), format!("the provider {name}")), true);
-        let body = self.body(&name, &package.converter.package().package.names.provider, &mut provider.settings);
-        code.block("resource", &[&identifier, &format!("{PROVIDER_PREFIX}{}", package.name())], &body);
-        Some(identifier)
+        let token = format!("{PROVIDER_PREFIX}{}", package.name());
+        let known = existing.identifier(&token, &name).or(existing.identifier("Provider", &name)).cloned();
+        let identifier = known.clone().unwrap_or_else(|| writer.identifiers.unique(&language.identifier(&name)));
+        writer.owner =
+            Owner { identifier: identifier.clone(), title: format!("the provider {name}"), ..Owner::default() };
+        let properties = writer.properties(fields, &mut settings.values, |name| settings.computed.contains(name));
+        provider_names[index] = Some(identifier.clone());
+        let (section, package) = (ROOT_SECTION.to_owned(), provider.package);
+        let declaration =
+            Declaration { section, identifier, name, package, token, properties, ..Declaration::default() };
+        program.declarations.extend(known.is_none().then_some(declaration));
     }
 
-    fn body(&mut self, name: &str, names: &ObjectNames, inputs: &mut PropertyMap) -> Body {
-        self.referenced.clear();
-        let mut body = Body::default();
-        // The YAML generator does not escape names.
-        let name = if self.is_yaml { name.replace('$', "$$") } else { name.to_owned() };
-        body.attribute("__logicalName", &Expression::string(&name));
-        for (name, value) in inputs.iter_mut().filter(|(name, _)| !name.starts_with("__")) {
-            let shape = names.by_pulumi(name).map_or(&Shape::Dynamic, |field| &field.shape);
-            body.attribute(name, &self.expression(value, shape, name, false));
+    let (mut ancestry, mut references) = (Ancestry::new(resources), Vec::new());
+    for (index, (resource, inputs)) in resources.iter().zip(&mut inputs).enumerate() {
+        let (identifier, title) = (names[index].clone(), resource.address.to_string());
+        writer.owner = Owner { identifier: identifier.clone(), title, resource: Some(index), ..Owner::default() };
+        if resource.is_moved {
+            ancestry.all.push(resource.dependencies.iter().copied().collect());
+            continue;
         }
-        body
+        let properties = writer.properties(resource.converter.names(), inputs, |_| false);
+        let listed =
+            ancestry.add(index, &writer.owner, &written_dependencies(&resource.address, &source.configuration));
+        program.declarations.push(Declaration {
+            section: resource.address.module.in_state().unwrap_or_else(|| ROOT_SECTION.to_owned()),
+            identifier,
+            name: resource.name().to_owned(),
+            package: providers[resource.provider].package,
+            token: resource.token.to_string(),
+            properties,
+            provider: provider_names[resource.provider].clone(),
+            depends_on: listed.into_iter().map(|index| names[index].clone()).collect(),
+            flags: resource.flags(),
+            ignore_changes: resource.ignore_changes.clone(),
+        });
+        references.push((index, std::mem::take(&mut writer.owner.referenced)));
     }
-
-    fn expression(&mut self, value: &mut PropertyValue, shape: &Shape, path: &str, is_secret: bool) -> Expression {
-        let element = shape.element().unwrap_or(&Shape::Dynamic);
-        // The keys of a secret map are secret too.
-        let is_opaque = is_secret && matches!(shape, Shape::Map(_) | Shape::Dynamic) && !value.contains_unknown();
-        let is_literal = |key: &String| !is_opaque && !key.starts_with("fn::") && !self.secrets.contains(key);
-        match value {
-            PropertyValue::Secret(inner) => self.expression(inner, shape, path, true),
-            PropertyValue::Array(items) => {
-                let items = items.iter_mut().enumerate();
-                let items =
-                    items.map(|(index, item)| self.expression(item, element, &format!("{path}[{index}]"), is_secret));
-                Expression::List(items.collect())
-            }
-            PropertyValue::Object(entries) if entries.keys().all(is_literal) => {
-                // A list with at most one element is represented by that element.
-                let shape = if matches!(shape, Shape::List(_) | Shape::Set(_)) { element } else { shape };
-                // Pulumi omits null entries, and its type checks reject them.
-                let entries = entries.iter_mut().filter(|(_, entry)| !entry.is_null()).map(|(key, entry)| {
-                    let shape = match shape {
-                        Shape::Object(names) => names.by_pulumi(key).map(|field| &field.shape),
-                        other => other.element(),
-                    };
-                    (
-                        self.escaped(key),
-                        self.expression(entry, shape.unwrap_or(&Shape::Dynamic), &format!("{path}.{key}"), is_secret),
-                    )
-                });
-                Expression::Object(entries.collect())
-            }
-            PropertyValue::Null => Expression::code("null"),
-            PropertyValue::Unknown => {
-                let key = self.variable(path, kind_of(shape), is_secret, None);
-                *value =
-                    PropertyValue::Output(Output { value: None, secret: is_secret, dependencies: vec![key.clone()] });
-                Expression::Code(key)
-            }
-            PropertyValue::String(text) => self.string(text, path, is_secret),
-            PropertyValue::Bool(flag) if !is_secret => Expression::code(flag),
-            PropertyValue::Number(number) if !is_secret => Expression::code(number),
-            secret => {
-                let kind = match secret {
-                    PropertyValue::Bool(_) => "bool",
-                    PropertyValue::Number(_) => "number",
-                    _ => kind_of(shape),
-                };
-                Expression::Code(self.variable(path, kind, true, text_of(secret)))
-            }
-        }
-    }
-
-    fn string(&mut self, text: &str, path: &str, is_secret: bool) -> Expression {
-        let dependencies = self.dependencies.iter().map(|index| (*index, &self.exports[*index]));
-        if let Some((index, reference)) = Exports::find(dependencies, text, is_secret) {
-            self.referenced.push(index);
-            return Expression::code(reference);
-        }
-        if text.is_empty() || !(is_secret || self.secrets.contains(text)) {
-            return Expression::string(&self.escaped(text));
-        }
-        if let Some(key) = self.shared.get(text) {
-            return Expression::code(key);
-        }
-        let key = self.variable(path, "string", true, Some(text.to_owned()));
-        if is_long(text) {
-            self.shared.insert(text.to_owned(), key.clone());
-        }
-        Expression::Code(key)
-    }
-
-    /// The YAML generator escapes `${`, but the YAML runtime also reads `$$` as an escape.
-    fn escaped(&self, text: &str) -> String {
-        if !self.is_yaml || !text.contains("$$") {
-            return text.to_owned();
-        }
-        text.split("${").map(|part| part.replace('$', "$$")).collect::<Vec<_>>().join("${")
-    }
-
-    fn variable(&mut self, path: &str, kind: &'static str, is_secret: bool, value: Option<String>) -> String {
-        let (identifier, address) = &self.owner;
-        let key = self.identifiers.unique(&camel_case(&format!("{identifier} {path}")));
-        let (origin, is_provider_setting) = (format!("`{path}` of {address}"), self.is_provider);
-        self.variables.push(Variable { key: key.clone(), kind, is_secret, is_provider_setting, value, origin });
-        key
-    }
+    let configuration = writer.configuration;
+    resources.iter_mut().zip(inputs).for_each(|(resource, inputs)| resource.pulumi.inputs = inputs);
+    references.into_iter().for_each(|(index, referenced)| resources[index].references = referenced);
+    Generated { program: Program { inputs: configuration.inputs, ..program }, variables: configuration.variables }
 }
 
-fn kind_of(shape: &Shape) -> &'static str {
-    match (shape, shape.element()) {
-        (Shape::String, _) => "string",
-        (Shape::Number, _) => "number",
-        (Shape::Bool, _) => "bool",
-        (Shape::List(_) | Shape::Set(_), Some(Shape::String)) => "list(string)",
-        (Shape::Map(_), Some(Shape::String)) => "map(string)",
-        (Shape::List(_) | Shape::Set(_), _) => "list(any)",
-        _ => "any",
-    }
+/// The `depends_on` entries of a resource and of the module calls around it.
+fn written_dependencies(address: &Address, configuration: &Configuration) -> Vec<Target> {
+    let steps = &address.module.0;
+    let calls = steps.iter().enumerate().filter_map(|(depth, call)| {
+        let module = Module(steps[..depth].to_vec());
+        Some((&configuration.block(&module, &format!("module.{}", call.name))?.body, module))
+    });
+    let own = configuration.resource(address).map(|body| (body, address.module.clone()));
+    let targets = calls.chain(own).flat_map(|(body, module)| {
+        let entries = blocks(&body["depends_on"]).filter_map(|entry| entry.as_str());
+        entries.filter_map(move |entry| Target::parse(&format!("{module}{}", without_interpolation(entry))))
+    });
+    targets.collect()
 }
 
-/// A known value as the stack's configuration holds it: a string as it is, and anything else as JSON.
-fn text_of(value: &PropertyValue) -> Option<String> {
-    match value.without_secrets() {
-        value if value.contains_unknown() => None,
-        PropertyValue::String(text) => Some(text),
-        value => Some(json::encode_value(&value).to_string()),
+/// Chooses the dependencies that each resource lists.
+///
+/// Terraform records a dependency on every instance of a block, including indirect ones. A reference to one instance stands
+/// for the block, unless the resource depends on the others in a way that the program does not show.
+struct Ancestry<'p> {
+    resources: &'p [Resource],
+    /// The first index of each resource's block.
+    blocks: Vec<usize>,
+    /// The direct and indirect dependencies of each resource so far.
+    all: Vec<HashSet<usize>>,
+}
+
+impl<'p> Ancestry<'p> {
+    fn new(resources: &'p [Resource]) -> Self {
+        let mut first = std::collections::HashMap::new();
+        let block = |(index, it): (usize, &Resource)| *first.entry(it.address.block_address()).or_insert(index);
+        Self { resources, blocks: resources.iter().enumerate().map(block).collect(), all: Vec::new() }
+    }
+
+    /// Adds the next resource, and returns the dependencies that its references do not imply.
+    fn add(&mut self, index: usize, owner: &Owner, written: &[Target]) -> BTreeSet<usize> {
+        let mut implied: HashSet<_> = owner.referenced.values().flatten().copied().collect();
+        implied.extend(owner.referenced.values().flatten().flat_map(|it| &self.all[*it]));
+        let mut covered: HashSet<_> = implied.iter().map(|it| self.blocks[*it]).collect();
+        let mut listed = BTreeSet::new();
+        for &other in self.resources[index].dependencies.iter().rev() {
+            let is_written = || written.iter().any(|target| target.selects(&self.resources[other].address));
+            let is_needed = !covered.contains(&self.blocks[other]) || owner.hidden.contains(&other) || is_written();
+            if is_needed && implied.insert(other) {
+                listed.insert(other);
+                implied.extend(&self.all[other]);
+                covered.extend(self.all[other].iter().map(|it| self.blocks[*it]));
+            }
+        }
+        self.all.push(implied);
+        listed
     }
 }

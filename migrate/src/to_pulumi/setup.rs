@@ -1,100 +1,112 @@
 //! Prepares the destination project: its program, packages, stack and configuration. Each step skips what exists.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use denobridge_process::files::copy_atomically;
+use denobridge_process::files::write_atomically;
 
+use super::existing::ExistingProgram;
 use super::plan::Plan;
-use super::program::{Program, Variable};
+use super::program::Generated;
+use super::variables::Variable;
 use crate::console::Console;
 use crate::names::snake_case;
 use crate::package::Plugin;
-use crate::pulumi::deployment::Deployment;
+use crate::program::{Kind, Language, pcl_source};
+use crate::pulumi::deployment::{Deployment, is_default_provider};
 use crate::pulumi::project::Project;
-use crate::pulumi::{Setting, Stack, command};
-use crate::work_folder::WorkFolder;
+use crate::pulumi::{Settings, Stack, command};
+use crate::shell::Shell;
+use crate::work_folder::{WorkFolder, scratch_folder};
 use crate::{Error, Options, Result};
 
-/// This file exists from the generation of a project until its state is written.
+/// This file exists from the generation of a project until its dependencies are installed.
 const UNFINISHED: &str = "unfinished";
 
 const PROJECT_FILE: &str = "Pulumi.yaml";
 
-pub(super) type Settings = BTreeMap<String, Setting>;
+/// The relative paths and contents of a project's files.
+type Files = Vec<(PathBuf, Vec<u8>)>;
 
 pub(super) struct Setup<'a> {
     pub options: &'a Options,
     pub stack: &'a Stack<'a>,
     pub folder: &'a WorkFolder,
     pub plan: &'a Plan,
-    pub program: &'a Program,
-    pub language: &'a str,
+    pub plugins: &'a [Plugin],
+    pub generated: &'a Generated,
+    pub language: &'a Language,
 }
 
 impl Setup<'_> {
-    fn is_generated(&self) -> bool {
-        self.folder.path(UNFINISHED).exists()
-    }
-
     /// Generates the project if there is none, and adds the missing packages. Returns whether the project is new.
-    pub async fn project(&self, plugins: &[Plugin], console: &mut Console) -> Result<(Project, bool)> {
-        let folder = &self.options.pulumi_folder;
+    pub async fn project(&self, console: &mut Console) -> Result<(Project, bool)> {
+        let (folder, marker) = (&self.options.pulumi_folder, self.folder.path(UNFINISHED));
         let is_new = Project::read(folder)?.is_none();
         if is_new {
             console.step("Generating the program");
-            let marker = self.folder.path(UNFINISHED);
             std::fs::write(&marker, "").map_err(Error::io("create", &marker))?;
             let name = folder.file_name().unwrap_or_default().to_string_lossy();
-            self.generate(plugins, &snake_case(&name).replace('_', "-"), folder).await?;
+            write_new(self.files(&snake_case(&name).replace('_', "-")).await?, folder)?;
         }
         let project = Project::read(folder)?.ok_or_else(|| Error::new("`pulumi convert` generated no project"))?;
-        for (package, plugin) in self.plan.packages.all.iter().zip(plugins) {
-            // YAML programs need no SDK for a package without parameters.
-            let needs_sdk = plugin.parameter.is_some() || project.runtime() != "yaml";
-            if needs_sdk && !project.lists(package.name()) && !project.lists(&format!("{}-generic", package.name())) {
-                console.step(&format!("Adding the package {}", package.name()));
-                let add = command(folder, "package add").arguments([&plugin.name, "--"]);
-                add.arguments(package.arguments_from(folder)).run().await?;
-                if plugin.parameter.is_none() && plugins.len() > 1 {
-                    let rename = "under `packages`, rename the key `denobridge` to `denobridge-generic`";
-                    console.list("Warnings:", [format!("{rename}, or `pulumi install` will skip the other packages")]);
-                }
-            }
-        }
-        if self.is_generated() && project.runtime() != "yaml" {
+        self.add_packages(&project, console).await?;
+        // For Python and Node.js, adding a package also installs the dependencies.
+        if marker.exists() && matches!(self.language, Language::Other(_)) {
             console.step("Installing the program's dependencies");
             command(folder, "install").arguments(["--no-plugins"]).run().await?;
         }
+        let _ = std::fs::remove_file(marker);
         Ok((project, is_new))
     }
 
-    /// Runs Pulumi's code generator, and copies the files to `destination` without replacing any.
-    async fn generate(&self, plugins: &[Plugin], name: &str, destination: &Path) -> Result<()> {
-        let scratch = tempfile::tempdir().map_err(Error::io("create a folder in", &std::env::temp_dir()))?;
-        let (source, out) = (scratch.path().join("main.pp"), scratch.path().join("out"));
-        std::fs::write(&source, self.program.source(self.plan, plugins)).map_err(Error::io("write", &source))?;
-        let flags = ["--from=pcl", "--generate-only", "--out=out", "--language", self.language, "--name", name];
-        command(scratch.path(), "convert").arguments(flags).run().await?;
-        let mut files = generated_files(&out, Path::new(""))?;
-        files.retain(|file| file != Path::new(".gitignore") || !destination.join(file).exists());
-        // The project file comes last, so that an interrupted copy is repeated.
-        files.sort_by_key(|file| file == Path::new(PROJECT_FILE));
-        let read = |folder: &Path, file| std::fs::read(folder.join(file)).ok();
-        if let Some(file) =
-            files.iter().find(|it| destination.join(it).exists() && read(destination, *it) != read(&out, *it))
-        {
-            return Err(Error::new(format!(
-                "the generated program would replace {}",
-                destination.join(file).display()
-            ))
-            .hint("move the file, or specify another folder with --to"));
+    async fn add_packages(&self, project: &Project, console: &mut Console) -> Result<()> {
+        let folder = &self.options.pulumi_folder;
+        for (package, plugin) in self.plan.packages.all.iter().zip(self.plugins) {
+            // YAML programs need no SDK for a package without parameters.
+            let needs_sdk = plugin.parameter.is_some() || project.runtime() != "yaml";
+            let is_listed = project.lists(package.name()) || project.lists(&format!("{}-generic", package.name()));
+            if !needs_sdk || (is_listed && !package.is_extended) {
+                continue;
+            }
+            let arguments = [vec![plugin.name.clone(), "--".to_owned()], package.arguments_from(folder)].concat();
+            if project.uses_global_python(folder) {
+                let add = ["pulumi", "package", "add"].into_iter().chain(arguments.iter().map(String::as_str));
+                let problem =
+                    "the project has no virtual environment, so adding a package would change the Python on PATH";
+                let add = Shell::current().command(add);
+                return Err(
+                    Error::new(problem).hint(format!("set the runtime option `virtualenv`, or run `{add}` yourself"))
+                );
+            }
+            console.step(&format!("Adding the package {}", package.name()));
+            command(folder, "package add").arguments(arguments).run().await?;
+            if plugin.parameter.is_none() && self.plugins.len() > 1 {
+                let rename = "under `packages`, rename the key `denobridge` to `denobridge-generic`";
+                console.list("Warnings:", [format!("{rename}, or `pulumi install` will skip the other packages")]);
+            }
         }
-        files.iter().try_for_each(|file| {
-            let target = destination.join(file);
-            let created = std::fs::create_dir_all(target.parent().unwrap_or(destination));
-            created.and_then(|()| copy_atomically(&out.join(file), &target)).map_err(Error::io("write", &target))
-        })
+        Ok(())
+    }
+
+    async fn files(&self, project: &str) -> Result<Files> {
+        let Language::Other(language) = self.language else {
+            let files = self.language.files(project, &self.generated.program).into_iter().flatten();
+            return Ok(files.map(|(name, text)| (name.into(), text.into())).collect());
+        };
+        // The generator runs in another folder, so local packages need absolute paths.
+        let mut plugins = self.plugins.to_vec();
+        for (plugin, package) in plugins.iter_mut().zip(&self.plan.packages.all) {
+            if let Some(location) = &package.location {
+                plugin.parameter = plugin.parameter.take().map(|it| it.located_at(&location.to_string_lossy()));
+            }
+        }
+        let scratch = scratch_folder()?;
+        let source = scratch.path().join("main.pp");
+        std::fs::write(&source, pcl_source(&self.generated.program, &plugins)).map_err(Error::io("write", &source))?;
+        let flags = ["--from=pcl", "--generate-only", "--out=out", "--language", language, "--name", project];
+        command(scratch.path(), "convert").arguments(flags).run().await?;
+        converted_files(&scratch.path().join("out"), Path::new(""))
     }
 
     /// Creates the stack. A new project may share its name with an existing one, whose resources were not compared.
@@ -112,61 +124,76 @@ impl Setup<'_> {
         })
     }
 
-    /// Sets the variables of a generated program, and requires the user to set the others. A provider without its
-    /// settings could refresh or destroy against the wrong account or region.
-    pub async fn configuration(&self, project: &Project, console: &mut Console) -> Result<Settings> {
-        let mut settings = self.stack.configuration().await?;
-        let is_generated = self.is_generated();
-        let is_needed = |variable: &&Variable| is_generated || (variable.is_provider_setting && !self.options.verify);
+    /// Sets the variables that the program reads and the settings of its default providers, and requires the user to set
+    /// those without a value. A provider without its settings could use the wrong server, account or region.
+    pub async fn configuration(
+        &self,
+        project: &Project,
+        deployment: &Deployment,
+        console: &mut Console,
+    ) -> Result<Settings> {
+        let (mut settings, program) =
+            (self.stack.configuration().await?, ExistingProgram::read(&self.options.pulumi_folder));
+        let defaults = deployment.resources.iter().filter(|entry| is_default_provider(entry.name()));
+        let in_use: Vec<_> = defaults.filter_map(|entry| entry.provided_package()).collect();
+        let is_needed = |variable: &&Variable| match variable.package() {
+            // A new setting would also apply to the resources that the stack already has.
+            Some(package) => !in_use.contains(&package),
+            None => program.reads(&variable.key) || (variable.is_provider_setting && !self.options.verify),
+        };
+        let unset = self.generated.variables.iter().filter(is_needed);
+        let unset: Vec<_> = unset.filter(|it| !settings.contains_key(&it.qualified_key(&project.name))).collect();
         let mut missing = Vec::new();
-        for variable in self.program.variables.iter().filter(is_needed) {
-            let key = variable.qualified_key(&project.name);
-            if settings.contains_key(&key) {
+        for variable in &unset {
+            let Some(value) = &variable.value else {
+                missing.push(self.request(variable));
                 continue;
-            }
-            // In an existing project, other resources may use the default provider.
-            match variable.value.clone().filter(|_| is_generated || !variable.configures_default_provider()) {
-                Some(value) => {
-                    console.step(&format!("Setting {}", variable.key));
-                    let setting = Setting { value, secret: variable.is_secret };
-                    self.stack.configure(&key, &setting).await?;
-                    settings.insert(key, setting);
-                }
-                None => missing.push(self.set_command(variable)),
-            }
+            };
+            console.step(&format!("Setting {}", variable.key));
+            self.stack.configure(&variable.qualified_key(&project.name), value, variable.is_secret).await?;
+        }
+        if !unset.is_empty() && missing.is_empty() {
+            // The rehearsal must see the values as Pulumi stored them.
+            settings = self.stack.configuration().await?;
         }
         settings.values().filter(|setting| setting.secret).for_each(|it| console.secrets.add_text(&it.value));
         if missing.is_empty() {
             return Ok(settings);
         }
         Err(Error::new(format!("no state was written, because these variables are not set:{}", missing.concat()))
-            .hint("set them, then run this command again. Write lists and objects as JSON"))
+            .hint("set them, then run this command again. For provider settings, you can also pass --var-file"))
     }
 
-    fn set_command(&self, variable: &Variable) -> String {
-        let (flag, value) = if variable.is_secret { (" --secret", "") } else { ("", " VALUE") };
-        format!("\n  {}{flag} {}{value}", self.stack.command_line("config set"), variable.key)
+    /// The command that sets a variable, on a new line. It prompts for a secret.
+    fn request(&self, Variable { key, kind, is_secret, value, example, .. }: &Variable) -> String {
+        let words = if *is_secret { ["--secret", key] } else { [key.as_str(), value.as_ref().unwrap_or(example)] };
+        let command = self.stack.command_line(["config", "set"].into_iter().chain(words));
+        let shows_example = *is_secret && *kind != Kind::String && value.is_none();
+        format!(
+            "\n  {command}{}",
+            if shows_example { format!("\n    Enter a value such as {example}") } else { String::new() }
+        )
+    }
+
+    /// The error for configuration keys that differ from the `provider` blocks.
+    pub fn unmatched_settings(&self, keys: &BTreeSet<String>) -> Error {
+        let variables = self.generated.variables.iter().filter(|variable| keys.contains(&variable.key));
+        let commands: String = variables.map(|variable| self.request(variable)).collect();
+        let problem =
+            "no state was written, because the stack's default provider lacks these settings of the `provider` block";
+        Error::new(format!("{problem}:{commands}")).hint(
+            "set them if they also suit the stack's other resources, or give the moving resources an explicit provider. \
+             To keep the stack's settings, pass --accept-changes",
+        )
     }
 
     /// Generates code for the user to merge into an existing program, and returns the error that says so.
-    pub async fn offer_code(
-        &self,
-        plugins: &[Plugin],
-        project: &Project,
-        settings: &Settings,
-        undeclared: &[String],
-    ) -> Result<Error> {
+    pub async fn offer_code(&self, project: &Project, undeclared: &[String]) -> Result<Error> {
         let folder = self.folder.path("program");
         if folder.exists() {
             std::fs::remove_dir_all(&folder).map_err(Error::io("remove", &folder))?;
         }
-        self.generate(plugins, &project.name, &folder).await?;
-        for variable in self.program.variables.iter().filter(|variable| !variable.configures_default_provider()) {
-            let key = variable.qualified_key(&project.name);
-            if let Some(value) = variable.value.clone().filter(|_| !settings.contains_key(&key)) {
-                self.stack.configure(&key, &Setting { value, secret: variable.is_secret }).await?;
-            }
-        }
+        write_new(self.files(&project.name).await?, &folder)?;
         let list = undeclared.join("\n  ");
         let problem =
             "no state was written, because `pulumi up` would delete resources that the program does not declare";
@@ -174,22 +201,34 @@ impl Setup<'_> {
         Ok(Error::new(format!("{problem}:\n  {list}"))
             .hint(format!("map them to the program's names with --names, or add the code in {code} to the program")))
     }
+}
 
-    pub fn finish(&self) {
-        // The marker only exists for a generated project.
-        let _ = std::fs::remove_file(self.folder.path(UNFINISHED));
+/// Writes files without replacing any.
+fn write_new(mut files: Files, folder: &Path) -> Result<()> {
+    files.retain(|(file, _)| file != Path::new(".gitignore") || !folder.join(file).exists());
+    // The project file comes last, so that an interrupted run is repeated.
+    files.sort_by_key(|(file, _)| file == Path::new(PROJECT_FILE));
+    let differs = |file: &Path, content: &[u8]| file.exists() && std::fs::read(file).ok().as_deref() != Some(content);
+    if let Some((file, _)) = files.iter().find(|(file, content)| differs(&folder.join(file), content)) {
+        let error = Error::new(format!("the generated program would replace {}", folder.join(file).display()));
+        return Err(error.hint("move the file, or specify another folder with --to"));
     }
+    files.iter().try_for_each(|(file, content)| {
+        let target = folder.join(file);
+        let created = std::fs::create_dir_all(target.parent().unwrap_or(folder));
+        created.and_then(|()| write_atomically(&target, content)).map_err(Error::io("write", &target))
+    })
 }
 
 /// The files below `root`, except the SDKs, which `pulumi package add` generates with portable paths.
-fn generated_files(root: &Path, inside: &Path) -> Result<Vec<PathBuf>> {
+fn converted_files(root: &Path, inside: &Path) -> Result<Files> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(root.join(inside)).map_err(Error::io("read", root))? {
         let path = inside.join(entry.map_err(Error::io("read", root))?.file_name());
         if !root.join(&path).is_dir() {
-            files.push(path);
+            files.push((path.clone(), std::fs::read(root.join(&path)).map_err(Error::io("read", &path))?));
         } else if path != Path::new("sdks") {
-            files.extend(generated_files(root, &path)?);
+            files.extend(converted_files(root, &path)?);
         }
     }
     Ok(files)

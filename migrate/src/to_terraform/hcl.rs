@@ -1,6 +1,6 @@
 //! Generates the Terraform blocks that the destination's configuration lacks.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt::{self, Display};
 
 use denobridge_core::cty::{Marks, Type, Value, ValueKind, json};
@@ -9,9 +9,12 @@ use denobridge_core::schema::Nesting;
 use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
 
 use super::plan::{Plan, Resource};
+use super::references::{Exports, Sources};
+use crate::address::Module;
 use crate::code::{
-    Body, Exports, Expression, explicit_dependencies, is_credential, is_identifier, traversal, without_templates,
+    Body, Expression, explicit_dependencies, is_credential, is_identifier, traversal, without_templates,
 };
+use crate::command::Command;
 use crate::console::Console;
 use crate::names::{Identifiers, snake_case};
 use crate::terraform::configuration::Configuration;
@@ -47,13 +50,16 @@ impl Code {
         let mut writer = Writer { secrets: console.secrets.long(), ..Writer::default() };
         let (mut blocks, mut required) = (Body::default(), BTreeMap::new());
         let used: HashSet<_> = plan.resources.iter().filter(|it| !it.is_declared).map(|it| it.provider).collect();
+        // Without its block, a provider would use its default server.
+        let needed: HashSet<_> =
+            plan.resources.iter().filter(|it| !it.is_declared || !it.is_moved).map(|it| it.provider).collect();
         for (index, provider) in plan.providers.all.iter().enumerate() {
             let package = &plan.providers.packages[provider.package];
             let mut body = Body::default();
             if let Some(alias) = &provider.block.alias {
                 body.attribute("alias", &Expression::string(alias));
             }
-            let is_new = used.contains(&index) && configuration.provider(&provider.block).is_none();
+            let is_new = needed.contains(&index) && configuration.provider(&provider.block).is_none();
             writer.begin(format!("provider {}", provider_reference(plan, index)), is_new, true);
             writer.fill(&mut body, &package.converter.package().package.names.provider, &provider.settings, "");
             if is_new && !body.is_empty() {
@@ -74,12 +80,19 @@ impl Code {
             let file = if configuration.has_required_providers() { &mut overrides } else { &mut main };
             file.block("terraform", &[], &requirements(&required));
         }
-        let declared: HashSet<_> = configuration.variables().iter().collect();
-        for variable in writer.variables.iter().filter(|it| it.is_new && !declared.contains(&it.name)) {
+        let is_declared = |name: &str| configuration.block(&Module::default(), &format!("var.{name}")).is_some();
+        for variable in writer.variables.iter().filter(|it| it.is_new && !is_declared(&it.name)) {
             main.block("variable", &[&variable.name], &declaration(variable));
         }
         main.append(&blocks);
         Self { main: main.into_text(), overrides: overrides.into_text(), variables: writer.variables }
+    }
+
+    /// Passes the variables to a command, unless the environment already sets them.
+    pub fn with_variables(&self, command: Command) -> Command {
+        let variables = self.variables.iter().map(|variable| (format!("TF_VAR_{}", variable.name), &variable.value));
+        let unset = variables.filter(|(name, _)| std::env::var_os(name).is_none());
+        unset.fold(command, |command, (name, value)| command.variable(&name, value))
     }
 }
 
@@ -141,7 +154,9 @@ struct Writer {
     is_new: bool,
     is_provider: bool,
     is_write_only: bool,
-    dependencies: Vec<usize>,
+    sources: Sources,
+    /// The index of each resource by URN.
+    positions: HashMap<String, usize>,
     referenced: Vec<usize>,
 }
 
@@ -154,7 +169,8 @@ impl Writer {
     fn resource(&mut self, plan: &Plan<'_>, resource: &Resource<'_>) -> Body {
         let (address, names) = (&resource.address, resource.converter.names());
         self.begin(address.to_string(), !resource.is_declared, false);
-        self.dependencies.clone_from(&resource.dependencies);
+        self.sources = Sources::of(resource, &self.positions);
+        self.positions.insert(resource.entry.urn.clone(), self.positions.len());
         let mut body = Body::default();
         let provider = provider_reference(plan, resource.provider);
         if address.type_name.split('_').next() != Some(&provider) {
@@ -162,7 +178,8 @@ impl Writer {
         }
         self.fill(&mut body, names, &resource.config, "");
 
-        let listed = explicit_dependencies(&self.dependencies, &self.referenced, |it| &plan.resources[it].dependencies);
+        let listed =
+            explicit_dependencies(&resource.dependencies, &self.referenced, |it| &plan.resources[it].dependencies);
         let listed = listed.into_iter().map(|index| match &plan.resources[index].address {
             other if other.module.is_root() => other.block_address(),
             other => other.module.0.iter().take(1).map(|call| format!("module.{}", call.name)).collect(),
@@ -172,15 +189,15 @@ impl Writer {
         if resource.prevents_destroy() {
             lifecycle.attribute("prevent_destroy", &Expression::code(true));
         }
+        if resource.retains {
+            lifecycle.attribute("destroy", &Expression::code(false));
+        }
         lifecycle.references("ignore_changes", resource.ignore_changes.iter().map(traversal));
         if !lifecycle.is_empty() {
             body.block("lifecycle", &[], &lifecycle);
         }
 
-        let is_secret =
-            |field: &Field| resource.sensitive.iter().any(|path| path.first_attribute() == Some(&field.terraform));
-        let reference = |field: &Field| address.module.is_root().then(|| format!("{address}.{}", field.terraform));
-        self.exports.push(Exports::of(names, &resource.object.value, is_secret, reference));
+        self.exports.push(Exports::of(resource));
         body
     }
 
@@ -222,12 +239,9 @@ impl Writer {
 
     /// Only nested attributes can be omitted from an object.
     fn expression(&mut self, value: &Value, shape: &Shape, omits_nulls: bool, path: &str) -> Expression {
-        if let Some(text) = value.as_str() {
-            let dependencies = self.dependencies.iter().map(|index| (*index, &self.exports[*index]));
-            if let Some((index, reference)) = Exports::find(dependencies, text, is_sensitive(value)) {
-                self.referenced.push(index);
-                return Expression::code(reference);
-            }
+        if let Some((index, reference)) = self.sources.find(&self.exports, path, value) {
+            self.referenced.push(index);
+            return Expression::code(reference);
         }
         if is_sensitive(value) && !self.is_write_only {
             return self.variable(value, path);

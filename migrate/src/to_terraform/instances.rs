@@ -4,7 +4,8 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 use super::plan::Plan;
 use crate::Result;
-use crate::terraform::configuration::{Configuration, Lifecycle};
+use crate::terraform::configuration::Configuration;
+use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::sensitivity;
 use crate::terraform::state::{Instance, Resource, State, TAINTED};
 

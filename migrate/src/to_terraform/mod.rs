@@ -5,32 +5,43 @@ mod hcl;
 mod instances;
 mod plan;
 mod providers;
+mod references;
+mod rehearsal;
 
 use std::path::{Path, PathBuf};
 
 use self::hcl::Code;
 use self::plan::Plan;
-use crate::command::shell_word;
 use crate::console::Console;
 use crate::pulumi::Stack;
 use crate::pulumi::project::Project;
-use crate::report::{Report, print_changes};
+use crate::rehearsal::{failure, print_changes};
+use crate::report::Report;
 use crate::terraform::Workspace;
 use crate::terraform::configuration::Configuration;
+use crate::terraform::scratch::Scratch;
 use crate::terraform::state::State;
 use crate::work_folder::{WorkFolder, changed_meanwhile};
-use crate::{Error, Host, Options, Result};
+use crate::{Error, Host, Options, Overrides, Result};
 
 /// Moves resources from Pulumi to Terraform.
 ///
 /// # Errors
 /// A tool fails, or [`Options::write`] is set and the migration is not safe.
 pub async fn to_terraform(host: &dyn Host, options: &Options) -> Result<()> {
-    let mut console = Console::new();
-    migrate(host, options, &mut console).await.map_err(|error| console.redacted(&error))
+    to_terraform_with(host, options, &Overrides::default()).await
 }
 
-async fn migrate(host: &dyn Host, options: &Options, console: &mut Console) -> Result<()> {
+/// Like [`to_terraform()`], with the user's decisions.
+///
+/// # Errors
+/// See [`to_terraform()`].
+pub async fn to_terraform_with(host: &dyn Host, options: &Options, overrides: &Overrides) -> Result<()> {
+    let mut console = Console::new();
+    migrate(host, options, overrides, &mut console).await.map_err(|error| console.redacted(&error))
+}
+
+async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, console: &mut Console) -> Result<()> {
     if Project::read(&options.pulumi_folder)?.is_none() {
         let error = Error::new(format!("{} has no Pulumi project", options.pulumi_folder.display()));
         return Err(error.hint("specify the project's folder with --from"));
@@ -38,13 +49,15 @@ async fn migrate(host: &dyn Host, options: &Options, console: &mut Console) -> R
     let stack = Stack::select(options, true).await?;
     let missing = || Error::new(format!("the stack {} does not exist", stack.name)).hint("specify one with --stack");
     let deployment = stack.export().await?.ok_or_else(missing)?;
-    let workspace = Workspace::new(options);
+    let workspace = Workspace::new(options, overrides);
     let configuration = Configuration::read(workspace.folder, options.flavor)?;
     let pulled = workspace.pull().await?;
     let state = State::parse(&pulled)?;
 
     let mut report = Report::default();
-    let plan = Plan::new(host, options, &deployment, &configuration, &state, &mut report, console).await?;
+    let mut plan = Plan::new(host, options, &deployment, &configuration, &state, &mut report, console).await?;
+    let can_retain = plan.resources.iter().any(|it| it.entry.retain_on_delete) && workspace.can_retain().await?;
+    plan.review(can_retain, options, &configuration, &mut report);
     let code = Code::new(&plan, &configuration, console);
     report.variables = code.variables.iter().filter(|it| it.is_new).map(ToString::to_string).collect();
     if !report.conclude(options, console)? {
@@ -55,33 +68,67 @@ async fn migrate(host: &dyn Host, options: &Options, console: &mut Console) -> R
     if plan.resources.iter().any(|resource| !resource.is_moved || !resource.is_declared) {
         prepare(host, &workspace, &plan, &code, console).await?;
     }
-    if plan.resources.iter().any(|resource| !resource.is_moved) {
-        let state = instances::added_to(state, &plan, &configuration)?;
-        console.step("Writing the state");
-        if workspace.pull().await? != pulled {
-            return Err(changed_meanwhile());
-        }
-        let backup = (!pulled.trim().is_empty()).then(|| folder.back_up(&pulled)).transpose()?;
-        workspace.push(&state).await?;
-        let backup = backup.map(|path| format!(" The previous one is in {}.", path.display())).unwrap_or_default();
-        console.print(&format!("\nWrote the Terraform state.{backup}"));
-    }
     let (command, mut changes) = (format!("{} plan", options.flavor.program()), None);
-    if options.verify {
+    let variables = |command| code.with_variables(command);
+    if plan.resources.iter().any(|resource| !resource.is_moved) {
+        let state = serde_json::to_string(&instances::added_to(state, &plan, &configuration)?).map_err(Error::new)?;
+        let is_encrypted = configuration.has_encryption() || std::env::var_os("TF_ENCRYPTION").is_some();
+        if options.verify {
+            console.step(&format!("Rehearsing `{command}` with a copy of the new state"));
+            let found = async { Scratch::new(&workspace, &state, is_encrypted).await?.plan(variables).await }.await;
+            if !overrides.accept_changes {
+                rehearsal::compare(&command, found.as_ref().map_err(failure)?, &plan, &stack, console).await?;
+            }
+            changes = Some(found);
+        }
+        write(&workspace, &folder, (&pulled, &state), is_encrypted, console).await?;
+    } else if options.verify {
         console.step(&format!("Running `{command}`"));
-        changes = Some(workspace.plan(code.variables.iter().map(|it| (it.name.as_str(), it.value.as_str()))).await);
+        changes = Some(Ok(workspace.plan(&[], variables).await?));
     }
-    print_changes(&command, changes, console)?;
+    print_changes(&command, changes, console);
     let title = "Every plan needs these variables. Copy their values from `pulumi stack export --show-secrets` now:";
     console.list(title, code.variables.iter().filter(|it| it.is_new).map(ToString::to_string));
     // Pulumi refuses to remove a resource before its dependents.
-    let release = plan.resources.iter().rev().map(|resource| {
-        format!("{} {}", stack.command_line("state delete --force --yes"), shell_word(&resource.entry.urn))
-    });
+    let release = plan
+        .resources
+        .iter()
+        .rev()
+        .map(|resource| stack.command_line(["state", "delete", "--force", "--yes", &resource.entry.urn]));
     console.list(
         "Pulumi still manages these resources. Once the plan is correct, delete them from the program and run:",
         release,
     );
+    Ok(())
+}
+
+/// Backs up the `old` state and replaces it with the `new` one.
+async fn write(
+    workspace: &Workspace<'_>,
+    folder: &WorkFolder,
+    (old, new): (&str, &str),
+    is_encrypted: bool,
+    console: &mut Console,
+) -> Result<()> {
+    console.step("Writing the state");
+    let current = workspace.pull().await?;
+    let revision = State::revision(&current)?;
+    if revision != State::revision(old)? {
+        return Err(changed_meanwhile());
+    }
+    let backup = match revision {
+        None => String::new(),
+        Some(_) if is_encrypted => {
+            let scratch = Scratch::new(workspace, &current, true).await?;
+            let stored = std::fs::read_to_string(&scratch.state).map_err(Error::io("read", &scratch.state))?;
+            format!(" The previous one is in {}, with the same encryption.", folder.back_up(&stored)?.display())
+        }
+        Some(_) => {
+            format!(" The previous one is in {}, with its secrets in plaintext.", folder.back_up(&current)?.display())
+        }
+    };
+    workspace.push(new).await?;
+    console.print(&format!("\nWrote the Terraform state.{backup}"));
     Ok(())
 }
 

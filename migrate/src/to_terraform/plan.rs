@@ -18,7 +18,8 @@ use crate::names::NameMap;
 use crate::portability::{contains, stranded_path};
 use crate::pulumi::deployment::{Deployment, Entry};
 use crate::report::{Report, Row};
-use crate::terraform::configuration::{Configuration, Lifecycle};
+use crate::terraform::configuration::Configuration;
+use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::sensitivity::sensitive_paths;
 use crate::terraform::state::State;
 use crate::{Error, Host, Options, Result};
@@ -28,7 +29,6 @@ const UNSUPPORTED: [&str; 6] =
     ["replaceOnChanges", "replaceWith", "replacementTrigger", "deletedWith", "customTimeouts", "resourceHooks"];
 
 /// The resources to move.
-#[derive(Default)]
 pub(super) struct Plan<'d> {
     pub providers: Providers,
     /// In the stack's order, in which dependencies come first.
@@ -50,12 +50,14 @@ pub(super) struct Resource<'d> {
     /// The destination's configuration has a block for the resource.
     pub is_declared: bool,
     pub is_moved: bool,
+    /// `retainOnDelete` becomes `destroy = false`.
+    pub retains: bool,
 }
 
 impl Resource<'_> {
-    /// Terraform cannot forget a resource instead of deleting it, so `retainOnDelete` also blocks the deletion.
+    /// If the tool cannot forget a resource instead of deleting it, `retainOnDelete` also blocks the deletion.
     pub fn prevents_destroy(&self) -> bool {
-        self.entry.protect || self.entry.retain_on_delete
+        self.entry.protect || (self.entry.retain_on_delete && !self.retains)
     }
 }
 
@@ -74,7 +76,7 @@ impl<'d> Plan<'d> {
         let mut unfinished = unfinished(deployment);
         let mut destination =
             Destination::new(state, deployment, configuration, NameMap::read(options.names.as_deref())?)?;
-        let mut plan = Self::default();
+        let mut plan = Self { providers: Providers::new(state), resources: Vec::new() };
         let entries =
             deployment.resources.iter().filter(|it| it.custom && it.provided_package().is_none() && !it.delete);
         let entries: Vec<_> = entries.filter(|entry| is_selected(entry)).collect();
@@ -105,10 +107,15 @@ impl<'d> Plan<'d> {
         }
         plan.link(deployment, report);
         report.warnings.extend(destination.names.unused(plan.resources.iter().map(|resource| &resource.address)));
-        for resource in &plan.resources {
+        Ok(plan)
+    }
+
+    /// Adds the rows of the report, and warnings about the behavior that changes.
+    pub fn review(&mut self, can_retain: bool, options: &Options, configuration: &Configuration, report: &mut Report) {
+        for resource in &mut self.resources {
+            resource.retains = can_retain && resource.entry.retain_on_delete;
             review(resource, options, configuration, report);
         }
-        Ok(plan)
     }
 
     /// Returns `None` for an action.
@@ -147,6 +154,7 @@ impl<'d> Plan<'d> {
             attributes,
             config,
             is_moved,
+            retains: false,
         }))
     }
 
@@ -256,26 +264,30 @@ fn crosses_a_set(mut ty: &Type, path: &Path) -> bool {
     })
 }
 
-/// Adds a resource's row, and warnings about the behavior that changes.
 fn review(resource: &Resource<'_>, options: &Options, configuration: &Configuration, report: &mut Report) {
     let Resource { entry, address, object, converter, .. } = resource;
     let (title, ignores) = (title(entry), !resource.ignore_changes.is_empty());
-    let lifecycle = [(resource.prevents_destroy(), "prevent_destroy"), (ignores, "ignore_changes")];
+    let lifecycle = [
+        (resource.prevents_destroy(), "prevent_destroy"),
+        (ignores, "ignore_changes"),
+        (resource.retains, "destroy = false"),
+    ];
     report.rows.push(Row::new(
         resource.is_moved,
         &title,
         address,
-        [(object.tainted, "tainted"), lifecycle[0], lifecycle[1]],
+        [(object.tainted, "tainted"), lifecycle[0], lifecycle[1], lifecycle[2]],
     ));
     if let Some(declared) = configuration.resource(address).map(Lifecycle::of) {
-        let is_set = [declared.prevent_destroy, declared.ignores_all || !declared.ignore_changes.is_empty()];
+        let is_set =
+            [declared.prevent_destroy, declared.ignores_all || !declared.ignore_changes.is_empty(), declared.retains];
         for ((_, setting), _) in
             lifecycle.into_iter().zip(is_set).filter(|((is_needed, _), is_set)| *is_needed && !is_set)
         {
             report.warn(format!("the configuration does not set `{setting}` on {}", address.block_address()));
         }
     }
-    if entry.retain_on_delete {
+    if entry.retain_on_delete && !resource.retains {
         report
             .warn(format!("`retainOnDelete` of {title} becomes `prevent_destroy`; use a `removed` block to forget it"));
     }

@@ -16,11 +16,14 @@ use crate::package::{self, PLUGINS, StoredParameter};
 use crate::pulumi::deployment::{Entry, is_default_provider};
 use crate::terraform::Flavor;
 use crate::terraform::configuration::Configuration;
-use crate::terraform::state::{ProviderBlock, provider_type};
+use crate::terraform::state::{ProviderBlock, State, provider_type};
 use crate::{DENOBRIDGE, Error, Host, Options, Result};
 
 /// The host and namespace under which `denobridge install` and `denobridge dev` install providers.
 const LOCAL_PREFIX: &str = "denobridge.invalid/local";
+
+/// The alias for a default provider whose settings the destination's default provider lacks.
+const SEPARATE_ALIAS: &str = "migrated";
 
 /// The version of a provider under development.
 const NO_VERSION: &str = "0.0.0";
@@ -51,12 +54,20 @@ pub(super) struct Providers {
     loaded: HashMap<String, Result<usize>>,
     by_reference: HashMap<String, Result<usize>>,
     aliases: Identifiers,
+    /// The provider blocks of the destination's resources.
+    in_use: Vec<ProviderBlock>,
 }
 
 /// Everything that the conversion of a provider reads.
 pub(super) type Context<'a> = (&'a dyn Host, &'a Options, &'a Configuration);
 
 impl Providers {
+    pub fn new(destination: &State) -> Self {
+        let blocks =
+            destination.resources.iter().filter_map(|resource| ProviderBlock::parse(resource.provider.as_deref()?));
+        Self { in_use: blocks.collect(), ..Self::default() }
+    }
+
     /// The index of the provider for a provider resource. Each is converted once.
     pub async fn of(&mut self, entry: &Entry, context: Context<'_>, console: &mut Console) -> Result<usize> {
         if let Some(known) = self.by_reference.get(&entry.reference()) {
@@ -78,7 +89,12 @@ impl Providers {
         let original = ProviderBlock::from_pulumi_name(name, source);
         let original = original.filter(|block| block.module.is_root() || configuration.provider(block).is_some());
         let wanted = if is_default_provider(name) {
-            in_root(None)
+            // A new default block would also configure the destination's own resources.
+            let (default, separate) = (in_root(None), in_root(Some(SEPARATE_ALIAS.to_owned())));
+            let has_settings = settings.children().any(|value| !value.is_null() && !is_empty_block(value));
+            let is_shared =
+                has_settings && self.in_use.contains(&default) && configuration.provider(&default).is_none();
+            if is_shared { separate } else { default }
         } else {
             original.unwrap_or_else(|| in_root(Some(snake_case(name))))
         };
@@ -110,6 +126,10 @@ impl Providers {
     }
 }
 
+fn is_empty_block(value: &Value) -> bool {
+    (value.as_elements().is_some() || value.as_entries().is_some()) && value.children().all(Value::is_null)
+}
+
 async fn load(entry: &Entry, (host, options, configuration): Context<'_>, console: &mut Console) -> Result<Package> {
     let name = entry.provided_package().unwrap_or_default();
     let internal = entry.inputs.get("__internal").cloned().unwrap_or_default();
@@ -136,7 +156,11 @@ async fn load(entry: &Entry, (host, options, configuration): Context<'_>, consol
     let wanted = remote.map_or(name, provider_type);
     let required = configuration.requirement(wanted);
     let local = || (scripts.is_some() || name == DENOBRIDGE).then(|| format!("{LOCAL_PREFIX}/{name}"));
-    let source = required.as_ref().map(|it| it.source.clone()).or(remote.map(without_default_host)).or_else(local);
+    let source = required
+        .as_ref()
+        .map(|it| it.source.clone())
+        .or(remote.map(|it| without_default_host(it, options.flavor)))
+        .or_else(local);
     let source = source.ok_or_else(|| {
         Error::new(format!("the package {name} runs a local executable, which has no source address"))
             .hint(format!("add {name} to `required_providers` in the destination"))
@@ -156,8 +180,8 @@ async fn load(entry: &Entry, (host, options, configuration): Context<'_>, consol
     })
 }
 
-/// Lets each tool use its own public registry. Both have the same providers.
-fn without_default_host(address: &str) -> String {
-    let mut public = [Flavor::Terraform, Flavor::OpenTofu].into_iter();
+/// The Pulumi plugin assumes OpenTofu's registry, so any other host was chosen explicitly.
+fn without_default_host(address: &str, flavor: Flavor) -> String {
+    let mut public = [flavor, Flavor::OpenTofu].into_iter();
     public.find_map(|tool| address.strip_prefix(tool.registry())?.strip_prefix('/')).unwrap_or(address).to_owned()
 }

@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand, ValueEnum};
-use denobridge_migrate::{Flavor, Options};
+use denobridge_migrate::{Error, Flavor, Options, Overrides};
 use denobridge_process::files::without_dots;
+use denobridge_process::signals::Signals;
 
 use self::host::Plugins;
 use super::hosts::Machine;
@@ -29,7 +30,7 @@ enum Direction {
     ToPulumi {
         #[command(flatten)]
         common: Common,
-        /// The language of a new project, as for `pulumi convert`.
+        /// The language of a new project: yaml, python or typescript. The other languages of `pulumi convert` are untested.
         #[arg(long, default_value = "yaml")]
         language: String,
     },
@@ -68,6 +69,12 @@ struct Common {
     /// The tool that manages the Terraform state. Defaults to the one that wrote the lock file, or that is installed.
     #[arg(long)]
     tool: Option<Tool>,
+    /// Pass this file to Terraform with `-var-file`. May be repeated.
+    #[arg(long, value_name = "FILE")]
+    var_file: Vec<PathBuf>,
+    /// Write the state even if the rehearsal fails or shows changes, or the stack's provider settings differ.
+    #[arg(long)]
+    accept_changes: bool,
     /// Run no plan or preview.
     #[arg(long)]
     no_verify: bool,
@@ -92,24 +99,44 @@ fn package_arguments(text: &str) -> Result<(String, Vec<String>), &'static str> 
 
 /// Prints what would move, and moves it if `--write` is given.
 pub async fn run(Arguments { direction }: Arguments) -> ExitCode {
-    let (machine, plugins) = (Machine::this(), Plugins::default());
-    let outcome = match direction {
-        Direction::ToPulumi { common, language } => {
-            let [from, to] = common.folders(&machine);
-            denobridge_migrate::to_pulumi(&plugins, &common.options(&machine, from, to), &language).await
-        }
-        Direction::ToTerraform(common) => {
-            let [from, to] = common.folders(&machine);
-            denobridge_migrate::to_terraform(&plugins, &common.options(&machine, to, from)).await
-        }
+    let plugins = Plugins::default();
+    let outcome = match Signals::interrupts_and_termination() {
+        // Dropping the migration stops its commands and removes its temporary files.
+        Ok(mut signals) => tokio::select! {
+            outcome = migrate(direction, &plugins) => outcome,
+            () = signals.next() => Err(Error::new("the migration was interrupted\nhint: run this command again to finish it")),
+        },
+        Err(error) => Err(Error::new(format!("failed to listen for signals: {error}"))),
     };
     plugins.shutdown().await;
     tell(outcome.map(|()| String::new()))
 }
 
+async fn migrate(direction: Direction, plugins: &Plugins) -> Result<(), Error> {
+    let machine = Machine::this();
+    match direction {
+        Direction::ToPulumi { common, language } => {
+            let ([from, to], overrides) = (common.folders(&machine), common.overrides(&machine));
+            denobridge_migrate::to_pulumi_with(plugins, &common.options(&machine, from, to), &language, &overrides)
+                .await
+        }
+        Direction::ToTerraform(common) => {
+            let ([from, to], overrides) = (common.folders(&machine), common.overrides(&machine));
+            denobridge_migrate::to_terraform_with(plugins, &common.options(&machine, to, from), &overrides).await
+        }
+    }
+}
+
 impl Common {
     fn folders(&self, machine: &Machine) -> [PathBuf; 2] {
         [&self.from, self.to.as_ref().unwrap_or(&self.from)].map(|path| absolute(machine, path))
+    }
+
+    fn overrides(&self, machine: &Machine) -> Overrides {
+        let mut overrides = Overrides::default();
+        overrides.accept_changes = self.accept_changes;
+        overrides.variable_files = self.var_file.iter().map(|file| absolute(machine, file)).collect();
+        overrides
     }
 
     fn options(self, machine: &Machine, terraform_folder: PathBuf, pulumi_folder: PathBuf) -> Options {

@@ -1,0 +1,182 @@
+//! A model of a Pulumi program, with a printer for each language.
+//!
+//! Pulumi's own generators do not escape every name and string, so they only serve the languages that have no printer.
+
+mod pcl;
+mod python;
+mod text;
+mod typescript;
+mod yaml;
+
+use denobridge_sdk_gen::{PropertyPath, python_name};
+
+use crate::names::camel_case;
+
+pub(crate) use pcl::source as pcl_source;
+
+/// The language of a project.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Language {
+    Yaml,
+    Python,
+    TypeScript,
+    /// A language for `pulumi convert`.
+    Other(String),
+}
+
+impl Language {
+    /// Accepts the name of a language or of a runtime.
+    pub fn named(name: &str) -> Self {
+        match name.to_lowercase().as_str() {
+            "yaml" => Self::Yaml,
+            "python" => Self::Python,
+            "typescript" | "nodejs" => Self::TypeScript,
+            _ => Self::Other(name.to_owned()),
+        }
+    }
+
+    /// Joins words to an identifier in the language's style.
+    pub fn identifier(&self, words: &str) -> String {
+        if *self == Self::Python { python_name(&camel_case(words)) } else { camel_case(words) }
+    }
+
+    /// The names and contents of a new project's files. The program is first, and the project file is last.
+    pub fn files(&self, project: &str, program: &Program) -> Option<Vec<(&'static str, String)>> {
+        let (mut files, runtime) = match self {
+            Self::Yaml => (vec![("Main.yaml", yaml::source(program))], " yaml"),
+            Self::Python => (python::files(program), python::RUNTIME),
+            Self::TypeScript => (typescript::files(project, program), " nodejs"),
+            Self::Other(_) => return None,
+        };
+        files.push(("Pulumi.yaml", format!("name: {}\nruntime:{runtime}\n", yaml::scalar(project))));
+        Some(files)
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct Program {
+    pub imports: Vec<Import>,
+    pub inputs: Vec<Input>,
+    /// In dependency order.
+    pub declarations: Vec<Declaration>,
+}
+
+impl Program {
+    /// Each declaration, with the heading of the section that it starts.
+    fn sections(&self) -> impl Iterator<Item = (Option<&str>, &Declaration)> {
+        // A program without modules needs no heading.
+        let mut current = if self.declarations.iter().all(|it| it.section == ROOT_SECTION) { ROOT_SECTION } else { "" };
+        self.declarations.iter().map(move |declaration| {
+            let is_new = std::mem::replace(&mut current, &declaration.section) != declaration.section;
+            (is_new.then_some(declaration.section.as_str()), declaration)
+        })
+    }
+
+    fn used_imports(&self) -> impl Iterator<Item = &Import> {
+        let is_used = |(index, _): &(usize, _)| self.declarations.iter().any(|it| it.package == *index);
+        self.imports.iter().enumerate().filter(is_used).map(|(_, import)| import)
+    }
+}
+
+pub(crate) struct Import {
+    pub package: String,
+    pub identifier: String,
+}
+
+/// The heading of the root module's resources.
+pub(crate) const ROOT_SECTION: &str = "Root module";
+
+/// A value that the program reads from the stack's configuration.
+pub(crate) struct Input {
+    pub identifier: String,
+    /// Never equal to an identifier.
+    pub key: String,
+    pub kind: Kind,
+    pub is_secret: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    String,
+    Number,
+    Bool,
+    /// A list or an object.
+    Json,
+}
+
+/// A resource or an explicit provider.
+#[derive(Default)]
+pub(crate) struct Declaration {
+    pub section: String,
+    pub identifier: String,
+    pub name: String,
+    pub package: usize,
+    pub token: String,
+    pub properties: Vec<(String, Expression)>,
+    /// The identifier of an explicit provider.
+    pub provider: Option<String>,
+    pub depends_on: Vec<String>,
+    /// Options such as `protect`.
+    pub flags: Vec<(&'static str, bool)>,
+    pub ignore_changes: Vec<PropertyPath>,
+}
+
+impl Declaration {
+    /// The class in the package's SDK.
+    fn class(&self) -> &str {
+        if self.token.starts_with("pulumi:providers:") { "Provider" } else { class_in(&self.token) }
+    }
+
+    /// The options, by their names in TypeScript.
+    fn options(&self) -> Vec<(String, Expression)> {
+        let list = |items: Vec<Expression>| (!items.is_empty()).then_some(Expression::List(items));
+        let depends_on = list(self.depends_on.iter().cloned().map(Expression::Identifier).collect());
+        let ignored = list(self.ignore_changes.iter().map(|path| Expression::String(path.to_string())).collect());
+        let options = [("provider", self.provider.clone().map(Expression::Identifier)), ("dependsOn", depends_on)];
+        let flags = self.flags.iter().map(|(name, flag)| (*name, Some(Expression::Bool(*flag))));
+        let options = options.into_iter().chain(flags).chain([("ignoreChanges", ignored)]);
+        options.filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
+    }
+}
+
+/// The last part of a type token.
+pub(crate) fn class_in(token: &str) -> &str {
+    token.rsplit(':').next().unwrap_or(token)
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Expression {
+    Null,
+    Bool(bool),
+    Number(f64),
+    String(String),
+    List(Vec<Expression>),
+    /// An object whose keys are property names, which each language spells in its own way.
+    Object(Vec<(String, Expression)>),
+    Map(Vec<(String, Expression)>),
+    /// An input or a resource.
+    Identifier(String),
+    Output(Output),
+    /// The concatenation of strings.
+    Template(Vec<Expression>),
+    /// The compact JSON text of a value.
+    Json(Box<Expression>),
+    Secret(Box<Expression>),
+}
+
+/// A part of a resource's outputs.
+#[derive(Clone, Debug)]
+pub(crate) struct Output {
+    pub resource: String,
+    /// Starts with a property.
+    pub path: Vec<Access>,
+    /// The SDK's types allow a step of the path to be absent.
+    pub is_optional: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Access {
+    Property(String),
+    Key(String),
+    Index(usize),
+}

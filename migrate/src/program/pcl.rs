@@ -1,0 +1,104 @@
+//! Prints a program in PCL, the input language of Pulumi's code generators.
+
+use denobridge_core::cty::Path;
+use denobridge_sdk_gen::{PropertyPath, PropertyStep};
+
+use super::text::number;
+use super::{Access, Declaration, Expression, Kind, Output, Program};
+use crate::code::{self, Body, quoted, traversal};
+use crate::package::Plugin;
+
+pub(crate) fn source(program: &Program, plugins: &[Plugin]) -> String {
+    let mut source = Body::default();
+    for plugin in plugins {
+        let mut body = strings([("baseProviderName", &plugin.name), ("baseProviderVersion", &plugin.version)]);
+        if let Some(parameter) = &plugin.parameter {
+            let fields =
+                [("name", &plugin.package), ("version", &plugin.package_version), ("value", &parameter.encode())];
+            body.block("parameterization", &[], &strings(fields));
+        }
+        source.block("package", &[], &body);
+    }
+    for input in &program.inputs {
+        let mut body = strings([("__logicalName", &input.key)]);
+        if input.is_secret {
+            body.attribute("secret", &code::Expression::code(true));
+        }
+        let kind = match input.kind {
+            Kind::String => "string",
+            Kind::Number => "number",
+            Kind::Bool => "bool",
+            Kind::Json => "any",
+        };
+        source.block("config", &[&input.identifier, kind], &body);
+    }
+    let mut text = source.into_text();
+    for (heading, declaration) in program.sections() {
+        let mut block = Body::default();
+        block.block("resource", &[&declaration.identifier, &declaration.token], &resource(declaration));
+        text.extend(
+            ["\n".to_owned()].into_iter().chain(heading.map(|it| format!("// {it}\n"))).chain([block.into_text()]),
+        );
+    }
+    text
+}
+
+fn strings<const N: usize>(attributes: [(&str, &String); N]) -> Body {
+    let mut body = Body::default();
+    attributes.into_iter().for_each(|(name, text)| body.attribute(name, &code::Expression::string(text)));
+    body
+}
+
+fn resource(declaration: &Declaration) -> Body {
+    let (mut body, mut options) = (strings([("__logicalName", &declaration.name)]), Body::default());
+    declaration.properties.iter().for_each(|(name, value)| body.attribute(name, &expression(value)));
+    for (name, value) in declaration.options().iter().filter(|(name, _)| name != "ignoreChanges") {
+        options.attribute(name, &expression(value));
+    }
+    options.references("ignoreChanges", declaration.ignore_changes.iter().map(property_traversal));
+    if !options.is_empty() {
+        body.block("options", &[], &options);
+    }
+    body
+}
+
+fn property_traversal(path: &PropertyPath) -> String {
+    traversal(&path.steps().iter().fold(Path::root(), |path, step| match step {
+        PropertyStep::Name(name) => path.attribute(&**name),
+        PropertyStep::Index(index) => path.index(i64::try_from(*index).unwrap_or(i64::MAX)),
+    }))
+}
+
+fn expression(value: &Expression) -> code::Expression {
+    match value {
+        Expression::Null => code::Expression::code("null"),
+        Expression::Bool(flag) => code::Expression::code(flag),
+        Expression::Number(value) => code::Expression::Code(number(*value)),
+        Expression::String(text) => code::Expression::string(text),
+        Expression::List(items) => code::Expression::List(items.iter().map(expression).collect()),
+        Expression::Object(entries) | Expression::Map(entries) => {
+            code::Expression::Object(entries.iter().map(|(key, entry)| (key.clone(), expression(entry))).collect())
+        }
+        Expression::Identifier(name) => code::Expression::code(name),
+        Expression::Output(Output { resource, path, .. }) => {
+            let step = |step: &Access| match step {
+                Access::Property(name) => format!(".{name}"),
+                Access::Key(key) => format!("[{}]", quoted(key)),
+                Access::Index(index) => format!("[{index}]"),
+            };
+            code::Expression::Code(format!("{resource}{}", path.iter().map(step).collect::<String>()))
+        }
+        Expression::Template(parts) => {
+            let part = |part: &Expression| match (part, expression(part)) {
+                // A `$` before an interpolation would escape it.
+                (Expression::String(text), code::Expression::Code(literal)) if !text.ends_with('$') => {
+                    literal[1..literal.len() - 1].to_owned()
+                }
+                (_, other) => format!("${{{}}}", other.render(0)),
+            };
+            code::Expression::Code(format!("\"{}\"", parts.iter().map(part).collect::<String>()))
+        }
+        Expression::Json(value) => code::Expression::Call("toJSON", Box::new(expression(value))),
+        Expression::Secret(value) => code::Expression::Call("secret", Box::new(expression(value))),
+    }
+}

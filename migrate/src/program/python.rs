@@ -1,0 +1,106 @@
+//! Prints a program in Python.
+
+use std::fmt::Write as _;
+
+use denobridge_sdk_gen::python_name;
+
+use super::text::{bracketed, is_multiline, lines, number, string};
+use super::{Access, Expression, Import, Kind, Output, Program};
+
+/// Without a virtual environment, Pulumi would install packages into the Python on PATH.
+pub(super) const RUNTIME: &str = "\n  name: python\n  options:\n    toolchain: pip\n    virtualenv: venv";
+
+pub(super) fn files(program: &Program) -> Vec<(&'static str, String)> {
+    vec![
+        ("__main__.py", source(program)),
+        // `pulumi package add` appends each SDK after it has generated it.
+        ("requirements.txt", "pulumi>=3.0.0,<4.0.0\n".to_owned()),
+        (".gitignore", "__pycache__/\nvenv/\n".to_owned()),
+    ]
+}
+
+fn source(program: &Program) -> String {
+    let mut body = String::new();
+    if !program.inputs.is_empty() {
+        body.push_str("\nconfig = pulumi.Config()\n");
+    }
+    for input in &program.inputs {
+        let kind = match input.kind {
+            Kind::String => "",
+            Kind::Number => "_float",
+            Kind::Bool => "_bool",
+            Kind::Json => "_object",
+        };
+        let secret = if input.is_secret { "_secret" } else { "" };
+        let _ = writeln!(body, "{} = config.require{secret}{kind}({})", input.identifier, string(&input.key));
+    }
+    for (heading, declaration) in program.sections() {
+        body.extend(heading.map(|heading| format!("\n# {heading}\n")));
+        let mut arguments = vec![string(&declaration.name)];
+        arguments.extend(keyword_arguments(&declaration.properties));
+        let options = keyword_arguments(&declaration.options());
+        arguments.extend((!options.is_empty()).then(|| bracketed("opts=pulumi.ResourceOptions(", options, ")")));
+        let (identifier, module) = (&declaration.identifier, &program.imports[declaration.package].identifier);
+        let call = format!("{identifier} = {module}.{}(", declaration.class());
+        let call = if arguments.len() > 1 { lines(&call, &arguments, ")") } else { bracketed(&call, arguments, ")") };
+        let _ = writeln!(body, "\n{call}");
+    }
+    let mut imports = String::from(if body.contains("pulumi.") { "import pulumi\n" } else { "" });
+    for Import { package, identifier } in program.used_imports() {
+        let _ = writeln!(imports, "import pulumi_{} as {identifier}", package.replace('-', "_"));
+    }
+    imports + &body
+}
+
+fn keyword_arguments(properties: &[(String, Expression)]) -> Vec<String> {
+    properties.iter().map(|(name, value)| format!("{}={}", python_name(name), expression(value))).collect()
+}
+
+fn expression(value: &Expression) -> String {
+    let dictionary = |entries: &[(String, Expression)], rename: fn(&str) -> String| {
+        bracketed(
+            "{",
+            entries.iter().map(|(key, entry)| format!("{}: {}", string(&rename(key)), expression(entry))),
+            "}",
+        )
+    };
+    match value {
+        Expression::Null => "None".to_owned(),
+        Expression::Bool(flag) => if *flag { "True" } else { "False" }.to_owned(),
+        Expression::Number(value) => number(*value),
+        Expression::String(text) if is_multiline(text) => {
+            format!(
+                "({}\n)",
+                text.split_inclusive('\n').map(|line| format!("\n    {}", string(line))).collect::<String>()
+            )
+        }
+        Expression::String(text) => string(text),
+        Expression::List(items) => bracketed("[", items.iter().map(expression), "]"),
+        Expression::Object(entries) => dictionary(entries, python_name),
+        Expression::Map(entries) => dictionary(entries, str::to_owned),
+        Expression::Identifier(name) => name.clone(),
+        Expression::Output(reference) => output(reference),
+        Expression::Template(parts) => bracketed("pulumi.Output.concat(", parts.iter().map(expression), ")"),
+        Expression::Json(value) => {
+            bracketed("pulumi.Output.json_dumps(", [expression(value), r#"separators=(",", ":")"#.to_owned()], ")")
+        }
+        Expression::Secret(value) => format!("pulumi.Output.secret({})", expression(value)),
+    }
+}
+
+fn output(Output { resource, path, .. }: &Output) -> String {
+    /// An `Output` forwards only the attributes that it does not have itself.
+    const MEMBERS: &str = "all apply concat format from_input future get is_known is_secret json_dumps json_loads \
+                           recover resources secret unsecret";
+    let step = |step: &Access| match step {
+        Access::Property(name) => format!(".{}", python_name(name)),
+        Access::Key(key) => format!("[{}]", string(key)),
+        Access::Index(index) => format!("[{index}]"),
+    };
+    let steps: Vec<_> = path.iter().map(step).collect();
+    let Some((first, rest)) = steps.split_first() else { return resource.clone() };
+    match rest.iter().any(|step| MEMBERS.split(' ').any(|member| step[1..] == *member)) {
+        true => format!("{resource}{first}.apply(lambda value: value{})", rest.concat()),
+        false => format!("{resource}{}", steps.concat()),
+    }
+}

@@ -1,0 +1,174 @@
+//! Prints a program in Pulumi YAML. A YAML library cannot write the comments that mark sections.
+
+use std::fmt::Write as _;
+
+use super::text::{escaped, needs_escape, number};
+use super::{Access, Expression, Input, Kind, Output, Program};
+
+/// The longest key that YAML allows before a colon.
+const LONGEST_KEY: usize = 1000;
+
+pub(super) fn source(program: &Program) -> String {
+    let mut text = String::new();
+    // The runtime converts a string that looks like a number or like JSON, unless it is declared under another name.
+    let declared: Vec<_> =
+        program.inputs.iter().filter_map(|input| Some((input.identifier.clone(), config(input)?))).collect();
+    let structured = program.inputs.iter().filter(|input| input.kind == Kind::Json);
+    let structured =
+        structured.map(|input| (input.identifier.clone(), Expression::Identifier(input.key.clone()))).collect();
+    for (section, entries) in [("config", declared), ("variables", structured)] {
+        if !entries.is_empty() {
+            let _ = writeln!(text, "{}\n", entry(section, &Expression::Map(entries)));
+        }
+    }
+    text.push_str("resources:");
+    for (heading, declaration) in program.sections() {
+        text.extend(heading.map(|heading| format!("\n  # {heading}\n")));
+        let mut fields = vec![("type", Expression::String(declaration.token.clone()))];
+        if declaration.name != declaration.identifier {
+            fields.push(("name", Expression::String(declaration.name.clone())));
+        }
+        for (name, entries) in [("properties", declaration.properties.clone()), ("options", declaration.options())] {
+            fields.extend((!entries.is_empty()).then_some((name, Expression::Map(entries))));
+        }
+        let _ = writeln!(text, "\n  {}", indented(&entry(&declaration.identifier, &map(fields))));
+    }
+    text
+}
+
+/// A declaration cannot describe every list and object, but the runtime parses those correctly without one.
+fn config(input: &Input) -> Option<Expression> {
+    let kind = match input.kind {
+        Kind::String => "string",
+        Kind::Number => "number",
+        Kind::Bool => "boolean",
+        Kind::Json => return None,
+    };
+    let mut fields = vec![("name", Expression::String(input.key.clone())), ("type", Expression::String(kind.into()))];
+    fields.extend(input.is_secret.then_some(("secret", Expression::Bool(true))));
+    Some(map(fields))
+}
+
+fn map(fields: Vec<(&str, Expression)>) -> Expression {
+    Expression::Map(fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+}
+
+/// Indents each line but the first.
+fn indented(text: &str) -> String {
+    let line = |(position, line): (usize, &str)| {
+        if position == 0 || line.is_empty() { line.into() } else { format!("  {line}") }
+    };
+    text.split('\n').enumerate().map(line).collect::<Vec<String>>().join("\n")
+}
+
+fn entry(key: &str, value: &Expression) -> String {
+    let key = Some(scalar(&literal(key))).map(|key| if key.len() > LONGEST_KEY { format!("? {key}\n") } else { key });
+    match node(value) {
+        Node::Scalar(text) => format!("{}: {text}", key.unwrap_or_default()),
+        Node::Collection(text) => format!("{}:\n  {}", key.unwrap_or_default(), indented(&text)),
+    }
+}
+
+enum Node {
+    /// The lines of a block scalar are already indented.
+    Scalar(String),
+    Collection(String),
+}
+
+fn node(value: &Expression) -> Node {
+    Node::Scalar(match value {
+        Expression::Null => "null".to_owned(),
+        Expression::Bool(flag) => flag.to_string(),
+        Expression::Number(value) => number(*value),
+        Expression::List(items) if items.is_empty() => "[]".to_owned(),
+        Expression::Object(entries) | Expression::Map(entries) if entries.is_empty() => "{}".to_owned(),
+        Expression::List(items) => {
+            let item = |item| match node(item) {
+                Node::Scalar(text) => format!("- {text}"),
+                Node::Collection(text) => format!("- {}", indented(&text)),
+            };
+            return Node::Collection(items.iter().map(item).collect::<Vec<_>>().join("\n"));
+        }
+        Expression::Object(entries) | Expression::Map(entries) => {
+            return Node::Collection(
+                entries.iter().map(|(key, value)| entry(key, value)).collect::<Vec<_>>().join("\n"),
+            );
+        }
+        Expression::Json(value) => return Node::Collection(entry("fn::toJSON", value)),
+        Expression::Secret(value) => return Node::Collection(entry("fn::secret", value)),
+        text => Some(interpolated(text))
+            .map(|text| block_scalar(&text).unwrap_or_else(|| scalar(&text)))
+            .unwrap_or_default(),
+    })
+}
+
+/// The runtime reads `$$` as `$`, and `${` as the start of a reference.
+fn literal(text: &str) -> String {
+    let is_ambiguous = text.contains("$$") || text.contains("${");
+    if is_ambiguous { text.replace('$', "$$") } else { text.to_owned() }
+}
+
+fn interpolated(value: &Expression) -> String {
+    match value {
+        Expression::String(text) => literal(text),
+        Expression::Identifier(name) => format!("${{{name}}}"),
+        Expression::Output(Output { resource, path, .. }) => {
+            let step = |step: &Access| match step {
+                Access::Property(name) => format!(".{name}"),
+                Access::Key(key) => format!("[\"{}\"]", key.replace('"', "\\\"")),
+                Access::Index(index) => format!("[{index}]"),
+            };
+            format!("${{{resource}{}}}", path.iter().map(step).collect::<String>())
+        }
+        Expression::Template(parts) => {
+            let part = |part: &Expression| match part {
+                Expression::String(text) => text.replace('$', "$$"),
+                other => interpolated(other),
+            };
+            parts.iter().map(part).collect()
+        }
+        _ => String::new(),
+    }
+}
+
+/// A literal block, if the text has several lines and no space that an editor or the parser could change.
+fn block_scalar(text: &str) -> Option<String> {
+    let (content, header) = text.strip_suffix('\n').map_or((text, "|-"), |content| (content, "|"));
+    let is_safe = content.contains('\n')
+        && content.trim() == content
+        && content.split('\n').all(|line| !line.contains(needs_escape) && !line.ends_with(' '));
+    is_safe.then(|| indented(&format!("{header}\n{content}")))
+}
+
+/// A string on one line. It has quotes unless every version of YAML reads it as a string.
+pub(super) fn scalar(text: &str) -> String {
+    const KEYWORDS: [&str; 9] = ["false", "n", "no", "null", "off", "on", "true", "y", "yes"];
+    let is_plain = text.starts_with(|first: char| first.is_ascii_alphabetic() || "$/".contains(first))
+        && text.chars().all(|it| it.is_ascii_alphanumeric() || " -_./:@$*=+{}[]()".contains(it))
+        && !text.ends_with([' ', ':'])
+        && !text.contains(": ")
+        && !KEYWORDS.contains(&text.to_lowercase().as_str());
+    match text {
+        _ if is_plain => text.to_owned(),
+        _ if text.contains(['"', '\\']) && !text.contains(needs_escape) => format!("'{}'", text.replace('\'', "''")),
+        _ => format!("\"{}\"", escaped(text, '"')),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn strings_parse_back_unchanged() {
+        let long = "k".repeat(2000);
+        let pieces =
+            ["", "a", " ", "\n", "\r", "'", "\"", "\\", ": ", " #", "- ", "1", "no", "\u{2028}", "\u{feff}", &long];
+        for text in pieces.iter().flat_map(|a| pieces.iter().flat_map(move |b| pieces.map(|c| format!("{a}{b}{c}")))) {
+            let string = || Expression::String(text.clone());
+            let value = Expression::List(vec![Expression::Map(vec![(text.clone(), string())]), string()]);
+            let parsed: serde_json::Value = serde_yaml_ng::from_str(&(entry("a", &value) + "\n")).unwrap();
+            assert_eq!(parsed, serde_json::json!({"a": [{&text: text}, text]}));
+        }
+    }
+}

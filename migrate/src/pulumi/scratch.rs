@@ -1,0 +1,118 @@
+//! A copy of a stack in a private local backend, for previews that must not touch the real one.
+//!
+//! The copy has the same project and stack names, so URNs and generated names do not change. Its secrets are encrypted
+//! with a random passphrase, because a local backend cannot use the keys of Pulumi Cloud. The files are written directly,
+//! because `pulumi config set` takes one process and one key derivation for each value.
+
+use std::num::NonZeroU32;
+use std::path::{Path, PathBuf};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use denobridge_pulumi::property_value::json::is_secret;
+use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
+use serde_json::{Map, Value as Json, json};
+use tempfile::TempDir;
+
+use super::deployment::Deployment;
+use super::{Settings, Stack, Step, command, random_uuid, run_preview};
+use crate::work_folder::scratch_folder;
+use crate::{Error, Result};
+
+/// The organization of every stack in a local backend.
+const ORGANIZATION: &str = "organization";
+
+/// Pulumi's number of iterations for deriving a key from a passphrase.
+const ITERATIONS: NonZeroU32 = NonZeroU32::new(1_000_000).unwrap();
+
+pub(crate) struct Scratch {
+    folder: TempDir,
+    passphrase: String,
+    salt: [u8; 8],
+    key: LessSafeKey,
+}
+
+impl Scratch {
+    pub fn new() -> Result<Self> {
+        let (passphrase, salt, mut key) = (random_uuid(), rand::random::<[u8; 8]>(), [0; 32]);
+        ring::pbkdf2::derive(ring::pbkdf2::PBKDF2_HMAC_SHA256, ITERATIONS, &salt, passphrase.as_bytes(), &mut key);
+        let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &key).map_err(Error::new)?);
+        let scratch = Self { folder: scratch_folder()?, passphrase, salt, key };
+        scratch.write(Path::new(".pulumi/meta.yaml"), &json!({"version": 1}))?;
+        Ok(scratch)
+    }
+
+    fn write(&self, name: &Path, content: &Json) -> Result<PathBuf> {
+        let path = self.folder.path().join(name);
+        let created = std::fs::create_dir_all(path.parent().unwrap_or(&path));
+        created.and_then(|()| std::fs::write(&path, content.to_string())).map_err(Error::io("write", &path))?;
+        Ok(path)
+    }
+
+    fn encrypt(&self, text: &str) -> Result<String> {
+        let (nonce, mut bytes) = (rand::random(), text.as_bytes().to_vec());
+        let sealed = self.key.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::empty(), &mut bytes);
+        sealed.map_err(Error::new)?;
+        Ok(format!("v1:{}:{}", STANDARD.encode(nonce), STANDARD.encode(bytes)))
+    }
+
+    /// The salt, and a known text with which Pulumi checks the passphrase.
+    fn key_state(&self) -> Result<String> {
+        Ok(format!("v1:{}:{}", STANDARD.encode(self.salt), self.encrypt("pulumi")?))
+    }
+
+    fn encrypt_secrets(&self, json: &mut Json) -> Result<()> {
+        match json {
+            Json::Object(secret) if is_secret(secret) => {
+                let plaintext = secret.shift_remove("plaintext").unwrap_or_default();
+                secret.insert("ciphertext".to_owned(), self.encrypt(plaintext.as_str().unwrap_or("null"))?.into());
+                Ok(())
+            }
+            Json::Object(entries) => entries.values_mut().try_for_each(|it| self.encrypt_secrets(it)),
+            Json::Array(items) => items.iter_mut().try_for_each(|it| self.encrypt_secrets(it)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Adds a stack, whose secrets are in plaintext.
+    pub fn add(&self, project: &str, stack: &str, deployment: &Deployment) -> Result<()> {
+        let mut document = deployment.document().clone();
+        let mut latest = document["deployment"].take();
+        self.encrypt_secrets(&mut latest)?;
+        latest["secrets_providers"] = json!({"type": "passphrase", "state": {"salt": self.key_state()?}});
+        let checkpoint = json!({"stack": format!("{ORGANIZATION}/{project}/{stack}"), "latest": latest});
+        let file = json!({"version": document["version"], "features": document["features"], "checkpoint": checkpoint});
+        self.write(&Path::new(".pulumi/stacks").join(project).join(format!("{stack}.json")), &file).map(drop)
+    }
+
+    /// Copies the stack that a `StackReference` in `project` names, unless it belongs to an organization in Pulumi Cloud.
+    pub async fn add_referenced(&self, from: &Stack<'_>, project: &str, name: &str) -> Result<()> {
+        let (project, stack) = match name.split('/').collect::<Vec<_>>()[..] {
+            [stack] | [ORGANIZATION, stack] => (project, stack),
+            [ORGANIZATION, project, stack] => (project, stack),
+            _ => return Ok(()),
+        };
+        let referenced = Stack { name: name.to_owned(), ..*from };
+        // The secrets of another stack may have another key. The preview then reports the missing stack.
+        referenced.export().await.ok().flatten().map_or(Ok(()), |deployment| self.add(project, stack, &deployment))
+    }
+
+    /// Previews the program of `stack` against the copy of that stack.
+    pub async fn preview(&self, stack: &Stack<'_>, settings: &Settings, refreshes: bool) -> Result<Vec<Step>> {
+        let mut config = Map::new();
+        for (key, setting) in settings {
+            let value = match &setting.object_value {
+                _ if setting.secret => json!({"secure": self.encrypt(&setting.value)?}),
+                Some(structured) => structured.clone(),
+                None => setting.value.as_str().into(),
+            };
+            config.insert(key.clone(), value);
+        }
+        let file =
+            self.write(Path::new("stack.json"), &json!({"encryptionsalt": self.key_state()?, "config": config}))?;
+        let backend = format!("file://{}", self.folder.path().display()).replace('\\', "/");
+        let preview = command(stack.folder, "preview").arguments(["--stack", stack.short_name(), "--config-file"]);
+        let preview = preview.arguments([file]).variable("PULUMI_BACKEND_URL", backend);
+        run_preview(preview.variable("PULUMI_CONFIG_PASSPHRASE", &self.passphrase), refreshes).await
+    }
+}

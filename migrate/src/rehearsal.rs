@@ -1,0 +1,100 @@
+//! Decides whether the result of a rehearsal allows the migration to write the state.
+//!
+//! A rehearsal is a plan or preview of the destination against a scratch copy of its future state.
+
+use crate::console::Console;
+use crate::{Error, Result};
+
+/// A resource that a plan or preview would change.
+#[derive(Clone)]
+pub(crate) struct Change {
+    /// `create`, `update`, `replace`, `delete` or another action of the tool.
+    pub action: String,
+    /// The address or URN.
+    pub id: String,
+    pub title: String,
+    /// The top-level attributes or properties that change.
+    pub properties: Vec<String>,
+}
+
+impl Change {
+    /// Whether the source's change of the same resource includes this one. `translate` renames a property for the source.
+    pub fn is_part_of(&self, source: &Self, translate: impl Fn(&str) -> Option<String>) -> bool {
+        let is_shown = |property: &String| translate(property).is_some_and(|name| source.properties.contains(&name));
+        match (self.action.as_str(), source.action.as_str()) {
+            ("update" | "replace", "replace") => true,
+            ("update", "update") => self.properties.iter().all(is_shown),
+            (own, other) => own == other,
+        }
+    }
+
+    fn line(&self, console: &Console) -> String {
+        let Self { action, title, properties, .. } = self;
+        match properties.as_slice() {
+            [] => format!("{action} {title}"),
+            _ => format!("{action} {title} ({})", console.secrets.mask(&properties.join(", "))),
+        }
+    }
+}
+
+/// The error for a rehearsal that failed.
+pub(crate) fn failure(error: &Error) -> Error {
+    Error::new(format!("no state was written, because the rehearsal failed. {error}"))
+        .hint("fix the error and run this command again, or pass --accept-changes to write the state anyway")
+}
+
+/// Fails if the rehearsal of `command` has `unexpected` changes. `source` is the result of the source's own plan.
+pub(crate) fn ensure_unchanged(
+    command: &str,
+    unexpected: &[&Change],
+    source: &Result<Vec<Change>>,
+    console: &Console,
+) -> Result<()> {
+    if unexpected.is_empty() {
+        return Ok(());
+    }
+    let lines: String = unexpected.iter().map(|change| format!("\n  {}", change.line(console))).collect();
+    let problem = match source {
+        Ok(_) => format!("`{command}` would show changes that the source does not:{lines}"),
+        Err(error) => {
+            format!("`{command}` would show changes:{lines}\nThey could not be compared with the source. {error}")
+        }
+    };
+    Err(Error::new(format!("no state was written, because {problem}")).hint(
+        "correct the code or the provider settings and run this command again, or pass --accept-changes to write the \
+         state anyway. Until then, do not apply the destination, which would create the resources a second time",
+    ))
+}
+
+/// Prints the result of the last plan or preview, which is `None` if it was skipped.
+pub(crate) fn print_changes(command: &str, changes: Option<Result<Vec<Change>>>, console: &Console) {
+    match changes {
+        None => console.print(&format!("\nRun `{command}` to verify the migration.")),
+        Some(Ok(changes)) if changes.is_empty() => console.print(&format!("\n`{command}` shows no changes.")),
+        Some(Ok(changes)) => {
+            let title = format!("`{command}` shows changes. Review them before you apply:");
+            console.list(&title, changes.iter().map(|change| change.line(console)));
+        }
+        Some(Err(error)) => console.print(&format!("\nThe migration is not verified. {}", console.redacted(&error))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn change(action: &str, properties: &[&str]) -> Change {
+        let properties = properties.iter().map(|name| (*name).to_owned()).collect();
+        Change { action: action.to_owned(), id: String::new(), title: String::new(), properties }
+    }
+
+    #[test]
+    fn source_must_show_every_changed_attribute() {
+        let is_part = |own: Change, source| own.is_part_of(&source, |name| Some(name.to_lowercase()));
+        assert!(is_part(change("update", &["A"]), change("update", &["a", "b"])));
+        assert!(is_part(change("update", &["A"]), change("replace", &[])));
+        assert!(!is_part(change("update", &["A", "C"]), change("update", &["a", "b"])));
+        assert!(!is_part(change("replace", &["A"]), change("update", &["a"])));
+        assert!(!is_part(change("delete", &[]), change("replace", &[])));
+    }
+}

@@ -1,0 +1,52 @@
+//! The meta-arguments of a resource that affect its lifecycle.
+
+use denobridge_core::cty::Path;
+use serde_json::Value as Json;
+
+use super::syntax::{labeled, without_interpolation};
+use crate::address::parse_path;
+
+#[derive(Default)]
+pub(crate) struct Lifecycle {
+    pub prevent_destroy: bool,
+    pub create_before_destroy: bool,
+    /// `destroy = false`: the tool forgets the object instead of deleting it.
+    pub retains: bool,
+    pub ignores_all: bool,
+    pub ignore_changes: Vec<Path>,
+    /// The settings that Pulumi has no counterpart for.
+    pub unsupported: Vec<String>,
+    /// The settings whose values are expressions. Each takes the value that deletes less.
+    pub assumed: Vec<String>,
+}
+
+impl Lifecycle {
+    pub fn of(resource: &Json) -> Self {
+        let mut lifecycle = Self::default();
+        for (name, value) in labeled(&resource["lifecycle"]) {
+            let mut flag = |safe: bool| {
+                let written = value.as_bool().or_else(|| without_interpolation(value.as_str()?).parse().ok());
+                lifecycle.assumed.extend(written.is_none().then(|| format!("{name} = {safe}")));
+                written.unwrap_or(safe)
+            };
+            match (name.as_str(), value) {
+                ("prevent_destroy", _) => lifecycle.prevent_destroy = flag(true),
+                ("create_before_destroy", _) => lifecycle.create_before_destroy = flag(true),
+                ("destroy", _) => lifecycle.retains = !flag(false),
+                ("ignore_changes", Json::String(all)) if without_interpolation(all) == "all" => {
+                    lifecycle.ignores_all = true;
+                }
+                ("ignore_changes", Json::Array(paths)) => {
+                    let paths = paths.iter().filter_map(Json::as_str).map(without_interpolation);
+                    lifecycle.ignores_all = paths.clone().any(|path| path == "*");
+                    lifecycle.ignore_changes.extend(paths.filter_map(parse_path));
+                }
+                // Like `count`, this only decides whether the instance exists.
+                ("enabled", _) => {}
+                _ => lifecycle.unsupported.push(name.clone()),
+            }
+        }
+        lifecycle.unsupported.extend(resource.get("provisioner").map(|_| "provisioner".to_owned()));
+        lifecycle
+    }
+}

@@ -1,0 +1,82 @@
+//! Runs a plan, and finds the attributes that it changes.
+
+use serde::Deserialize;
+use serde_json::Value as Json;
+
+use super::Workspace;
+use crate::address::Address;
+use crate::command::Command;
+use crate::rehearsal::Change;
+use crate::work_folder::scratch_folder;
+use crate::{Error, Result};
+
+#[derive(Deserialize)]
+struct SavedPlan {
+    #[serde(default)]
+    resource_changes: Vec<ResourceChange>,
+}
+
+#[derive(Deserialize)]
+struct ResourceChange {
+    address: String,
+    change: Values,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Values {
+    actions: Vec<String>,
+    before: Json,
+    after: Json,
+    after_unknown: Json,
+}
+
+impl Workspace<'_> {
+    /// Runs a plan with these flags. `prepare` adds to the environment of each command.
+    pub async fn plan(&self, flags: &[String], prepare: impl Fn(Command) -> Command) -> Result<Vec<Change>> {
+        // The plan holds secrets, so it is saved in a private folder.
+        let folder = scratch_folder()?;
+        let file = folder.path().join("plan");
+        let plan = self.command("plan").arguments(["-input=false", "-lock=false", "-json", "-out"]).arguments([&file]);
+        let output = prepare(plan.arguments(self.variable_flags()).arguments(flags)).output().await?;
+        let events: Vec<Json> = output.stdout.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+        if !output.succeeded {
+            let errors = events.iter().map(|event| &event["diagnostic"]).filter(|it| it["severity"] == "error");
+            let line = |error: &Json| {
+                let parts = ["address", "summary", "detail"].into_iter().filter_map(|field| error[field].as_str());
+                parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(": ") + "\n"
+            };
+            return Err(output.failure(&errors.map(line).collect::<String>()));
+        }
+        if !events.iter().any(|event| event["type"] == "planned_change" && event["change"]["action"] != "read") {
+            return Ok(Vec::new());
+        }
+        let json = prepare(self.command("show").arguments(["-json"]).arguments([&file])).run().await?;
+        let saved: SavedPlan = serde_json::from_str(&json).map_err(|error| Error::invalid_json("the plan", &error))?;
+        Ok(saved.resource_changes.into_iter().filter_map(change).collect())
+    }
+}
+
+fn change(ResourceChange { address, change }: ResourceChange) -> Option<Change> {
+    let action = match change.actions.as_slice() {
+        [only] if only == "no-op" || only == "read" => return None,
+        [only] => only.clone(),
+        _ => "replace".to_owned(),
+    };
+    let differs =
+        |name: &&String| change.before[*name] != change.after[*name] || has_unknown(&change.after_unknown[*name]);
+    let names = change.before.as_object().filter(|_| change.after.is_object()).into_iter().flat_map(|it| it.keys());
+    // The unknown attributes of a new object do not explain its replacement.
+    let names = names.filter(|name| action == "update" || change.after_unknown[*name] != true);
+    let properties = names.filter(differs).cloned().collect();
+    let id = Address::parse(&address).map_or_else(|| address.clone(), |parsed| parsed.to_string());
+    Some(Change { action, id, title: address, properties })
+}
+
+fn has_unknown(marks: &Json) -> bool {
+    match marks {
+        Json::Array(items) => items.iter().any(has_unknown),
+        Json::Object(entries) => entries.values().any(has_unknown),
+        other => *other == true,
+    }
+}

@@ -1,0 +1,120 @@
+//! A private local backend for a workspace, which leaves its configuration and its real backend untouched.
+//!
+//! Terraform ignores `-state` for other backends. However, it uses the backend that `init` recorded in the data folder
+//! as long as the record's hash matches the configuration. The scratch data folder has such a record for a local backend.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use serde_json::{Value as Json, json};
+use tempfile::TempDir;
+
+use super::{Workspace, data_folder};
+use crate::command::Command;
+use crate::rehearsal::Change;
+use crate::work_folder::scratch_folder;
+use crate::{Error, Result};
+
+/// The name of a local state, and of the backend record in the data folder.
+const STATE_FILE: &str = "terraform.tfstate";
+
+pub(crate) struct Scratch<'a> {
+    workspace: &'a Workspace<'a>,
+    /// The name of the selected workspace.
+    name: String,
+    folder: TempDir,
+    /// The state file, in the format that the backend stores.
+    pub state: PathBuf,
+}
+
+impl<'a> Scratch<'a> {
+    /// Stores `state`, which OpenTofu encrypts if the configuration `has_encryption`.
+    pub async fn new(workspace: &'a Workspace<'a>, state: &str, has_encryption: bool) -> Result<Self> {
+        let (name, folder) = (workspace.name().await?, scratch_folder()?);
+        let root = folder.path().join("root");
+        let inside = if name == "default" { root.clone() } else { root.join("terraform.tfstate.d").join(&name) };
+        let failed = Error::io("prepare a rehearsal in", folder.path());
+        std::fs::create_dir_all(&inside).map_err(&failed)?;
+        copy_data_folder(&data_folder(workspace.folder), &folder.path().join("data")).map_err(&failed)?;
+        if has_encryption {
+            copy_files(workspace.folder, &root).map_err(&failed)?;
+        } else {
+            std::fs::write(inside.join(STATE_FILE), state).map_err(&failed)?;
+        }
+        drop(failed);
+        let scratch = Self { workspace, name, state: inside.join(STATE_FILE), folder };
+        if has_encryption {
+            let push = Workspace { folder: &root, ..*workspace }.command("state push");
+            scratch
+                .prepare(push)
+                .arguments(workspace.early_variable_flags())
+                .arguments(["-"])
+                .input(state)
+                .run()
+                .await?;
+        }
+        Ok(scratch)
+    }
+
+    fn prepare(&self, command: Command) -> Command {
+        command.variable("TF_DATA_DIR", self.folder.path().join("data")).variable("TF_WORKSPACE", &self.name)
+    }
+
+    /// Plans the real configuration against the scratch state. `prepare` adds to the environment.
+    pub async fn plan(&self, prepare: impl Fn(Command) -> Command) -> Result<Vec<Change>> {
+        let flags = [format!("-state={}", self.state.display())];
+        self.workspace.plan(&flags, |command| self.prepare(prepare(command))).await
+    }
+}
+
+fn copy_data_folder(real: &Path, scratch: &Path) -> io::Result<()> {
+    std::fs::create_dir_all(scratch.join("modules"))?;
+    // The manifest has the paths of the installed modules.
+    let manifest = Path::new("modules/modules.json");
+    if real.join(manifest).exists() {
+        std::fs::copy(real.join(manifest), scratch.join(manifest))?;
+    }
+    if real.join("providers").exists() {
+        link_folder(&real.join("providers"), &scratch.join("providers"))?;
+    }
+    let Ok(record) = std::fs::read(real.join(STATE_FILE)) else { return Ok(()) };
+    let mut record: Json = serde_json::from_slice(&record)?;
+    if let Some(backend) = record.get_mut("backend").filter(|backend| backend.is_object()) {
+        *backend = json!({"type": "local", "config": {"path": null, "workspace_dir": null}, "hash": backend["hash"]});
+    }
+    std::fs::write(scratch.join(STATE_FILE), record.to_string())
+}
+
+/// Copies the configuration and the files beside it, such as keys.
+fn copy_files(from: &Path, to: &Path) -> io::Result<()> {
+    for entry in std::fs::read_dir(from)? {
+        let (path, name) = entry.map(|entry| (entry.path(), entry.file_name()))?;
+        if name.to_string_lossy().contains(".tfstate") {
+            continue;
+        }
+        if path.is_file() {
+            std::fs::copy(&path, to.join(name))?;
+        } else if path.is_dir() && cfg!(unix) {
+            link_folder(&path, &to.join(name))?;
+        }
+    }
+    Ok(())
+}
+
+#[cfg(unix)]
+fn link_folder(original: &Path, link: &Path) -> io::Result<()> {
+    std::os::unix::fs::symlink(original, link)
+}
+
+/// Symbolic links need a privilege on Windows.
+#[cfg(not(unix))]
+fn link_folder(original: &Path, link: &Path) -> io::Result<()> {
+    std::fs::create_dir(link)?;
+    std::fs::read_dir(original)?.try_for_each(|entry| {
+        let (from, to) = entry.map(|entry| (entry.path(), link.join(entry.file_name())))?;
+        match from.is_dir() {
+            true => link_folder(&from, &to),
+            false => std::fs::hard_link(&from, &to).or_else(|_| std::fs::copy(&from, &to).map(drop)),
+        }
+    })
+}

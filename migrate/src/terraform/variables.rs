@@ -1,0 +1,95 @@
+//! Finds the variables that files and the environment set, and evaluates expressions with `terraform console`.
+
+use std::collections::{BTreeMap, HashSet};
+use std::path::{Path, PathBuf};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::Value as Json;
+
+use super::Workspace;
+use super::syntax::{labeled, parse_file};
+use crate::{Error, Result};
+
+/// Variable files are often in a folder such as `environments/prod`.
+const SEARCH_DEPTH: usize = 2;
+
+#[derive(Default)]
+pub(crate) struct Variables {
+    /// The variables that any file or the environment sets.
+    pub assigned: HashSet<String>,
+    /// For each variable, a file that sets it but that only `-var-file` loads. Empty if the user has chosen the files.
+    pub undecided: BTreeMap<String, PathBuf>,
+}
+
+impl Variables {
+    pub fn find(workspace: &Workspace<'_>) -> Result<Self> {
+        let environment =
+            std::env::vars_os().filter_map(|(name, _)| Some(name.to_str()?.strip_prefix("TF_VAR_")?.into()));
+        let mut variables = Self { assigned: environment.collect(), ..Self::default() };
+        let names = |file: &Json| labeled(file).map(|(name, _)| name.clone()).collect::<Vec<_>>();
+        for file in workspace.variable_files {
+            variables.assigned.extend(names(&parse_file(file)?));
+        }
+        for file in variable_files(workspace.folder, SEARCH_DEPTH) {
+            let name = file.file_name().unwrap_or_default().to_string_lossy();
+            let name = name.trim_end_matches(".json");
+            let is_loaded = name == "terraform.tfvars" || name.ends_with(".auto.tfvars");
+            let is_in_root = file.parent() == Some(workspace.folder);
+            // A file that cannot be parsed is not in use.
+            let names = parse_file(&file).map(|file| names(&file)).unwrap_or_default();
+            if workspace.variable_files.is_empty() && !(is_loaded && is_in_root) {
+                variables.undecided.extend(names.iter().map(|name| (name.clone(), file.clone())));
+            }
+            variables.assigned.extend(names);
+        }
+        Ok(variables)
+    }
+}
+
+/// The variable files in `folder`, and in the folders below it that are not modules.
+fn variable_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
+    let entries = |folder: &Path| std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut files = Vec::new();
+    for path in entries(folder) {
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        if name.trim_end_matches(".json").ends_with(".tfvars") {
+            files.push(path);
+        } else if depth > 0 && !name.starts_with('.') && !entries(&path).any(|it| it.extension() == Some("tf".as_ref()))
+        {
+            files.extend(variable_files(&path, depth - 1));
+        }
+    }
+    files.sort();
+    files
+}
+
+/// The value of an expression.
+#[derive(Clone)]
+pub(crate) struct Evaluated {
+    pub value: Json,
+    pub is_sensitive: bool,
+}
+
+impl Workspace<'_> {
+    /// Evaluates expressions of one line each in the root module. An unknown, ephemeral or invalid value is `None`.
+    pub async fn evaluate(&self, sources: &[&str]) -> Result<Vec<Option<Evaluated>>> {
+        // The console prints each element on a line, and replaces the first of a pair if the value is sensitive.
+        let pair = |source: &&str| {
+            let encoded = format!("base64encode(jsonencode({source}))");
+            format!("try({encoded}, null), try(nonsensitive(sensitive({encoded})), null)")
+        };
+        let input = format!("[{}]\n", sources.iter().map(pair).collect::<Vec<_>>().join(", "));
+        let output = self.command("console").arguments(self.variable_flags()).input(input).run().await?;
+        let lines = output.lines().skip_while(|line| *line != "[").skip(1).take_while(|line| *line != "]");
+        let lines: Vec<_> = lines.map(|line| line.trim().trim_end_matches(',')).collect();
+        if lines.len() != 2 * sources.len() {
+            return Err(Error::new(format!("the output of `{} console` has an unknown format", self.flavor.program())));
+        }
+        let evaluated = |pair: &[&str]| {
+            let json = STANDARD.decode(pair[1].strip_prefix('"')?.strip_suffix('"')?).ok()?;
+            Some(Evaluated { value: serde_json::from_slice(&json).ok()?, is_sensitive: pair[0] != pair[1] })
+        };
+        Ok(lines.chunks(2).map(evaluated).collect())
+    }
+}

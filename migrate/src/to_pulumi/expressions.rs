@@ -1,0 +1,316 @@
+//! Converts inputs to expressions. References and configuration keys replace all secrets.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use denobridge_core::mask::{Secrets, is_long};
+use denobridge_pulumi::property_value::{self, PropertyMap, PropertyValue};
+use denobridge_sdk_gen::{ObjectNames, Shape, python_name};
+use serde_json::Value as Json;
+
+use super::inputs::element_selector;
+use super::plan::Resource;
+use super::references::{Link, References};
+use super::variables::{Variable, shape_of};
+use crate::names::{Identifiers, camel_case};
+use crate::program::{Expression, Input, Language, Output};
+use crate::terraform::origins::{Origins, Selector, Tracer};
+
+/// A JSON document up to this length stays a string.
+const SHORT_DOCUMENT: usize = 60;
+
+/// Converts the inputs of one declaration after another.
+pub(super) struct Writer<'p> {
+    pub language: &'p Language,
+    pub secrets: Secrets,
+    pub tracer: Tracer<'p>,
+    pub resources: &'p [Resource],
+    /// The identifier of each resource.
+    pub names: &'p [String],
+    pub references: References<'p>,
+    pub identifiers: Identifiers,
+    pub configuration: Configuration,
+    pub owner: Owner,
+}
+
+/// The configuration keys so far.
+#[derive(Default)]
+pub(super) struct Configuration {
+    pub variables: Vec<Variable>,
+    pub inputs: Vec<Input>,
+    keys: Identifiers,
+    /// The identifier for each long secret, which several resources may use.
+    shared: HashMap<String, String>,
+}
+
+/// The current resource or provider.
+#[derive(Default)]
+pub(super) struct Owner {
+    pub identifier: String,
+    pub title: String,
+    /// `None` for a provider.
+    pub resource: Option<usize>,
+    /// The resources that each property refers to.
+    pub referenced: BTreeMap<String, BTreeSet<usize>>,
+    /// The resources that a literal may have been computed from.
+    pub hidden: BTreeSet<usize>,
+}
+
+/// A part of the owner's inputs.
+#[derive(Clone, Default)]
+struct Position {
+    property: String,
+    /// The path in Pulumi's notation.
+    text: String,
+    selectors: Vec<Selector>,
+    is_secret: bool,
+}
+
+impl Position {
+    fn then(&self, text: &str, selectors: impl IntoIterator<Item = Selector>) -> Self {
+        let mut next = self.clone();
+        next.text.push_str(text);
+        next.selectors.extend(selectors);
+        next
+    }
+}
+
+impl Writer<'_> {
+    /// Converts the owner's inputs. The `variable` ones are read from the configuration as a whole. Each input that is
+    /// unknown or `variable` becomes an output that depends on its configuration key.
+    pub fn properties(
+        &mut self,
+        names: &ObjectNames,
+        inputs: &mut PropertyMap,
+        is_variable: impl Fn(&str) -> bool,
+    ) -> Vec<(String, Expression)> {
+        let property = |(name, value): (&String, &mut PropertyValue)| {
+            let field = names.by_pulumi(name)?;
+            let root = Position { property: name.clone(), ..Position::default() };
+            let mut at = root.then(name, [Selector::Name(field.terraform.to_string())]);
+            at.selectors.extend(field.flattened.then_some(Selector::Element));
+            let expression = match is_variable(name) {
+                true => self.placeholder(value, shape_of(field), &at),
+                false => self.expression(value, shape_of(field), &at),
+            };
+            Some((name.clone(), expression))
+        };
+        let mut properties: Vec<_> =
+            inputs.iter_mut().filter(|(_, value)| !value.is_null()).filter_map(property).collect();
+        // Short values come first, and the name before them.
+        properties.sort_by_key(|(name, value)| {
+            (
+                name != "name",
+                matches!(value, Expression::List(_) | Expression::Object(_) | Expression::Map(_) | Expression::Json(_)),
+            )
+        });
+        properties
+    }
+
+    fn expression(&mut self, value: &mut PropertyValue, shape: &Shape, at: &Position) -> Expression {
+        if let PropertyValue::Secret(inner) = value {
+            return self.expression(inner, shape, &Position { is_secret: true, ..at.clone() });
+        }
+        let user = self.owner.resource;
+        let origins =
+            user.map(|user| self.tracer.resource(&self.resources[user].address, &at.selectors)).unwrap_or_default();
+        if let Some(link) = user.and_then(|user| self.references.whole(user, &origins, value)) {
+            return self.reference(link, at);
+        }
+        let element = shape.element().unwrap_or(&Shape::Dynamic);
+        match value {
+            PropertyValue::Array(items) => {
+                let item = |(index, item)| {
+                    self.expression(item, element, &at.then(&format!("[{index}]"), [element_selector(shape, index)]))
+                };
+                Expression::List(items.iter_mut().enumerate().map(item).collect())
+            }
+            PropertyValue::Object(entries) if self.has_literal_keys(entries, shape, at) => {
+                self.object(entries, shape, at)
+            }
+            PropertyValue::Null => Expression::Null,
+            PropertyValue::Unknown => self.placeholder(value, shape, at),
+            PropertyValue::String(text) => self.computed_string(text, &origins, at),
+            other => {
+                self.depend_on_parts(&origins, &[]);
+                match other {
+                    PropertyValue::Bool(flag) if !at.is_secret => Expression::Bool(*flag),
+                    PropertyValue::Number(number) if !at.is_secret => Expression::Number(*number),
+                    _ => self.variable(&other.clone().into_secret(), shape, at).0,
+                }
+            }
+        }
+    }
+
+    fn has_literal_keys(&self, entries: &PropertyMap, shape: &Shape, at: &Position) -> bool {
+        // The keys of a secret map are secret too, unless the configuration spells them out.
+        let is_written = |key: &String| {
+            let origins = |user: usize| {
+                let at = at.then("", [Selector::Name(key.clone())]);
+                self.tracer.resource(&self.resources[user].address, &at.selectors)
+            };
+            self.owner.resource.map(origins).is_some_and(|it| !it.references.is_empty() || !it.parts.is_empty())
+        };
+        let is_opaque = at.is_secret
+            && !matches!(shape, Shape::Object(_))
+            && !entries.values().any(PropertyValue::contains_unknown)
+            && !entries.keys().any(is_written);
+        // YAML reads such a key as a function.
+        let is_function = |key: &String| *self.language == Language::Yaml && key.to_lowercase().starts_with("fn::");
+        entries.keys().all(|key| !is_opaque && !is_function(key) && !self.secrets.contains(key))
+    }
+
+    fn object(&mut self, entries: &mut PropertyMap, shape: &Shape, at: &Position) -> Expression {
+        // Pulumi omits null entries, and its type checks reject them.
+        let entries = entries.iter_mut().filter(|(_, entry)| !entry.is_null()).map(|(key, entry)| {
+            let field = if let Shape::Object(names) = shape { names.by_pulumi(key) } else { None };
+            let name = field.map_or_else(|| key.clone(), |field| field.terraform.to_string());
+            let only = field.filter(|field| field.flattened).map(|_| Selector::Element);
+            let at = at.then(&format!(".{key}"), [Selector::Name(name)].into_iter().chain(only));
+            let shape = field.map(shape_of).or(shape.element()).unwrap_or(&Shape::Dynamic);
+            (key.clone(), self.expression(entry, shape, &at))
+        });
+        if matches!(shape, Shape::Object(_)) {
+            Expression::Object(entries.collect())
+        } else {
+            Expression::Map(entries.collect())
+        }
+    }
+
+    fn reference(&mut self, Link { resource, path, is_optional, is_secret }: Link, at: &Position) -> Expression {
+        self.owner.referenced.entry(at.property.clone()).or_default().insert(resource);
+        let output = Expression::Output(Output { resource: self.names[resource].clone(), path, is_optional });
+        if at.is_secret && !is_secret { Expression::Secret(Box::new(output)) } else { output }
+    }
+
+    /// Records the resources that a value is computed from, unless it refers to an instance of the same block.
+    fn depend_on_parts(&mut self, origins: &Origins, linked: &[usize]) {
+        for part in &origins.parts {
+            let instances = self.references.instances(&part.resource);
+            if !instances.iter().any(|index| linked.contains(index)) {
+                self.owner.hidden.extend(instances);
+            }
+        }
+    }
+
+    fn computed_string(&mut self, text: &str, origins: &Origins, at: &Position) -> Expression {
+        let links = self.owner.resource.map(|user| self.references.inside(user, origins, text)).unwrap_or_default();
+        self.depend_on_parts(origins, &links.iter().map(|(_, link)| link.resource).collect::<Vec<_>>());
+        let is_secret = at.is_secret || self.secrets.contains(text);
+        if let Some(document) = document(text).filter(|_| !is_secret) {
+            let known: Vec<_> = links.into_iter().map(|(range, link)| (&text[range], link)).collect();
+            return Expression::Json(Box::new(self.json(&document, &known, at)));
+        }
+        self.template(text, links, &Position { is_secret, ..at.clone() })
+    }
+
+    fn template(&mut self, text: &str, links: Vec<(std::ops::Range<usize>, Link)>, at: &Position) -> Expression {
+        if links.is_empty() {
+            return self.string(text, at);
+        }
+        let (mut parts, mut position) = (Vec::new(), 0);
+        let is_covered = links.iter().any(|(_, link)| link.is_secret);
+        let plain = Position { is_secret: false, ..at.clone() };
+        let literal = |writer: &mut Self, piece: &str| {
+            // Punctuation between references reveals nothing.
+            (!piece.is_empty())
+                .then(|| writer.string(piece, if piece.contains(char::is_alphanumeric) { at } else { &plain }))
+        };
+        for (range, link) in links {
+            parts.extend(literal(self, &text[position..range.start]));
+            parts.push(self.reference(link, &plain));
+            position = range.end;
+        }
+        parts.extend(literal(self, &text[position..]));
+        let whole = if parts.len() == 1 { parts.remove(0) } else { Expression::Template(parts) };
+        if at.is_secret && !is_covered { Expression::Secret(Box::new(whole)) } else { whole }
+    }
+
+    /// A part of a JSON document, in which the `known` strings are references.
+    fn json(&mut self, value: &Json, known: &[(&str, Link)], at: &Position) -> Expression {
+        match value {
+            Json::Array(items) => Expression::List(items.iter().map(|item| self.json(item, known, at)).collect()),
+            Json::Object(entries) => {
+                Expression::Map(entries.iter().map(|(key, entry)| (key.clone(), self.json(entry, known, at))).collect())
+            }
+            Json::String(text) => {
+                let (mut links, mut position) = (Vec::new(), 0);
+                let next = |position: usize| {
+                    let found = known
+                        .iter()
+                        .filter_map(|(part, link)| Some((position + text[position..].find(part)?, *part, link)));
+                    found.min_by_key(|(start, part, _)| (*start, std::cmp::Reverse(part.len())))
+                };
+                while let Some((start, part, link)) = next(position) {
+                    position = start + part.len();
+                    links.push((start..position, link.clone()));
+                }
+                self.template(text, links, at)
+            }
+            Json::Number(number) => Expression::Number(number.as_f64().unwrap_or_default()),
+            Json::Bool(flag) => Expression::Bool(*flag),
+            Json::Null => Expression::Null,
+        }
+    }
+
+    fn string(&mut self, text: &str, at: &Position) -> Expression {
+        if text.is_empty() || !at.is_secret {
+            return Expression::String(text.to_owned());
+        }
+        if let Some(identifier) = self.configuration.shared.get(text) {
+            return Expression::Identifier(identifier.clone());
+        }
+        let (expression, _) = self.variable(&PropertyValue::from(text).into_secret(), &Shape::String, at);
+        if let (Expression::Identifier(identifier), true) = (&expression, is_long(text)) {
+            self.configuration.shared.insert(text.to_owned(), identifier.clone());
+        }
+        expression
+    }
+
+    /// Reads `value` from the configuration, and replaces it with a placeholder for the value that the key will have.
+    fn placeholder(&mut self, value: &mut PropertyValue, shape: &Shape, at: &Position) -> Expression {
+        let given = if at.is_secret { value.clone().into_secret() } else { value.clone() };
+        let (expression, key) = self.variable(&given, shape, at);
+        let secret = given.contains_secret();
+        *value = PropertyValue::Output(property_value::Output { value: None, secret, dependencies: vec![key] });
+        expression
+    }
+
+    /// Adds a configuration key, and returns it after the expression that reads it.
+    fn variable(&mut self, value: &PropertyValue, shape: &Shape, at: &Position) -> (Expression, String) {
+        let Owner { identifier, title, resource, .. } = &self.owner;
+        let words = format!("{identifier} {}", at.text);
+        let key = self.configuration.keys.unique(&python_name(&camel_case(&words)).replace('_', "-"));
+        let identifier = self.identifiers.unique(&self.language.identifier(&words));
+        let mut variable = Variable::new(key.clone(), value, shape, format!("`{}` of {title}", at.text));
+        variable.is_provider_setting = resource.is_none();
+        variable.is_secret |= variable.value.as_ref().is_some_and(|text| self.secrets.contains(text));
+        let (kind, is_secret) = (variable.kind, variable.is_secret);
+        self.configuration.inputs.push(Input { identifier: identifier.clone(), key: key.clone(), kind, is_secret });
+        self.configuration.variables.push(variable);
+        (Expression::Identifier(identifier), key)
+    }
+}
+
+/// Parses a JSON document that every language encodes to exactly this text.
+fn document(text: &str) -> Option<Json> {
+    fn is_portable(value: &Json) -> bool {
+        // Go escapes HTML characters and sorts keys. JavaScript moves numeric keys, and Python escapes non-ASCII text.
+        let is_plain = |text: &str| text.chars().all(|it| matches!(it, ' '..='~') && !"<>&".contains(it));
+        let is_key = |key: &String| is_plain(key) && key.starts_with(char::is_alphabetic) && !key.contains("::");
+        match value {
+            Json::Null => false,
+            Json::Bool(_) => true,
+            Json::Number(number) => {
+                number.to_string().parse::<i32>().is_ok_and(|it| it.to_string() == number.to_string())
+            }
+            Json::String(text) => is_plain(text),
+            Json::Array(items) => items.iter().all(is_portable),
+            Json::Object(entries) => {
+                entries.keys().is_sorted() && entries.keys().all(is_key) && entries.values().all(is_portable)
+            }
+        }
+    }
+    let parsed: Json =
+        (text.len() > SHORT_DOCUMENT && text.starts_with(['{', '['])).then(|| serde_json::from_str(text).ok())??;
+    (is_portable(&parsed) && parsed.to_string() == text).then_some(parsed)
+}

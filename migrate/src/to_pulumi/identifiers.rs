@@ -1,0 +1,97 @@
+//! Chooses the identifiers of a generated program.
+
+use std::collections::HashMap;
+
+use super::existing::ExistingProgram;
+use super::plan::Resource;
+use crate::address::{Address, Key, Step};
+use crate::names::{Identifiers, snake_case};
+use crate::program::Language;
+
+/// Keywords and predefined names of the languages.
+const RESERVED: &str = "abstract and any arguments as assert async await bool boolean break case catch chan class config \
+                        const continue ctx debugger def default defer del delete do elif else enum err eval except exec \
+                        export exports extends false final finally for from func function global go goto if implements \
+                        import in instanceof int interface is item lambda let map module namespace new nonlocal not \
+                        null number object or package pass print private process protected public pulumi raise range \
+                        require return select static string struct super switch this throw true try type typeof \
+                        undefined value var void while with yield";
+
+/// Keys can be long, such as URLs. The end tells them apart best.
+const LONGEST_KEY: usize = 24;
+
+/// Identifiers without the reserved ones.
+pub(super) fn available() -> Identifiers {
+    let mut identifiers = Identifiers::default();
+    RESERVED.split(' ').for_each(|word| identifiers.reserve(word));
+    identifiers
+}
+
+/// The identifier of each resource: the one in the existing program, or else the shortest that is unambiguous among
+/// `all` instances of the workspace, so that later stages do not collide with it.
+pub(super) fn of_resources(
+    resources: &[Resource],
+    all: &[Address],
+    (language, existing): (&Language, &ExistingProgram),
+    identifiers: &mut Identifiers,
+) -> Vec<String> {
+    let (mut instances, mut uses) = (HashMap::<String, usize>::new(), HashMap::<String, usize>::new());
+    for address in all {
+        let count = instances.entry(address.resource_address()).or_default();
+        *count += 1;
+        if *count == 1 {
+            stems(address, language).into_iter().for_each(|stem| *uses.entry(stem).or_default() += 1);
+        }
+    }
+    let choose = |resource: &Resource| {
+        if let Some(known) = existing.identifier(&resource.token, resource.name()) {
+            return known.clone();
+        }
+        let (address, stems) = (&resource.address, stems(&resource.address, language));
+        let is_only =
+            address.resource.key == Some(Key::Index(0)) && instances.get(&address.resource_address()) == Some(&1);
+        let key = address.resource.key.as_ref().filter(|_| !is_only).map(key_words).unwrap_or_default();
+        let keyed = |stem: &String| language.identifier(&format!("{stem} {key}"));
+        let free =
+            stems.iter().filter(|stem| uses.get(*stem) == Some(&1)).map(keyed).find(|it| !identifiers.is_taken(it));
+        identifiers.unique(&free.or(stems.last().map(keyed)).unwrap_or_default())
+    };
+    resources.iter().map(choose).collect()
+}
+
+/// The candidates for all instances of a resource, from short to long.
+fn stems(address: &Address, language: &Language) -> Vec<String> {
+    let name =
+        Some(address.resource.name.as_str()).filter(|name| !matches!(*name, "this" | "main")).unwrap_or_default();
+    let kind = address.type_name.split_once('_').map_or(address.type_name.as_str(), |(_, kind)| kind);
+    let call = |step: &Step| format!("{} {}", step.name, step.key.as_ref().map(key_words).unwrap_or_default());
+    let calls: Vec<_> = address.module.0.iter().map(call).collect();
+    let short = (calls.is_empty() && !name.is_empty()).then(|| name.to_owned());
+    let qualified = (0..=calls.len()).rev().map(|first| format!("{} {name} {kind}", calls[first..].join(" ")));
+    let mut stems: Vec<_> =
+        short.into_iter().chain(qualified).map(|it| language.identifier(&without_repeats(&it))).collect();
+    stems.dedup();
+    stems
+}
+
+fn without_repeats(text: &str) -> String {
+    let text = snake_case(text);
+    let mut words: Vec<_> = text.split('_').collect();
+    words.dedup();
+    words.join(" ")
+}
+
+fn key_words(key: &Key) -> String {
+    match key {
+        Key::Index(index) => index.to_string(),
+        Key::Name(name) => {
+            let (mut words, mut length) = (Vec::new(), 0);
+            for word in name.rsplit(|it: char| !it.is_ascii_alphanumeric()).filter(|word| !word.is_empty()) {
+                length += word.len();
+                words.extend((words.is_empty() || length <= LONGEST_KEY).then(|| &word[..word.len().min(LONGEST_KEY)]));
+            }
+            words.reverse();
+            words.join(" ")
+        }
+    }
+}

@@ -1,0 +1,198 @@
+//! Finds the outputs that an input refers to.
+//!
+//! The configuration's expression names the candidates, and the stored values decide between them. Equal values alone
+//! never make a reference.
+
+use std::collections::HashMap;
+use std::ops::Range;
+
+use denobridge_pulumi::property_value::{PropertyValue, json};
+use denobridge_sdk_gen::{Field, Shape};
+
+use super::plan::Resource;
+use crate::address::{Address, Target};
+use crate::program::Access;
+use crate::terraform::origins::{Origins, Reference, Selector};
+
+/// A string of this length does not occur inside another one by chance.
+const DISTINCTIVE_LENGTH: usize = 12;
+
+/// The most values of one reference that a string is searched for. Beyond that, the string stays a literal.
+const MAX_SEARCHED: usize = 1000;
+
+/// A part of a resource's outputs.
+#[derive(Clone)]
+pub(super) struct Link {
+    pub resource: usize,
+    pub path: Vec<Access>,
+    pub is_optional: bool,
+    pub is_secret: bool,
+}
+
+/// The parts that a reference selects, by the JSON text of their values.
+type Values = HashMap<String, (PropertyValue, Vec<Link>)>;
+
+pub(super) struct References<'p> {
+    resources: &'p [Resource],
+    by_address: HashMap<&'p Address, usize>,
+    by_block: HashMap<String, Vec<usize>>,
+    values: HashMap<Reference, Values>,
+}
+
+fn text_of(value: &PropertyValue) -> String {
+    json::encode_value(&value.without_secrets()).to_string()
+}
+
+impl<'p> References<'p> {
+    pub fn new(resources: &'p [Resource]) -> Self {
+        let mut by_block = HashMap::<_, Vec<_>>::new();
+        for (index, resource) in resources.iter().enumerate() {
+            by_block.entry(resource.address.block_address()).or_default().push(index);
+        }
+        let by_address = resources.iter().enumerate().map(|(index, resource)| (&resource.address, index)).collect();
+        Self { resources, by_address, by_block, values: HashMap::new() }
+    }
+
+    /// The indexes of the instances that an address without some of its keys stands for.
+    pub fn instances(&self, pattern: &Address) -> Vec<usize> {
+        if let Some(&exact) = self.by_address.get(pattern) {
+            return vec![exact];
+        }
+        let (target, block) = (Target::of(pattern), self.by_block.get(&pattern.block_address()));
+        block.into_iter().flatten().copied().filter(|index| target.selects(&self.resources[*index].address)).collect()
+    }
+
+    fn values(&mut self, reference: &Reference) -> &Values {
+        if !self.values.contains_key(reference) {
+            let mut values = Values::new();
+            for index in self.instances(&reference.resource) {
+                collect_outputs(&self.resources[index], index, &reference.path, &mut values);
+            }
+            self.values.insert(reference.clone(), values);
+        }
+        &self.values[reference]
+    }
+
+    /// Of several links with one value, the closest one that the resource `user` can refer to.
+    fn closest(resources: &[Resource], user: usize, links: &[Link]) -> Option<Link> {
+        let own = &resources[user].address;
+        let distance = |link: &&Link| {
+            let other = &resources[link.resource].address;
+            (other.module != own.module, other.resource.key != own.resource.key)
+        };
+        links.iter().filter(|link| link.resource < user).min_by_key(distance).cloned()
+    }
+
+    /// The output that the whole `value` of the resource `user` comes from.
+    pub fn whole(&mut self, user: usize, origins: &Origins, value: &PropertyValue) -> Option<Link> {
+        if origins.references.is_empty() {
+            return None;
+        }
+        let (resources, text) = (self.resources, text_of(value));
+        if origins.constants.iter().any(|constant| constant.to_string() == text) {
+            return None;
+        }
+        let link = |reference| Self::closest(resources, user, &self.values(reference).get(&text)?.1);
+        origins.references.iter().find_map(link)
+    }
+
+    /// The outputs inside a computed string, in ascending order.
+    pub fn inside(&mut self, user: usize, origins: &Origins, text: &str) -> Vec<(Range<usize>, Link)> {
+        let (resources, mut candidates) = (self.resources, Vec::<(String, Link, usize)>::new());
+        for reference in &origins.parts {
+            let values = self.values(reference);
+            for (value, links) in values.values().filter(|_| values.len() <= MAX_SEARCHED) {
+                let PropertyValue::String(part) = value else { continue };
+                if part.is_empty() || !text.contains(part) || origins.fragments.iter().any(|it| it.contains(part)) {
+                    continue;
+                }
+                match candidates.iter_mut().find(|(known, ..)| known == part) {
+                    Some((.., uses)) => *uses += 1,
+                    None => {
+                        candidates.extend(Self::closest(resources, user, links).map(|link| (part.clone(), link, 1)))
+                    }
+                }
+            }
+        }
+        candidates.sort_by(|(a, ..), (b, ..)| (b.len(), a).cmp(&(a.len(), b)));
+        let mut found = Vec::<(Range<usize>, Link)>::new();
+        for (part, link, uses) in candidates {
+            let is_free =
+                |range: &Range<usize>| found.iter().all(|(it, _)| it.end <= range.start || range.end <= it.start);
+            let ranges = text.match_indices(&part).map(|(start, _)| start..start + part.len());
+            let mut ranges: Vec<_> = ranges.filter(is_free).collect();
+            if part.len() < DISTINCTIVE_LENGTH && ranges.len() > uses {
+                // Another operand has the same text, so the place of the reference is not known.
+                ranges.clear();
+            }
+            found.extend(ranges.into_iter().map(|range| (range, link.clone())));
+        }
+        found.sort_by_key(|(range, _)| range.start);
+        found
+    }
+}
+
+fn collect_outputs(resource: &Resource, index: usize, path: &[Selector], values: &mut Values) {
+    let [Selector::Name(name), rest @ ..] = path else { return };
+    let (object, mut link) =
+        (&resource.pulumi, Link { resource: index, path: Vec::new(), is_optional: false, is_secret: false });
+    let stored = resource.terraform.value.attribute(name).and_then(|value| value.as_str());
+    if name == "id" && stored == Some(&object.id) {
+        link.path.push(Access::Property("id".to_owned()));
+        return collect(&object.id.as_str().into(), &Shape::String, rest, link, values);
+    }
+    let field = resource.converter.names().by_terraform(name).filter(|field| field.is_output() && !field.is_id);
+    if let Some((field, value)) = field.and_then(|field| Some((field, object.outputs.get(&*field.pulumi)?))) {
+        collect_field(value, field, rest, link, values);
+    }
+}
+
+fn collect_field(value: &PropertyValue, field: &Field, path: &[Selector], mut link: Link, values: &mut Values) {
+    link.is_optional |= !link.path.is_empty() || !(field.required || field.computed);
+    link.path.push(Access::Property(field.pulumi.to_string()));
+    match (field.shape.element().filter(|_| field.flattened), path) {
+        (Some(element), [Selector::Index(0) | Selector::Element | Selector::Any, rest @ ..]) => {
+            collect(value, element, rest, link, values);
+        }
+        (element, _) => collect(value, element.unwrap_or(&field.shape), path, link, values),
+    }
+}
+
+fn collect(value: &PropertyValue, shape: &Shape, path: &[Selector], mut link: Link, values: &mut Values) {
+    link.is_secret |= value.is_secret();
+    let element = shape.element().unwrap_or(&Shape::Dynamic);
+    let mut descend = |access, part| {
+        let mut link = link.clone();
+        link.path.push(access);
+        collect(part, element, &path[1..], link, values);
+    };
+    match (value.plain(), shape, path) {
+        (PropertyValue::Object(entries), Shape::Object(names), [Selector::Name(name), rest @ ..]) => {
+            if let Some((field, value)) = names.by_terraform(name).and_then(|it| Some((it, entries.get(&*it.pulumi)?)))
+            {
+                collect_field(value, field, rest, link, values);
+            }
+        }
+        // The input and output types of objects differ.
+        (PropertyValue::Null, ..) | (_, Shape::Object(_), _) => {}
+        (plain, _, [] | [Selector::Everything]) if !matches!(element, Shape::Object(_)) => {
+            values.entry(text_of(plain)).or_insert_with(|| (plain.without_secrets(), Vec::new())).1.push(link);
+        }
+        (PropertyValue::Object(entries), _, [selector, ..]) => {
+            let is_selected = |key: &String| *selector == Selector::Any || *selector == Selector::Name(key.clone());
+            // A reference in YAML cannot have every key with a backslash.
+            let selected = entries.iter().filter(|(key, _)| is_selected(key) && !key.contains('\\'));
+            selected.for_each(|(key, entry)| descend(Access::Key(key.clone()), entry));
+        }
+        // The position of an element in a larger set can change.
+        (PropertyValue::Array(items), _, [selector, ..]) if items.len() == 1 || !matches!(shape, Shape::Set(_)) => {
+            let is_selected = |position: usize| match selector {
+                Selector::Index(index) => usize::try_from(*index) == Ok(position),
+                other => matches!(other, Selector::Element | Selector::Any),
+            };
+            let selected = items.iter().enumerate().filter(|(position, _)| is_selected(*position));
+            selected.for_each(|(position, item)| descend(Access::Index(position), item));
+        }
+        _ => {}
+    }
+}

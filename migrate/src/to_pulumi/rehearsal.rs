@@ -1,0 +1,76 @@
+//! Previews the program against a scratch copy of the future state, and compares the result with Terraform's plan.
+
+use std::collections::HashMap;
+
+use super::entries::Placed;
+use super::plan::{Plan, Resource};
+use crate::Result;
+use crate::console::Console;
+use crate::pulumi::deployment::Deployment;
+use crate::pulumi::scratch::Scratch;
+use crate::pulumi::{Settings, Stack, Step};
+use crate::rehearsal::{Change, ensure_unchanged};
+use crate::terraform::Workspace;
+
+const STACK_REFERENCE: &str = "::pulumi:pulumi:StackReference::";
+
+pub(super) struct Rehearsal<'a> {
+    pub plan: &'a Plan,
+    pub stack: &'a Stack<'a>,
+    pub project: &'a str,
+    pub placed: &'a Placed,
+}
+
+impl Rehearsal<'_> {
+    /// The user's commands may set a variable differently, so only reading the objects confirms a setting that uses one.
+    fn refreshes(&self) -> bool {
+        self.plan.new_resources().any(|resource| self.plan.providers[resource.provider].settings.uses_variables)
+    }
+
+    /// `earlier` has the steps of a preview of the real stack, which name the other stacks that the program reads.
+    pub async fn preview(
+        &self,
+        mut deployment: Deployment,
+        settings: &Settings,
+        earlier: &[Step],
+    ) -> Result<Vec<Step>> {
+        let scratch = Scratch::new()?;
+        let references = earlier.iter().filter(|step| step.urn.contains(STACK_REFERENCE));
+        for name in references.filter_map(|step| step.new_state.as_ref()?.inputs.get("name")?.as_str()) {
+            scratch.add_referenced(self.stack, self.project, name).await?;
+        }
+        deployment.add(self.placed.entries.clone())?;
+        scratch.add(self.project, self.stack.short_name(), &deployment)?;
+        scratch.preview(self.stack, settings, self.refreshes()).await
+    }
+
+    /// The changes of a preview. The state of a new provider is taken from the program, so its update is not one.
+    pub fn changes(&self, steps: &[Step]) -> Vec<Change> {
+        let providers: Vec<_> = self.placed.entries.iter().filter(|entry| entry.provided_package().is_some()).collect();
+        let is_adopted = |change: &Change| change.action == "update" && providers.iter().any(|it| it.urn == change.id);
+        steps.iter().filter_map(Step::change).filter(|change| !is_adopted(change)).collect()
+    }
+
+    /// Fails if a moving resource has a change that Terraform does not plan.
+    pub async fn compare(&self, changes: &[Change], workspace: &Workspace<'_>, console: &mut Console) -> Result<()> {
+        let moving = self.placed.urns.iter().zip(&self.plan.resources).filter(|(_, resource)| !resource.is_moved);
+        let moving: HashMap<_, _> = moving.collect();
+        let mut own: Vec<(&Change, &Resource)> =
+            changes.iter().filter_map(|it| Some((it, *moving.get(&it.id)?))).collect();
+        own.retain(|(change, resource)| !(resource.terraform.tainted && change.action == "replace"));
+        if own.is_empty() {
+            return Ok(());
+        }
+        console.step(&format!("Running `{} plan` to compare the changes", workspace.flavor.program()));
+        let source = workspace.plan(&[format!("-refresh={}", self.refreshes())], |command| command).await;
+        let planned: HashMap<_, _> = source.iter().flatten().map(|change| (change.id.as_str(), change)).collect();
+        // With the wrong variables, both tools would miss the object.
+        let is_expected = |(change, resource): &(&Change, &Resource)| {
+            let translate = |name: &str| Some(resource.converter.names().by_pulumi(name)?.terraform.to_string());
+            let planned = planned.get(resource.address.to_string().as_str());
+            change.action != "create" && planned.is_some_and(|planned| change.is_part_of(planned, translate))
+        };
+        let unexpected: Vec<_> = own.iter().filter(|it| !is_expected(it)).map(|(change, _)| *change).collect();
+        ensure_unchanged("pulumi preview", &unexpected, &source, console)
+    }
+}

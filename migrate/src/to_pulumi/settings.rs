@@ -1,0 +1,196 @@
+//! Derives provider settings from `provider` blocks. The state does not have them, so Terraform evaluates the expressions.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+use denobridge_core::cty::{Marks, Type, Value, json};
+use denobridge_pulumi::property_value::PropertyMap;
+use denobridge_pulumi::translate::outputs;
+use denobridge_sdk_gen::{Field, ObjectNames, Shape};
+use hcl_edit::parser::parse_expr;
+use serde_json::Value as Json;
+
+use crate::address::Module;
+use crate::code::is_credential;
+use crate::console::Console;
+use crate::report::Report;
+use crate::terraform::Workspace;
+use crate::terraform::origins::{Selector, Tracer};
+use crate::terraform::state::ProviderBlock;
+use crate::terraform::syntax::{argument_source, blocks, dynamic_blocks, literal_string, source, source_of};
+use crate::terraform::variables::{Evaluated, Variables};
+
+/// The settings of one provider block.
+#[derive(Default)]
+pub(super) struct Settings {
+    /// Credentials are secret. The parts that could not be evaluated are unknown.
+    pub values: PropertyMap,
+    /// The settings that have expressions, and so may differ between workspaces.
+    pub computed: BTreeSet<String>,
+    /// A value comes from an input variable, which the user's own commands may set differently.
+    pub uses_variables: bool,
+}
+
+/// Returns the value of an expression in native syntax.
+type Evaluate<'e> = dyn FnMut(&str) -> Option<Evaluated> + 'e;
+
+pub(super) struct Evaluator<'a> {
+    pub workspace: &'a Workspace<'a>,
+    pub tracer: Tracer<'a>,
+    pub variables: &'a Variables,
+}
+
+/// An expression of a provider block, as seen from the root module.
+struct Rooted {
+    source: String,
+    is_credential: bool,
+}
+
+impl Evaluator<'_> {
+    /// Evaluates the settings of all providers with one command.
+    pub async fn settings(
+        &self,
+        providers: &[(&ProviderBlock, &ObjectNames)],
+        report: &mut Report,
+        console: &mut Console,
+    ) -> Vec<Settings> {
+        let (mut all, mut expressions) = (Vec::new(), HashMap::new());
+        for (index, (block, names)) in providers.iter().enumerate() {
+            let mut settings = Settings::default();
+            for field in names.fields() {
+                let mut collect = |source: &str| {
+                    settings.computed.insert(field.pulumi.to_string());
+                    let rooted = self.rooted(block, &field.terraform, source, &mut settings.uses_variables, report);
+                    expressions.extend(rooted.map(|rooted| ((index, source.to_owned()), rooted)));
+                    None
+                };
+                self.tracer.configuration.provider(block).and_then(|body| argument(field, body, &mut collect));
+            }
+            all.push(settings);
+        }
+        let (keys, rooted): (Vec<_>, Vec<_>) = expressions.into_iter().unzip();
+        let mut values = HashMap::new();
+        if !rooted.is_empty() {
+            console.step("Evaluating the provider settings");
+            match self.workspace.evaluate(&rooted.iter().map(|it| it.source.as_str()).collect::<Vec<_>>()).await {
+                Ok(evaluated) => values.extend(keys.into_iter().zip(evaluated.into_iter().zip(&rooted))),
+                Err(error) => {
+                    report.warn(format!("the provider settings were not evaluated. {}", console.redacted(&error)))
+                }
+            }
+        }
+        for (index, ((block, names), settings)) in providers.iter().zip(&mut all).enumerate() {
+            let mut look_up = |source: &str| {
+                let (evaluated, rooted) = values.get(&(index, source.to_owned()))?;
+                evaluated.clone().map(|it| Evaluated { is_sensitive: it.is_sensitive || rooted.is_credential, ..it })
+            };
+            if let Some(body) = self.tracer.configuration.provider(block) {
+                settings.values = outputs::root(&object(names, body, &mut look_up), names);
+            }
+        }
+        all
+    }
+
+    /// Returns `None` if the console cannot evaluate the expression, or could use the wrong variable file.
+    fn rooted(
+        &self,
+        block: &ProviderBlock,
+        setting: &str,
+        source: &str,
+        uses_variables: &mut bool,
+        report: &mut Report,
+    ) -> Option<Rooted> {
+        let (mut module, mut source) = (block.module.clone(), source.to_owned());
+        // The console has only the root module's names, so an argument of a module call replaces its variable.
+        while let Some(call) = module.0.pop() {
+            let (name, configuration) = (source.strip_prefix("var.")?, self.tracer.configuration);
+            let passed = configuration.block(&module, &format!("module.{}", call.name))?.argument(name);
+            let child = Module([module.0.clone(), vec![call]].concat());
+            source = source_of(passed.or_else(|| configuration.block(&child, &source)?.argument("default"))?);
+        }
+        let expression = parse_expr(&source).ok().filter(|_| !source.contains('\n'))?;
+        let origins = self.tracer.expression(&module, &expression, &[Selector::Everything]);
+        let subject = format!("`{setting}` of the provider {}", block.title());
+        if let Some((name, file)) =
+            origins.variables.iter().find_map(|name| self.variables.undecided.get_key_value(name))
+        {
+            let file = file.display();
+            report.warn(format!("{subject} depends on `{name}`, which {file} sets; select your files with --var-file"));
+            return None;
+        }
+        if origins.reads_data || !origins.references.is_empty() || !origins.parts.is_empty() {
+            report
+                .warn(format!("{subject} comes from a resource or data source, but only its current value is copied"));
+        }
+        *uses_variables |= !origins.variables.is_empty();
+        Some(Rooted { is_credential: origins.variables.iter().any(|name| is_credential(name)), source })
+    }
+}
+
+fn object(names: &ObjectNames, body: &Json, evaluate: &mut Evaluate<'_>) -> Value {
+    Value::object(
+        names.fields().filter_map(|field| Some((Arc::clone(&field.terraform), argument(field, body, evaluate)?))),
+    )
+}
+
+fn argument(field: &Field, body: &Json, evaluate: &mut Evaluate<'_>) -> Option<Value> {
+    let name = &*field.terraform;
+    let value = match dynamic_blocks(body).any(|(label, _)| label == name) {
+        true => computed(&argument_source(body, name), &field.shape, evaluate),
+        false => literal(body.get(name)?, &field.shape, evaluate),
+    };
+    Some(marked_by_name(name, value, &field.shape))
+}
+
+/// Many providers do not declare their credentials as sensitive.
+fn marked_by_name(name: &str, value: Value, shape: &Shape) -> Value {
+    let is_text = value.as_str().is_some() || (*shape == Shape::String && !value.is_null());
+    let has_password = value
+        .as_str()
+        .and_then(|url| url.split_once("://")?.1.split_once('@'))
+        .is_some_and(|(user, _)| user.contains(':'));
+    let is_secret = is_text && (is_credential(name) || name.eq_ignore_ascii_case("authorization") || has_password);
+    value.with_marks(if is_secret { Marks::SECRET } else { Marks::NONE })
+}
+
+fn computed(source: &str, shape: &Shape, evaluate: &mut Evaluate<'_>) -> Value {
+    let Some(Evaluated { value, is_sensitive }) = evaluate(source) else { return Value::unknown(Type::Dynamic) };
+    let marks = if is_sensitive && !value.is_null() { Marks::SECRET } else { Marks::NONE };
+    convert(&value, shape, None).with_marks(marks)
+}
+
+/// The value of an argument in JSON syntax. An expression that `evaluate` has no value for is unknown.
+pub(super) fn literal(written: &Json, shape: &Shape, evaluate: &mut Evaluate<'_>) -> Value {
+    convert(written, shape, Some(evaluate))
+}
+
+/// Without `evaluate`, strings are values instead of templates.
+fn convert(written: &Json, shape: &Shape, mut evaluate: Option<&mut Evaluate<'_>>) -> Value {
+    let element = shape.element().unwrap_or(&Shape::Dynamic);
+    match (written, shape, &mut evaluate) {
+        (Json::String(template), _, Some(evaluate)) => match literal_string(template) {
+            Some(text) => convert(&text.into(), shape, None),
+            None => computed(&source(written), shape, evaluate),
+        },
+        (Json::Array(_) | Json::Object(_), Shape::Object(names), _) => match (blocks(written).next(), evaluate) {
+            (None, _) => Value::null(Type::Dynamic),
+            (Some(body), Some(evaluate)) => object(names, body, evaluate),
+            (Some(body), None) => Value::object(names.fields().filter_map(|field| {
+                let value = convert(body.get(&*field.terraform)?, &field.shape, None);
+                Some((Arc::clone(&field.terraform), marked_by_name(&field.terraform, value, &field.shape)))
+            })),
+        },
+        (Json::Object(_), Shape::List(_) | Shape::Set(_), _) => Value::tuple([convert(written, element, evaluate)]),
+        (Json::Array(items), ..) => {
+            Value::tuple(items.iter().map(|item| convert(item, element, evaluate.as_deref_mut())))
+        }
+        (Json::Object(entries), ..) => Value::object(entries.iter().map(|(key, entry)| {
+            (key.as_str(), marked_by_name(key, convert(entry, element, evaluate.as_deref_mut()), element))
+        })),
+        // Terraform converts between primitive types, but Pulumi programs do not.
+        (_, Shape::String | Shape::Number | Shape::Bool, _) => {
+            json::from_json(written, &shape.ty()).unwrap_or_else(|_| Value::unknown(shape.ty()))
+        }
+        _ => json::from_json(written, &json::implied_type(written)).unwrap_or_else(|_| Value::unknown(Type::Dynamic)),
+    }
+}

@@ -1,0 +1,101 @@
+//! Finds the attributes that an argument refers to.
+//!
+//! Pulumi records the resources that each top-level input uses, but not their outputs. Among those resources, an attribute
+//! with the same value is the reference.
+
+use std::collections::HashMap;
+
+use denobridge_core::cty::Value;
+use denobridge_sdk_gen::Shape;
+
+use super::plan::Resource;
+use crate::terraform::sensitivity::is_sensitive;
+
+/// A shorter string is too likely to equal an output by chance.
+const SHORTEST_GUESS: usize = 5;
+
+/// An attribute that code can refer to.
+struct Export {
+    code: String,
+    name: String,
+    is_secret: bool,
+    /// The provider chose the value, so another resource cannot have it as a constant.
+    is_generated: bool,
+}
+
+/// The string attributes of a resource, by value.
+#[derive(Default)]
+pub(super) struct Exports(HashMap<String, Vec<Export>>);
+
+impl Exports {
+    pub fn of(resource: &Resource<'_>) -> Self {
+        let mut exports = Self::default();
+        for field in resource.converter.names().fields().filter(|_| resource.address.module.is_root()) {
+            let (name, code) = (&*field.terraform, format!("{}.{}", resource.address, field.terraform));
+            let Some(value) = resource.object.value.attribute(name) else { continue };
+            let is_secret = resource.sensitive.iter().any(|path| path.first_attribute() == Some(name));
+            let mut add = |code: String, name: &str, value: &Value, is_generated| {
+                if let Some(text) = value.as_str().filter(|text| !text.is_empty()) {
+                    let export = Export { code, name: name.to_owned(), is_secret, is_generated };
+                    exports.0.entry(text.to_owned()).or_default().push(export);
+                }
+            };
+            add(code.clone(), name, value, is_secret || !field.is_input() || name == "id");
+            // A single block, such as `metadata`.
+            if let (Shape::List(_), Some([only])) = (&field.shape, value.as_elements()) {
+                for (name, value) in
+                    only.as_entries().into_iter().flatten().filter(|(name, _)| matches!(&***name, "name" | "namespace"))
+                {
+                    add(format!("{code}[0].{name}"), name, value, false);
+                }
+            }
+        }
+        exports
+    }
+}
+
+/// The resources that the arguments of one resource can refer to.
+#[derive(Default)]
+pub(super) struct Sources {
+    /// For each argument: its dependencies, and how often it has each string.
+    arguments: HashMap<String, (Vec<usize>, HashMap<String, usize>)>,
+    /// The dependencies, if the state does not record them for each input.
+    unassigned: Vec<usize>,
+}
+
+impl Sources {
+    pub fn of(resource: &Resource<'_>, positions: &HashMap<String, usize>) -> Self {
+        let recorded = &resource.entry.property_dependencies;
+        let argument = |(name, urns): (&String, &Option<Vec<String>>)| {
+            let name = &resource.converter.names().by_pulumi(name)?.terraform;
+            let (mut counts, mut pending) = (HashMap::new(), vec![resource.config.attribute(name)?]);
+            while let Some(value) = pending.pop() {
+                value.as_str().into_iter().for_each(|text| *counts.entry(text.to_owned()).or_default() += 1);
+                pending.extend(value.children());
+            }
+            let indexes = urns.iter().flatten().filter_map(|urn| positions.get(urn).copied());
+            Some((name.to_string(), (indexes.collect(), counts)))
+        };
+        let unassigned = if recorded.is_empty() { resource.dependencies.clone() } else { Vec::new() };
+        Self { arguments: recorded.iter().filter_map(argument).collect(), unassigned }
+    }
+
+    /// The index of the resource that the value at `path` comes from, and the code that refers to it.
+    pub fn find<'e>(&self, exports: &'e [Exports], path: &str, value: &Value) -> Option<(usize, &'e str)> {
+        let text = value.as_str()?;
+        let (dependencies, is_certain) = match self.arguments.get(path.split(['.', '[']).next()?) {
+            Some((dependencies, counts)) => (dependencies, counts.get(text) == Some(&1)),
+            None => (&self.unassigned, false),
+        };
+        let is_possible = |export: &Export| {
+            export.is_secret == is_sensitive(value)
+                && (is_certain || (export.is_generated && text.len() >= SHORTEST_GUESS))
+        };
+        let candidates = dependencies.iter().flat_map(|index| {
+            exports[*index].0.get(text).into_iter().flatten().filter(|it| is_possible(it)).map(|it| (*index, it))
+        });
+        // `vpc_id` refers to an `id`, and `role_name` to a `name`.
+        let rank = |(_, it): &(usize, &Export)| (!path.ends_with(&it.name), it.name != "id", it.name.len());
+        candidates.min_by_key(rank).map(|(index, export)| (index, export.code.as_str()))
+    }
+}

@@ -1,0 +1,53 @@
+//! Compares the plan for the future state with Pulumi's preview.
+
+use std::collections::HashMap;
+
+use super::plan::{Plan, Resource};
+use crate::Result;
+use crate::console::Console;
+use crate::pulumi::{Stack, Step};
+use crate::rehearsal::{Change, ensure_unchanged};
+
+/// Fails if a moving resource has a change that Pulumi's preview does not show.
+pub(super) async fn compare(
+    command: &str,
+    changes: &[Change],
+    plan: &Plan<'_>,
+    stack: &Stack<'_>,
+    console: &mut Console,
+) -> Result<()> {
+    let moving = plan.resources.iter().filter(|resource| !resource.is_moved);
+    let moving: HashMap<_, _> = moving.map(|resource| (resource.address.to_string(), resource)).collect();
+    let mut own: Vec<(&Change, &Resource<'_>)> =
+        changes.iter().filter_map(|it| Some((it, *moving.get(&it.id)?))).collect();
+    own.retain(|(change, resource)| match change.action.as_str() {
+        "replace" => !resource.object.tainted,
+        // Without a changed value, an update only records which values are sensitive.
+        "update" => !change.properties.is_empty(),
+        _ => true,
+    });
+    if own.is_empty() {
+        return Ok(());
+    }
+    // Terraform refreshes before it plans, so its changes include drift.
+    console.step("Running `pulumi preview --refresh` to compare the changes");
+    let source = stack.preview(true).await.map(|steps| steps.iter().filter_map(Step::change).collect::<Vec<_>>());
+    let previewed: HashMap<_, _> = source.iter().flatten().map(|change| (&change.id, change)).collect();
+    let is_expected = |(change, resource): &(&Change, &Resource<'_>)| {
+        let names = resource.converter.names();
+        // A preview names the inputs that change, but not the values that the provider then computes again.
+        let is_set = |name: &String| {
+            names.by_terraform(name).is_none_or(|field| {
+                !field.computed || resource.config.attribute(name).is_some_and(|value| !value.is_null())
+            })
+        };
+        let change = Change {
+            properties: change.properties.iter().filter(|it| is_set(it)).cloned().collect(),
+            ..(*change).clone()
+        };
+        let translate = |name: &str| Some(names.by_terraform(name)?.pulumi.to_string());
+        previewed.get(&resource.entry.urn).is_some_and(|previewed| change.is_part_of(previewed, translate))
+    };
+    let unexpected: Vec<_> = own.iter().filter(|it| !is_expected(it)).map(|(change, _)| *change).collect();
+    ensure_unchanged(command, &unexpected, &source, console)
+}

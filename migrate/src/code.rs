@@ -15,6 +15,12 @@ pub(crate) enum Expression {
     Call(&'static str, Box<Expression>),
 }
 
+/// A part of a template.
+pub(crate) enum Part<'t> {
+    Text(&'t str),
+    Code(String),
+}
+
 impl Expression {
     pub fn code(code: impl ToString) -> Self {
         Self::Code(code.to_string())
@@ -22,6 +28,21 @@ impl Expression {
 
     pub fn string(text: &str) -> Self {
         Self::Code(quoted(text))
+    }
+
+    /// The concatenation of strings.
+    pub fn template(mut parts: Vec<Part<'_>>) -> Self {
+        parts.retain(|part| !matches!(part, Part::Text("")));
+        let part = |(position, part): (usize, &Part<'_>)| match part {
+            // A `$` before an interpolation would escape it.
+            Part::Text(text) if text.ends_with('$') && position + 1 < parts.len() => format!("${{{}}}", quoted(text)),
+            Part::Text(text) => Some(quoted(text)).map(|it| it[1..it.len() - 1].to_owned()).unwrap_or_default(),
+            Part::Code(code) => format!("${{{code}}}"),
+        };
+        match parts.as_slice() {
+            [Part::Code(code)] => Self::code(code),
+            _ => Self::Code(format!("\"{}\"", parts.iter().enumerate().map(part).collect::<String>())),
+        }
     }
 
     pub fn render(&self, depth: usize) -> String {

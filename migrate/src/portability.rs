@@ -4,6 +4,10 @@ use std::path::Path;
 
 use denobridge_core::cty::Value;
 use denobridge_pulumi::translate::inputs::exact;
+use serde_json::Value as Json;
+
+/// A JSON document up to this length stays a string.
+const SHORT_DOCUMENT: usize = 60;
 
 /// Whether `is_found` accepts the value or any part of it.
 pub(crate) fn contains(value: &Value, is_found: &impl Fn(&Value) -> bool) -> bool {
@@ -25,4 +29,28 @@ pub(crate) fn inexact_number(value: &Value) -> Option<&'static str> {
     found.then_some(
         "has more digits than a Pulumi program can hold; the state is exact, but a replacement would round it",
     )
+}
+
+/// Parses a JSON document that every language encodes to exactly this text.
+pub(crate) fn json_document(text: &str) -> Option<Json> {
+    fn is_portable(value: &Json) -> bool {
+        // Go escapes HTML characters and sorts keys. JavaScript moves numeric keys, and Python escapes non-ASCII text.
+        let is_plain = |text: &str| text.chars().all(|it| matches!(it, ' '..='~') && !"<>&".contains(it));
+        let is_key = |key: &String| is_plain(key) && key.starts_with(char::is_alphabetic) && !key.contains("::");
+        match value {
+            Json::Null => false,
+            Json::Bool(_) => true,
+            Json::Number(number) => {
+                number.to_string().parse::<i32>().is_ok_and(|it| it.to_string() == number.to_string())
+            }
+            Json::String(text) => is_plain(text),
+            Json::Array(items) => items.iter().all(is_portable),
+            Json::Object(entries) => {
+                entries.keys().is_sorted() && entries.keys().all(is_key) && entries.values().all(is_portable)
+            }
+        }
+    }
+    let parsed: Json =
+        (text.len() > SHORT_DOCUMENT && text.starts_with(['{', '['])).then(|| serde_json::from_str(text).ok())??;
+    (is_portable(&parsed) && parsed.to_string() == text).then_some(parsed)
 }

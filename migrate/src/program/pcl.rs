@@ -5,7 +5,7 @@ use denobridge_sdk_gen::{PropertyPath, PropertyStep};
 
 use super::text::number;
 use super::{Access, Declaration, Expression, Kind, Output, Program};
-use crate::code::{self, Body, quoted, traversal};
+use crate::code::{self, Body, Part, quoted, traversal};
 use crate::package::Plugin;
 
 pub(crate) fn source(program: &Program, plugins: &[Plugin]) -> String {
@@ -89,14 +89,11 @@ fn expression(value: &Expression) -> code::Expression {
             code::Expression::Code(format!("{resource}{}", path.iter().map(step).collect::<String>()))
         }
         Expression::Template(parts) => {
-            let part = |part: &Expression| match (part, expression(part)) {
-                // A `$` before an interpolation would escape it.
-                (Expression::String(text), code::Expression::Code(literal)) if !text.ends_with('$') => {
-                    literal[1..literal.len() - 1].to_owned()
-                }
-                (_, other) => format!("${{{}}}", other.render(0)),
-            };
-            code::Expression::Code(format!("\"{}\"", parts.iter().map(part).collect::<String>()))
+            let parts = parts.iter().map(|part| match part {
+                Expression::String(text) => Part::Text(text),
+                other => Part::Code(expression(other).render(0)),
+            });
+            code::Expression::template(parts.collect())
         }
         Expression::Json(value) => code::Expression::Call("toJSON", Box::new(expression(value))),
         Expression::Secret(value) => code::Expression::Call("secret", Box::new(expression(value))),

@@ -12,11 +12,9 @@ use super::plan::Resource;
 use super::references::{Link, References};
 use super::variables::{Variable, shape_of};
 use crate::names::{Identifiers, camel_case};
+use crate::portability::json_document;
 use crate::program::{Expression, Input, Language, Output};
 use crate::terraform::origins::{Origins, Selector, Tracer};
-
-/// A JSON document up to this length stays a string.
-const SHORT_DOCUMENT: usize = 60;
 
 /// Converts the inputs of one declaration after another.
 pub(super) struct Writer<'p> {
@@ -196,7 +194,7 @@ impl Writer<'_> {
         let links = self.owner.resource.map(|user| self.references.inside(user, origins, text)).unwrap_or_default();
         self.depend_on_parts(origins, &links.iter().map(|(_, link)| link.resource).collect::<Vec<_>>());
         let is_secret = at.is_secret || self.secrets.contains(text);
-        if let Some(document) = document(text).filter(|_| !is_secret) {
+        if let Some(document) = json_document(text).filter(|_| !is_secret) {
             let known: Vec<_> = links.into_iter().map(|(range, link)| (&text[range], link)).collect();
             return Expression::Json(Box::new(self.json(&document, &known, at)));
         }
@@ -289,28 +287,4 @@ impl Writer<'_> {
         self.configuration.variables.push(variable);
         (Expression::Identifier(identifier), key)
     }
-}
-
-/// Parses a JSON document that every language encodes to exactly this text.
-fn document(text: &str) -> Option<Json> {
-    fn is_portable(value: &Json) -> bool {
-        // Go escapes HTML characters and sorts keys. JavaScript moves numeric keys, and Python escapes non-ASCII text.
-        let is_plain = |text: &str| text.chars().all(|it| matches!(it, ' '..='~') && !"<>&".contains(it));
-        let is_key = |key: &String| is_plain(key) && key.starts_with(char::is_alphabetic) && !key.contains("::");
-        match value {
-            Json::Null => false,
-            Json::Bool(_) => true,
-            Json::Number(number) => {
-                number.to_string().parse::<i32>().is_ok_and(|it| it.to_string() == number.to_string())
-            }
-            Json::String(text) => is_plain(text),
-            Json::Array(items) => items.iter().all(is_portable),
-            Json::Object(entries) => {
-                entries.keys().is_sorted() && entries.keys().all(is_key) && entries.values().all(is_portable)
-            }
-        }
-    }
-    let parsed: Json =
-        (text.len() > SHORT_DOCUMENT && text.starts_with(['{', '['])).then(|| serde_json::from_str(text).ok())??;
-    (is_portable(&parsed) && parsed.to_string() == text).then_some(parsed)
 }

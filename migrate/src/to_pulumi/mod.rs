@@ -1,5 +1,6 @@
 //! Moves a Terraform workspace into a Pulumi stack.
 
+mod defaults;
 mod dependencies;
 mod destination;
 mod entries;
@@ -72,6 +73,9 @@ async fn migrate(
 
     let (source, mut report) = (Source::read(host, options, workspace, &state, project.as_ref())?, Report::default());
     let mut plan = Plan::new(&source, existing.as_ref(), &mut report, console).await?;
+    if options.write && options.verify {
+        defaults::omit(&mut plan, &source, console).await;
+    }
     let generated = &program::generate(&mut plan, &source, language, console);
     report.variables = generated.variables.iter().map(ToString::to_string).collect();
     if let Language::Other(name) = language {

@@ -40,6 +40,13 @@ impl Package {
         &self.converter.package().version
     }
 
+    /// Another instance of the package.
+    pub async fn load_again(&self, source: &Source<'_>) -> Result<Converter> {
+        let parameter =
+            if self.arguments.is_empty() { Parameter::None } else { Parameter::Arguments(self.arguments.clone()) };
+        package::load(source.host, parameter, &source.options.pulumi_folder).await
+    }
+
     /// The location as seen from the project, so that it also works in other checkouts.
     pub fn location_from(&self, project: &Path) -> Option<String> {
         let location = self.location.as_ref()?;

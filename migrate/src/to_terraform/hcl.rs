@@ -7,16 +7,18 @@ use denobridge_core::cty::{Marks, Type, Value, ValueKind, json};
 use denobridge_core::mask::Secrets;
 use denobridge_core::schema::Nesting;
 use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
+use serde_json::Value as Json;
 
 use super::plan::{Plan, Resource};
 use super::references::{Exports, Sources};
 use crate::address::Module;
 use crate::code::{
-    Body, Expression, explicit_dependencies, is_credential, is_identifier, traversal, without_templates,
+    Body, Expression, Part, explicit_dependencies, is_credential, is_identifier, traversal, without_templates,
 };
 use crate::command::Command;
 use crate::console::Console;
 use crate::names::{Identifiers, snake_case};
+use crate::portability::json_document;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::sensitivity::{inheriting, is_sensitive};
 
@@ -257,7 +259,10 @@ impl Writer {
             (ValueKind::Null(_) | ValueKind::Unknown(..), _) => Expression::code("null"),
             (ValueKind::Bool(flag), _) => return Expression::code(flag),
             (ValueKind::Number(number), _) => return Expression::code(number),
-            (ValueKind::String(text), _) => return Expression::string(text),
+            (ValueKind::String(text), _) => {
+                let encoded = |document| Expression::Call("jsonencode", Box::new(self.document(&document, path)));
+                return json_document(text).map(encoded).unwrap_or_else(|| self.template(text, path));
+            }
             (ValueKind::Object(entries), Shape::Object(names)) => {
                 let entries = entries.iter().filter(|(_, entry)| !omits_nulls || !entry.is_null());
                 let entries = entries.filter_map(|(name, entry)| {
@@ -277,6 +282,29 @@ impl Writer {
             }
         };
         if *shape == Shape::Dynamic { with_type(literal, &value.ty()) } else { literal }
+    }
+
+    fn document(&mut self, value: &Json, path: &str) -> Expression {
+        match value {
+            Json::Array(items) => Expression::List(items.iter().map(|item| self.document(item, path)).collect()),
+            Json::Object(entries) => Expression::Object(
+                entries.iter().map(|(key, entry)| (key.clone(), self.document(entry, path))).collect(),
+            ),
+            Json::String(text) => self.template(text, path),
+            other => Expression::code(other),
+        }
+    }
+
+    /// A string with references to the generated values inside it.
+    fn template(&mut self, mut text: &str, path: &str) -> Expression {
+        let mut parts = Vec::new();
+        while let Some((range, index, reference)) = self.sources.find_inside(&self.exports, path, text) {
+            parts.extend([Part::Text(&text[..range.start]), Part::Code(reference.to_owned())]);
+            self.referenced.push(index);
+            text = &text[range.end..];
+        }
+        parts.push(Part::Text(text));
+        Expression::template(parts)
     }
 
     fn variable(&mut self, value: &Value, path: &str) -> Expression {

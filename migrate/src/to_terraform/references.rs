@@ -3,7 +3,9 @@
 //! Pulumi records the resources that each top-level input uses, but not their outputs. Among those resources, an attribute
 //! with the same value is the reference.
 
+use std::cmp::Reverse;
 use std::collections::HashMap;
+use std::ops::Range;
 
 use denobridge_core::cty::Value;
 use denobridge_sdk_gen::Shape;
@@ -13,6 +15,9 @@ use crate::terraform::sensitivity::is_sensitive;
 
 /// A shorter string is too likely to equal an output by chance.
 const SHORTEST_GUESS: usize = 5;
+
+/// A generated string of this length does not occur inside another one by chance.
+const DISTINCTIVE_LENGTH: usize = 12;
 
 /// An attribute that code can refer to.
 struct Export {
@@ -29,10 +34,17 @@ pub(super) struct Exports(HashMap<String, Vec<Export>>);
 
 impl Exports {
     pub fn of(resource: &Resource<'_>) -> Self {
-        let mut exports = Self::default();
+        let (mut exports, block) = (Self::default(), resource.converter.block().ok());
         for field in resource.converter.names().fields().filter(|_| resource.address.module.is_root()) {
             let (name, code) = (&*field.terraform, format!("{}.{}", resource.address, field.terraform));
             let Some(value) = resource.object.value.attribute(name) else { continue };
+            // Such an attribute often repeats the argument of another resource, such as a bucket's policy.
+            let is_unset = field.is_input() && resource.config.attribute(name).is_none_or(Value::is_null);
+            let is_deprecated =
+                block.and_then(|block| block.attribute(name)).is_some_and(|it| it.deprecation.is_some());
+            if is_deprecated || (is_unset && value.as_str().is_some_and(|text| text.starts_with(['{', '[']))) {
+                continue;
+            }
             let is_secret = resource.sensitive.iter().any(|path| path.first_attribute() == Some(name));
             let mut add = |code: String, name: &str, value: &Value, is_generated| {
                 if let Some(text) = value.as_str().filter(|text| !text.is_empty()) {
@@ -80,10 +92,27 @@ impl Sources {
         Self { arguments: recorded.iter().filter_map(argument).collect(), unassigned }
     }
 
+    /// The first generated value inside `text`, with its position, its resource and the code that refers to it.
+    pub fn find_inside<'e>(
+        &self,
+        exports: &'e [Exports],
+        path: &str,
+        text: &str,
+    ) -> Option<(Range<usize>, usize, &'e str)> {
+        let (dependencies, _) = self.arguments.get(argument_in(path))?;
+        let values = dependencies.iter().flat_map(|index| exports[*index].0.iter().map(move |value| (*index, value)));
+        let found =
+            values.filter(|(_, (part, _))| part.len() >= DISTINCTIVE_LENGTH).filter_map(|(index, (part, all))| {
+                let export = all.iter().filter(|it| it.is_generated && !it.is_secret).min_by_key(|it| it.name.len())?;
+                text.find(part).map(|start| (start..start + part.len(), index, export.code.as_str()))
+            });
+        found.min_by_key(|(range, index, _)| (range.start, Reverse(range.end), *index))
+    }
+
     /// The index of the resource that the value at `path` comes from, and the code that refers to it.
     pub fn find<'e>(&self, exports: &'e [Exports], path: &str, value: &Value) -> Option<(usize, &'e str)> {
         let text = value.as_str()?;
-        let (dependencies, is_certain) = match self.arguments.get(path.split(['.', '[']).next()?) {
+        let (dependencies, is_certain) = match self.arguments.get(argument_in(path)) {
             Some((dependencies, counts)) => (dependencies, counts.get(text) == Some(&1)),
             None => (&self.unassigned, false),
         };
@@ -98,4 +127,8 @@ impl Sources {
         let rank = |(_, it): &(usize, &Export)| (!path.ends_with(&it.name), it.name != "id", it.name.len());
         candidates.min_by_key(rank).map(|(index, export)| (index, export.code.as_str()))
     }
+}
+
+fn argument_in(path: &str) -> &str {
+    path.split(['.', '[']).next().unwrap_or(path)
 }

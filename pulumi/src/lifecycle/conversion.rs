@@ -1,6 +1,6 @@
 //! Converts resources between Terraform state and Pulumi state, without an engine.
 //!
-//! The provider is never configured. It only validates inputs and upgrades outdated state.
+//! The conversions need no configured provider. They only validate inputs and upgrade outdated state.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,6 +19,7 @@ use super::apply::has_write_only;
 use super::check::secret_inputs;
 use super::found_inputs::derived_inputs;
 use super::import_inputs::Rejected;
+use super::prior::Prior;
 use super::{EngineRequest, Limits, Subject, Surroundings};
 use crate::engine::EngineLog;
 use crate::errors::Failure;
@@ -101,6 +102,18 @@ impl Converter {
         let (package, surroundings) = (Arc::clone(&self.package), self.surroundings.clone());
         let request = EngineRequest::on_resource(PulumiMethod::Read, package, subject, surroundings)?.speculative();
         Ok((request.kind() == Some(ComponentKind::Resource)).then_some(ResourceConverter(request)))
+    }
+
+    /// Configures the provider, so that it can plan.
+    #[doc(hidden)]
+    pub async fn configure(&self, settings: PropertyMap) -> Result<(), ConversionError> {
+        let (package, surroundings) = (Arc::clone(&self.package), self.surroundings.clone());
+        let request = EngineRequest::on_provider(PulumiMethod::Configure, package, Subject::default(), surroundings);
+        let (settings, failures) = request.speculative().check_config(settings).await?;
+        match failures.first() {
+            Some(failure) => Err(ConversionError(failure.reason.clone())),
+            None => Ok(request.speculative().configure(settings).await?),
+        }
     }
 
     /// Converts the inputs of a provider resource to the provider's configuration.
@@ -205,6 +218,28 @@ impl ResourceConverter {
         }
         let id = request.own_id(&value).filter(|id| !request.reveals_secret(id, &value));
         Ok((PulumiObject { id: id.unwrap_or_else(|| request.subject.name.clone()), inputs, outputs }, rejected))
+    }
+
+    /// Removes those of the `candidates` from `inputs` that equal the defaults of a configured, bridged provider.
+    #[doc(hidden)]
+    pub async fn omit_defaults(
+        &self,
+        object: &TerraformObject,
+        inputs: &mut PropertyMap,
+        candidates: &[String],
+    ) -> Result<(), ConversionError> {
+        let (request, names) = (&self.0, self.names());
+        if !request.is_bridged() {
+            return Ok(());
+        }
+        let mut known = inputs.clone();
+        known.retain(|name, _| names.by_pulumi(name).is_some());
+        let stored = Prior::new(object.value.clone(), object.kept.private.clone());
+        let candidates = candidates.iter().filter_map(|name| names.by_pulumi(name)).collect();
+        for field in request.default_inputs(&stored, &known, candidates).await? {
+            inputs.remove(&*field.pulumi);
+        }
+        Ok(())
     }
 
     /// Converts a Pulumi resource. Returns the instance and the configuration that its inputs stand for.

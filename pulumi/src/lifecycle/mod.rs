@@ -8,6 +8,7 @@ mod check;
 mod configure;
 pub mod conversion;
 mod create;
+mod default_inputs;
 mod delete;
 mod detailed_diff;
 mod diff;

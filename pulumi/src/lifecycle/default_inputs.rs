@@ -1,0 +1,45 @@
+//! Finds the inputs that only repeat a bridged provider's defaults. The schema has no defaults, but a plan shows them.
+
+use denobridge_core::planning::{Action, same_value};
+use denobridge_sdk_gen::Field;
+
+use super::EngineRequest;
+use super::changes::is_zero;
+use super::prior::Prior;
+use crate::errors::Failure;
+use crate::property_value::PropertyMap;
+
+impl EngineRequest {
+    /// The `candidates` that `inputs` can omit without a change to `stored`, or to an object that replaces it.
+    pub(super) async fn default_inputs<'f>(
+        &self,
+        stored: &Prior,
+        inputs: &PropertyMap,
+        mut candidates: Vec<&'f Field>,
+    ) -> Result<Vec<&'f Field>, Failure> {
+        let without = |omitted: &[&Field]| {
+            let mut rest = inputs.clone();
+            rest.retain(|name, _| !omitted.iter().any(|field| *field.pulumi == **name));
+            rest
+        };
+        let is_blank = |field: &&Field| inputs.get(&*field.pulumi).is_some_and(|value| is_zero(value, &field.shape));
+        let mut created = self.trial_plan(&self.nothing()?, without(&candidates), &[]).await;
+        if created.is_err() {
+            // The provider needs one of the values.
+            candidates.retain(is_blank);
+            created = self.trial_plan(&self.nothing()?, without(&candidates), &[]).await;
+        }
+        let created = created?.planned;
+        candidates.retain(|field| {
+            match (created.attribute(&field.terraform), stored.value.attribute(&field.terraform)) {
+                (Some(default), Some(value)) => same_value(default, value) || (default.is_null() && is_blank(field)),
+                _ => false,
+            }
+        });
+        if candidates.is_empty() || self.speculative().checked(&without(&candidates)).await?.is_err() {
+            return Ok(Vec::new());
+        }
+        let is_unchanged = self.trial_plan(stored, without(&candidates), &[]).await?.action == Action::NoOp;
+        Ok(if is_unchanged { candidates } else { Vec::new() })
+    }
+}

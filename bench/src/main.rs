@@ -2,6 +2,7 @@
 
 mod bench;
 mod engine;
+mod fixture;
 mod samples;
 mod table;
 mod terraform;

@@ -5,6 +5,7 @@ mod crud;
 mod framework;
 mod integrations;
 mod migrate;
+mod migrate_aws;
 mod pool;
 mod preview;
 mod scaling;
@@ -39,6 +40,8 @@ pub enum Workload {
     Secrets,
     /// Moving 10,000 resources between Terraform and Pulumi, compared with 1,000 and with a Terraform plan.
     Migrate,
+    /// Whole migrations of 50 AWS resources, compared with a Terraform plan.
+    MigrateAws,
     /// 50 scripts under Pulumi, with and without the limit on Deno processes.
     Pool,
     /// A no-change preview of 46 AWS resources, compared with the Go bridge and Terraform.
@@ -66,6 +69,7 @@ impl Workload {
             Self::Sets => scaling::sets(bench),
             Self::Secrets => scaling::secrets(bench),
             Self::Migrate => migrate::run(bench),
+            Self::MigrateAws => migrate_aws::run(bench),
             Self::Pool => pool::run(bench),
             Self::Preview => preview::run(bench),
             Self::Scripts => scripts::under_terraform(bench),

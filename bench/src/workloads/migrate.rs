@@ -84,7 +84,7 @@ impl<'a> Workspace<'a> {
             root.join("terraform.rc"),
             cli_configuration(&[("registry.terraform.io/hashicorp/random", providers)]),
         )?;
-        // With an existing project, the time of Pulumi's code generator is not measured.
+        // With an existing project, the secrets are not copied to the stack's configuration one by one.
         fs::write(root.join("project/Pulumi.yaml"), "name: bench\nruntime: yaml\n")?;
         Ok(Self { tools, binary, root })
     }

@@ -4,18 +4,18 @@
 //! the first run and caches the result. The engine and the language host are the floor, which no bridge can avoid.
 
 use std::collections::HashMap;
-use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use denobridge_bench_procfs::Process;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use xtask::tools::Tool;
 
 use crate::bench::Bench;
+use crate::fixture;
 use crate::table::Table;
 use crate::usage;
 
@@ -53,24 +53,16 @@ pub fn run(bench: &Bench) -> Result<Table> {
     let tools = bench.tools(&[&hosts[..], &[Tool::GoBridge, Tool::Provider("aws")]].concat())?;
     let count = bench.scaled(RESOURCES).min(RESOURCES as usize);
     let mut command = Command::new(tools.get(Tool::Python)?);
-    command.args(["-m", "benchmark", &count.to_string()]).current_dir(bench.project.path("tests/real"));
+    command.args(["-m", "benchmark", &count.to_string()]);
     command.arg(tools.get(Tool::PulumiSdk)?).arg(bench.binary()?).arg(tools.get(Tool::GoBridge)?);
-    println!("deploying the stacks, which takes a few minutes …");
-    usage::adopt_orphans()?;
-    let unrelated = Process::current().children();
-    let mut fixture = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().context("failed to start Python")?;
-    let table = compare(bench, &mut fixture, count);
-    // `wait` closes the fixture's stdin, which stops its servers.
-    fixture.wait()?;
-    usage::kill_orphans(&unrelated)?;
-    table
+    fixture::with(bench, command, |stacks| compare(bench, stacks, count))
 }
 
-fn compare(bench: &Bench, fixture: &mut Child, count: usize) -> Result<Table> {
-    let mut line = String::new();
-    BufReader::new(fixture.stdout.as_mut().context("stdout is not piped")?).read_line(&mut line)?;
-    ensure!(!line.is_empty(), "failed to deploy the stacks; see the error above");
-    let (ours, go, terraform): (PulumiStack, PulumiStack, Invocation) = serde_json::from_str(&line)?;
+fn compare(
+    bench: &Bench,
+    (ours, go, terraform): (PulumiStack, PulumiStack, Invocation),
+    count: usize,
+) -> Result<Table> {
     let [ours, go] = bench.compare(&[ours, go], |stack| stack.measure(count))?;
     let [terraform] = bench.compare(&[terraform], |plan| plan.measure("No changes."))?;
 

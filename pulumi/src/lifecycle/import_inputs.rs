@@ -230,7 +230,13 @@ fn moves(choices: &[Choice], best: &Trial) -> Vec<Vec<usize>> {
         return blamed.into_iter().map(|index| vec![index]).collect();
     }
     let is_removable = |index: &usize| choices[*index].is_zero && choices[*index].included;
-    let (mut moves, mut later) = (Vec::new(), Vec::new());
+    // The schema does not tell which fields of an object type are required, such as a rule's port 0.
+    let is_missing = |Choice { path, is_zero, is_empty_string, included, .. }: &Choice| {
+        *is_zero && !is_empty_string && !included && path.steps().len() > 1
+    };
+    let missing: Vec<_> = blamed.iter().copied().filter(|index| is_missing(&choices[*index])).collect();
+    let (mut moves, mut later) = (Vec::new(), Vec::from_iter(missing.iter().map(|index| vec![*index])));
+    later.extend((missing.len() > 1).then_some(missing));
     for candidates in [blamed, others] {
         let (zeros, rest): (Vec<_>, Vec<_>) = candidates.into_iter().partition(is_removable);
         moves.extend(zeros.iter().map(|index| vec![*index]));

@@ -63,12 +63,12 @@ pub(crate) struct Program {
 
 impl Program {
     /// Each declaration, with the heading of the section that it starts.
-    fn sections(&self) -> impl Iterator<Item = (Option<&str>, &Declaration)> {
+    fn sections(&self) -> impl Iterator<Item = (Option<String>, &Declaration)> {
         // A program without modules needs no heading.
         let mut current = if self.declarations.iter().all(|it| it.section == ROOT_SECTION) { ROOT_SECTION } else { "" };
         self.declarations.iter().map(move |declaration| {
             let is_new = std::mem::replace(&mut current, &declaration.section) != declaration.section;
-            (is_new.then_some(declaration.section.as_str()), declaration)
+            (is_new.then(|| declaration.section.replace(text::needs_escape, " ")), declaration)
         })
     }
 

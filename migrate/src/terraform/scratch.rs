@@ -60,10 +60,10 @@ impl<'a> Scratch<'a> {
         command.variable("TF_DATA_DIR", self.folder.path().join("data")).variable("TF_WORKSPACE", &self.name)
     }
 
-    /// Plans the real configuration against the scratch state. `prepare` adds to the environment.
-    pub async fn plan(&self, prepare: impl Fn(Command) -> Command) -> Result<Vec<Change>> {
-        let flags = [format!("-state={}", self.state.display())];
-        self.workspace.plan(&flags, |command| self.prepare(prepare(command))).await
+    /// Plans the real configuration against the scratch state.
+    pub async fn plan(&self, flags: &[String]) -> Result<Vec<Change>> {
+        let flags = [flags, &[format!("-state={}", self.state.display())]].concat();
+        self.workspace.plan(&flags, |command| self.prepare(command)).await
     }
 }
 

@@ -18,6 +18,8 @@ const SEARCH_DEPTH: usize = 2;
 pub(crate) struct Variables {
     /// The variables that any file or the environment sets.
     pub assigned: HashSet<String>,
+    /// Those of them that the migration's own commands get a value for.
+    pub loaded: HashSet<String>,
     /// For each variable, a file that sets it but that only `-var-file` loads. Empty if the user has chosen the files.
     pub undecided: BTreeMap<String, PathBuf>,
 }
@@ -26,10 +28,10 @@ impl Variables {
     pub fn find(workspace: &Workspace<'_>) -> Result<Self> {
         let environment =
             std::env::vars_os().filter_map(|(name, _)| Some(name.to_str()?.strip_prefix("TF_VAR_")?.into()));
-        let mut variables = Self { assigned: environment.collect(), ..Self::default() };
+        let mut variables = Self { loaded: environment.collect(), ..Self::default() };
         let names = |file: &Json| labeled(file).map(|(name, _)| name.clone()).collect::<Vec<_>>();
         for file in workspace.variable_files {
-            variables.assigned.extend(names(&parse_file(file)?));
+            variables.loaded.extend(names(&parse_file(file)?));
         }
         for file in variable_files(workspace.folder, SEARCH_DEPTH) {
             let name = file.file_name().unwrap_or_default().to_string_lossy();
@@ -38,11 +40,14 @@ impl Variables {
             let is_in_root = file.parent() == Some(workspace.folder);
             // A file that cannot be parsed is not in use.
             let names = parse_file(&file).map(|file| names(&file)).unwrap_or_default();
-            if workspace.variable_files.is_empty() && !(is_loaded && is_in_root) {
+            if is_loaded && is_in_root {
+                variables.loaded.extend(names.iter().cloned());
+            } else if workspace.variable_files.is_empty() {
                 variables.undecided.extend(names.iter().map(|name| (name.clone(), file.clone())));
             }
             variables.assigned.extend(names);
         }
+        variables.assigned.extend(variables.loaded.iter().cloned());
         Ok(variables)
     }
 }

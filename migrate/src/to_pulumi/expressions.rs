@@ -251,8 +251,12 @@ impl Writer<'_> {
     }
 
     fn string(&mut self, text: &str, at: &Position) -> Expression {
-        if text.is_empty() || !at.is_secret {
+        if !at.is_secret {
             return Expression::String(text.to_owned());
+        }
+        if text.is_empty() {
+            // A Node.js SDK drops a sensitive input that is falsy.
+            return Expression::Secret(Box::new(Expression::String(String::new())));
         }
         if let Some(identifier) = self.configuration.shared.get(text) {
             return Expression::Identifier(identifier.clone());

@@ -12,10 +12,7 @@ use serde_json::Value as Json;
 use super::plan::{Plan, Resource};
 use super::references::{Exports, Sources};
 use crate::address::Module;
-use crate::code::{
-    Body, Expression, Part, explicit_dependencies, is_credential, is_identifier, traversal, without_templates,
-};
-use crate::command::Command;
+use crate::code::{Body, Expression, Part, explicit_dependencies, is_credential, is_identifier, traversal};
 use crate::console::Console;
 use crate::names::{Identifiers, snake_case};
 use crate::portability::json_document;
@@ -25,8 +22,7 @@ use crate::terraform::sensitivity::{inheriting, is_sensitive};
 /// A sensitive input variable.
 pub(super) struct Variable {
     pub name: String,
-    /// The value in the syntax of `TF_VAR_NAME`.
-    pub value: String,
+    value: Json,
     /// Whether the generated code uses it. The others supply the plan after an earlier run has generated the code.
     pub is_new: bool,
     ty: Type,
@@ -90,11 +86,10 @@ impl Code {
         Self { main: main.into_text(), overrides: overrides.into_text(), variables: writer.variables }
     }
 
-    /// Passes the variables to a command, unless the environment already sets them.
-    pub fn with_variables(&self, command: Command) -> Command {
-        let variables = self.variables.iter().map(|variable| (format!("TF_VAR_{}", variable.name), &variable.value));
-        let unset = variables.filter(|(name, _)| std::env::var_os(name).is_none());
-        unset.fold(command, |command, (name, value)| command.variable(&name, value))
+    /// The content of a `.tfvars.json` file for the variables that the destination does not set itself.
+    pub fn variable_file(&self, is_set: impl Fn(&str) -> bool) -> Json {
+        let unset = self.variables.iter().filter(|variable| !is_set(&variable.name));
+        unset.map(|variable| (variable.name.clone(), variable.value.clone())).collect()
     }
 }
 
@@ -310,10 +305,9 @@ impl Writer {
     fn variable(&mut self, value: &Value, path: &str) -> Expression {
         let name = self.identifiers.unique(&snake_case(&format!("{} {path}", self.owner)));
         let ty = value.ty();
-        let encoded = || without_templates(&json::to_json(value, &ty).unwrap_or_default().to_string());
         self.variables.push(Variable {
             name: name.clone(),
-            value: value.as_str().map_or_else(encoded, str::to_owned),
+            value: json::to_json(value, &ty).unwrap_or_default(),
             is_new: self.is_new,
             is_ephemeral: self.is_write_only,
             origin: format!("`{path}` of {}", self.owner),

@@ -21,7 +21,8 @@ use crate::terraform::Workspace;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::scratch::Scratch;
 use crate::terraform::state::State;
-use crate::work_folder::{WorkFolder, changed_meanwhile};
+use crate::terraform::variables::Variables;
+use crate::work_folder::{WorkFolder, changed_meanwhile, scratch_folder};
 use crate::{Error, Host, Options, Overrides, Result};
 
 /// Moves resources from Pulumi to Terraform.
@@ -69,13 +70,20 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
         prepare(host, &workspace, &plan, &code, console).await?;
     }
     let (command, mut changes) = (format!("{} plan", options.flavor.program()), None);
-    let variables = |command| code.with_variables(command);
+    // The environment cannot hold every value, so the variables are passed in a private file.
+    let (private, own) = (scratch_folder()?, Variables::find(&workspace)?);
+    let file = private.path().join("migrated.tfvars.json");
+    if options.verify {
+        let variables = code.variable_file(|name| own.loaded.contains(name));
+        std::fs::write(&file, variables.to_string()).map_err(Error::io("write", &file))?;
+    }
+    let flags = [format!("-var-file={}", file.display())];
     if plan.resources.iter().any(|resource| !resource.is_moved) {
         let state = serde_json::to_string(&instances::added_to(state, &plan, &configuration)?).map_err(Error::new)?;
         let is_encrypted = configuration.has_encryption() || std::env::var_os("TF_ENCRYPTION").is_some();
         if options.verify {
             console.step(&format!("Rehearsing `{command}` with a copy of the new state"));
-            let found = async { Scratch::new(&workspace, &state, is_encrypted).await?.plan(variables).await }.await;
+            let found = async { Scratch::new(&workspace, &state, is_encrypted).await?.plan(&flags).await }.await;
             if !overrides.accept_changes {
                 rehearsal::compare(&command, found.as_ref().map_err(failure)?, &plan, &stack, console).await?;
             }
@@ -84,7 +92,7 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
         write(&workspace, &folder, (&pulled, &state), is_encrypted, console).await?;
     } else if options.verify {
         console.step(&format!("Running `{command}`"));
-        changes = Some(Ok(workspace.plan(&[], variables).await?));
+        changes = Some(Ok(workspace.plan(&flags, |command| command).await?));
     }
     print_changes(&command, changes, console);
     let title = "Every plan needs these variables. Copy their values from `pulumi stack export --show-secrets` now:";

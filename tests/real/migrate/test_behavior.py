@@ -262,3 +262,53 @@ def test_aws_network_keeps_its_rules(tools_for):
     program = yaml.safe_load(tools.read("pu/Main.yaml"))
     for name, blocks in {"acl": ("10.0.0.0/8", "2001:db8::/32"), "table": ("0.0.0.0/0", "::/0")}.items():
         assert [block for block in blocks if block not in json.dumps(declaration(program, name))] == []
+
+
+MODULE = """
+variable "destroys" { default = false }
+variable "tags" { default = {} }
+resource "aws_iam_role" "this" {
+  name                  = "@_role"
+  assume_role_policy    = jsonencode({ Version = "2012-10-17", Statement = [] })
+  force_detach_policies = var.destroys
+  max_session_duration  = 60 * 60
+  path                  = "/"
+  description           = "${var.destroys}"
+  tags                  = var.tags
+}
+"""
+
+
+def test_provider_defaults_are_omitted(tools_for):
+    tools = tools_for("aws_iam_role")
+    tools.write("tf/main.tf", NETWORK.partition("resource")[0] + tools.workspace.expand(MODULE))
+    tools.create("tf")
+    assert CLEAN_PREVIEW in tools.migrate(*TO_PULUMI)
+    properties = declaration(yaml.safe_load(tools.read("pu/Main.yaml")), "this")["properties"]
+    assert sorted(properties) == ["assumeRolePolicy", "description", "name", "path"]
+
+
+def test_retained_objects_stay_retained(tools_for):
+    tools = tools_for("random_pet")
+    tools.write("tf/main.tf", 'resource "random_pet" "kept" {}\n')
+    tools.create("tf")
+    # This stand-in accepts `destroy = false`, which the pinned versions of both tools lack.
+    pull = "cat terraform.tfstate 2>/dev/null; exit 0"
+    cases = f'"state pull") {pull} ;; "state push") cat > terraform.tfstate ;; fmt*) cat ;; workspace*) echo default ;;'
+    tools.stand_in("terraform", f'case "$1 $2" in {cases} esac')
+    tools.edit("tf/main.tf", "{}", "{\n  lifecycle { destroy = false }\n}")
+    assert CLEAN_PREVIEW in tools.migrate(*TO_PULUMI)
+    assert tools.stack("pu")["kept"]["retainOnDelete"]
+    assert declaration(yaml.safe_load(tools.read("pu/Main.yaml")), "kept")["options"]["retainOnDelete"]
+
+    tools.migrate("to-terraform", "pu", "out", "--write", "--no-verify")
+    assert re.findall(r"\w*destroy = \w+", tools.read("out/migrated.tf")) == ["destroy = false"]
+
+
+def test_global_python_is_never_changed(tools_for):
+    tools = tools_for("random_pet")
+    tools.write("tf/main.tf", 'resource "random_pet" "a" {}\n')
+    tools.create("tf")
+    tools.write("pu/Pulumi.yaml", "name: app\nruntime: python\n")
+    assert "has no virtual environment" in tools.migrate(*TO_PULUMI, succeeds=False)
+    assert not (tools.root / "pu/sdks").exists()

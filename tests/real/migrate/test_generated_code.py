@@ -154,7 +154,7 @@ def test_program_evaluates_to_the_input(tools, language, seed):
     # The new pets have new IDs, which only references can follow.
     assert "deprecated" not in tools.recreate("pu").diagnostics.lower()
     stack = tools.stack("pu")
-    assert {resource["urn"] for resource in stack.values()} == {resource["urn"] for resource in migrated.values()}
+    assert stack.keys() == migrated.keys()
     estate.assert_matches(
         [(terraform_type(resource), name, reveal(resource.get("outputs"))) for name, resource in stack.items()]
     )

@@ -105,10 +105,10 @@ def test_missing_settings_are_requested_first(tools_for):
     examples = dict(re.findall(r"^ +pulumi .*config set (\S+) (.*)$", output, re.MULTILINE))
     assert "[" in examples.pop("everything:tags")
     assert '{"field1"' in examples.pop("everything:nested").replace(" ", "")
-    (key,) = examples
-    assert re.fullmatch(r"([a-z0-9]+-)+url", key)
+    assert examples == {"tls-b-proxies": """'[{"url":"VALUE"}]'"""}
 
-    values = {"everything:tags": '["c"]', "everything:nested": '{"field1": "d"}', key: "http://127.0.0.1:2"}
+    values = {"everything:tags": '["c"]', "everything:nested": '{"field1": "d"}'}
+    values["tls-b-proxies"] = '[{"url": "http://127.0.0.1:2"}]'
     for setting in values.items():
         tools.pulumi("pu", "config", "set", *setting)
     assert CLEAN_PREVIEW in tools.migrate(*TO_PULUMI)
@@ -141,3 +141,55 @@ def test_opentofu_keeps_explicit_registry_host(tools_for):
         "random_pet.name": 'provider["registry.terraform.io/hashicorp/random"]',
         "tls_private_key.key": 'provider["registry.opentofu.org/hashicorp/tls"]',
     }
+
+
+ROLE = """
+variable "connections" { default = 1 }
+provider "postgresql" {
+  max_connections = var.connections
+}
+resource "postgresql_role" "app" {
+  name = "@_app"
+}
+"""
+
+
+def test_settings_from_variables_must_find_the_objects(tools_for):
+    tools = tools_for("postgresql_role")
+    tools.write("tf/main.tf", tools.workspace.expand(ROLE))
+    tools.create("tf")
+    tools.write("tf/prod.tfvars", "connections = 2\n")
+    output = tools.migrate(*TO_PULUMI, succeeds=False)
+    assert "prod.tfvars sets" in output
+    assert "config set postgresql:maxConnections NUMBER" in output
+
+    # The state has an object that this server lacks, as if the variables selected another server.
+    state = tools.read("tf/terraform.tfstate")
+    tools.terraform_outcome("tf", "destroy", "-auto-approve")
+    tools.write("tf/terraform.tfstate", state)
+    assert "create postgresql:index/role:Role app" in tools.migrate(
+        *TO_PULUMI, "--var-file=tf/prod.tfvars", succeeds=False
+    )
+    assert tools.stack("pu") == {}
+
+
+def test_shared_default_provider_is_not_reconfigured(tools_for):
+    tools = tools_for(EVERYTHING)
+    resource = 'resource "everything_everything" "{0}" {{ text = "{0}" }}\n'
+    for folder, code in {
+        "tf": resource.format("first"),
+        "more": 'provider "everything" { endpoint = "b" }\n' + resource.format("second"),
+    }.items():
+        tools.write(f"{folder}/main.tf", code)
+        tools.create(folder)
+    tools.migrate(*TO_PULUMI, "--no-verify")
+    output = tools.migrate("to-pulumi", "more", "pu", "--write", "--no-verify", succeeds=False)
+    assert "config set everything:endpoint b" in output
+    assert "second" not in tools.stack("pu")
+
+    tools.migrate("to-pulumi", "more", "own", "--write", "--no-verify")
+    tools.migrate("to-terraform", "own", "tf", "--write")
+    providers = {
+        address: instance["provider"].endswith(".migrated") for address, instance in tools.instances("tf").items()
+    }
+    assert providers == {f"{EVERYTHING}.first": False, f"{EVERYTHING}.second": True}

@@ -201,3 +201,23 @@ def test_check_results_are_not_changes(tools):
     tools.create("out")
     assert CLEAN_PLAN in tools.migrate(*TO_TERRAFORM)
     assert len(tools.instances("out")) == 3
+
+
+def test_rehearsal_reads_referenced_stacks(tools):
+    tools.write("other/Pulumi.yaml", "name: other\nruntime: yaml\noutputs:\n  prefix: {fn::secret: prod}\n")
+    tools.run("pulumi", "-C", "other", "stack", "init", "dev")
+    tools.pulumi_outcome("other", "up")
+    tools.migrate(*TO_PULUMI, "--target=random_pet.first", "--no-verify")
+    with tools.edit_program("pu") as program:
+        reference = {"type": "pulumi:pulumi:StackReference", "properties": {"name": "organization/other/dev"}}
+        second = {"type": "random:Pet", "properties": {"prefix": '${other.outputs["prefix"]}'}}
+        program["resources"] |= {"other": reference, "second": second}
+    assert changed(tools.migrate(*TO_PULUMI)) == set()
+
+
+def test_unexportable_key_stops_the_write(tools):
+    # Pulumi's Node.js runtime drops this key when it serializes an object.
+    tools.write("tf/main.tf", 'resource "random_pet" "first" {\n  keepers = { __proto__ = "a", b = "c" }\n}\n')
+    tools.create("tf")
+    assert "first (keepers" in tools.migrate(*TO_PULUMI, "--language=typescript", succeeds=False)
+    assert tools.stack("pu") == {}

@@ -14,10 +14,10 @@ from regressions import aws_stack
 from scripts.host import write_package
 
 
-def return_to_terraform(tools, original):
+def return_to_terraform(tools, original, *flags):
     """Moves the stack into a copy of the original configuration, and into generated code."""
     tools.copy_configuration("tf", "copy")
-    output = tools.migrate("to-terraform", "pu", "copy", "--write")
+    output = tools.migrate("to-terraform", "pu", "copy", "--write", *flags)
     assert tools.instances("copy") == original
     assert not list((tools.root / "copy").glob("migrated*"))
     return output, tools.migrate("to-terraform", "pu", "generated", "--write")
@@ -40,7 +40,9 @@ def full_cycle(tools, name, edits, *flags, variables=None):
     assert noise <= {"bucket"}
     original = tools.instances("tf")
     assert changed(tools.migrate("to-pulumi", "tf", "pu", "--write", *flags)) <= noise
-    assert set().union(*map(changed, return_to_terraform(tools, original))) <= noise
+    # The program has the stored values, so only the original configuration brings the noise back.
+    accepted = ["--accept-changes"] if noise else []
+    assert set().union(*map(changed, return_to_terraform(tools, original, *accepted))) <= noise
     assert tools.instances("generated") == original
 
     def assert_only_updated(outcome):
@@ -58,6 +60,7 @@ def full_cycle(tools, name, edits, *flags, variables=None):
     (tools.root / "tf/terraform.tfstate").unlink()
     tools.create("tf")
     tools.pulumi("pu", "stack", "import", stdin=json.dumps({"version": 3, "deployment": {}}))
+    tools.edit("pu/Main.yaml", edits[1], edits[0])
     tools.migrate("to-pulumi", "tf", "pu", "--write", *flags)
     assert_dependents_first(tools.pulumi_outcome("pu", "destroy").deleted, original)
 

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
+use anstream::adapter::strip_str;
 use denobridge_process::children::{Spawned, Watcher, WatcherProgram, spawn_without_terminal};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 
@@ -109,6 +110,10 @@ impl Output {
     /// An error with `diagnostics` and stderr. It omits stdout, which may hold state.
     pub fn failure(&self, diagnostics: &str) -> Error {
         let lines = diagnostics.lines().chain(self.stderr.lines()).filter(|line| !line.trim().is_empty());
-        Error::new(format!("`{}` failed:{}", self.title, lines.map(|line| format!("\n  {line}")).collect::<String>()))
+        Error::new(format!(
+            "`{}` failed:{}",
+            self.title,
+            lines.map(|line| format!("\n  {}", strip_str(line))).collect::<String>()
+        ))
     }
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::path::Path;
 
 use denobridge_process::user_file;
+use denobridge_sdk_gen::python_name;
 
 use crate::address::Address;
 use crate::{Error, Result};
@@ -97,6 +98,12 @@ fn words(text: &str) -> Vec<&str> {
 /// An identifier for Terraform: `net_subnet_0` for `module.net.subnet[0]`.
 pub(crate) fn snake_case(text: &str) -> String {
     words(text).join("_")
+}
+
+/// A configuration key: `db-secret-string` for `db secretString`.
+pub(crate) fn kebab_case(text: &str) -> String {
+    let words = words(text).into_iter().map(|word| python_name(word).trim_end_matches('_').replace('_', "-"));
+    words.collect::<Vec<_>>().join("-")
 }
 
 /// An identifier for Pulumi programs: `netSubnet0` for `module.net.subnet[0]`.

@@ -10,9 +10,9 @@ pub(crate) enum Shell {
     Posix,
     Csh,
     Fish,
-    PowerShell,
-    /// Version 5, which does not escape quotes in the arguments of programs.
-    WindowsPowerShell,
+    Pwsh,
+    /// Windows PowerShell, which does not escape quotes in the arguments of programs.
+    Pwsh5,
     Cmd,
 }
 
@@ -26,7 +26,7 @@ impl Shell {
     fn detect() -> Self {
         let parent = inspect::parent_id().and_then(|id| inspect::arguments(id).into_iter().next());
         let found = parent.into_iter().chain(std::env::var("SHELL")).find_map(|program| Self::named(&program));
-        found.unwrap_or(if cfg!(windows) { Self::WindowsPowerShell } else { Self::Posix })
+        found.unwrap_or(if cfg!(windows) { Self::Pwsh5 } else { Self::Posix })
     }
 
     fn named(program: &str) -> Option<Self> {
@@ -35,8 +35,8 @@ impl Shell {
             "sh" | "bash" | "dash" | "ksh" | "zsh" => Self::Posix,
             "csh" | "tcsh" => Self::Csh,
             "fish" => Self::Fish,
-            "pwsh" => Self::PowerShell,
-            "powershell" => Self::WindowsPowerShell,
+            "pwsh" => Self::Pwsh,
+            "powershell" => Self::Pwsh5,
             "cmd" => Self::Cmd,
             _ => return None,
         })
@@ -51,7 +51,7 @@ impl Shell {
         match self {
             Self::Posix => format!("{name}={} {command}", self.word(value)),
             Self::Csh | Self::Fish => format!("env {name}={} {command}", self.word(value)),
-            Self::PowerShell | Self::WindowsPowerShell => {
+            Self::Pwsh | Self::Pwsh5 => {
                 format!("$env:{name} = '{}'; {command}; $env:{name} = $null", value.replace('\'', "''"))
             }
             Self::Cmd => format!("set \"{name}={value}\" & {command} & set \"{name}=\""),
@@ -63,13 +63,13 @@ impl Shell {
         // PowerShell splits an unquoted option at a dot or a colon.
         let is_split = word.starts_with('-') && word.contains(['.', ':']);
         match self {
-            Self::PowerShell | Self::WindowsPowerShell if is_plain && is_split => format!("'{word}'"),
+            Self::Pwsh | Self::Pwsh5 if is_plain && is_split => format!("'{word}'"),
             _ if is_plain => word.to_owned(),
             Self::Posix => shlex::try_quote(word).unwrap_or_default().into_owned(),
             Self::Csh => format!("'{}'", word.replace('\'', r"'\''").replace('!', r"\!")),
             Self::Fish => format!("'{}'", word.replace('\\', r"\\").replace('\'', r"\'")),
-            Self::PowerShell => format!("'{}'", word.replace('\'', "''")),
-            Self::WindowsPowerShell => format!("'{}'", escape_quotes(word).replace('\'', "''")),
+            Self::Pwsh => format!("'{}'", word.replace('\'', "''")),
+            Self::Pwsh5 => format!("'{}'", escape_quotes(word).replace('\'', "''")),
             Self::Cmd => {
                 let trailing = word.len() - word.trim_end_matches('\\').len();
                 format!("\"{}{}\"", escape_quotes(word), "\\".repeat(trailing))

@@ -159,7 +159,9 @@ pub(crate) enum Expression {
     Output(Output),
     /// The concatenation of strings.
     Template(Vec<Expression>),
-    /// The compact JSON text of a value.
+    /// The text of an output that is an integer.
+    Digits(Output),
+    /// The JSON text of a value, as Terraform's `jsonencode` writes it.
     Json(Box<Expression>),
     Secret(Box<Expression>),
 }

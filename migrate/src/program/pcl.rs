@@ -95,6 +95,7 @@ fn expression(value: &Expression) -> code::Expression {
             });
             code::Expression::template(parts.collect())
         }
+        Expression::Digits(output) => expression(&Expression::Json(Box::new(Expression::Output(output.clone())))),
         Expression::Json(value) => code::Expression::Call("toJSON", Box::new(expression(value))),
         Expression::Secret(value) => code::Expression::Call("secret", Box::new(expression(value))),
     }

@@ -10,10 +10,20 @@ use super::{Access, Expression, Import, Kind, Output, Program};
 /// Without a virtual environment, Pulumi would install packages into the Python on PATH.
 pub(super) const RUNTIME: &str = "\n  name: python\n  options:\n    toolchain: pip\n    virtualenv: venv";
 
+const JSONENCODE: &str = r#"
+
+def jsonencode(value: object) -> pulumi.Output[str]:
+    """Encodes a value as Terraform does."""
+    escapes = {ord(character): f"\\u{ord(character):04x}" for character in "<>&\u2028\u2029"}
+    encoded = pulumi.Output.json_dumps(value, ensure_ascii=False, separators=(",", ":"))
+    return encoded.apply(lambda text: text.translate(escapes))
+
+"#;
+
 pub(super) fn files(program: &Program) -> Vec<(&'static str, String)> {
     vec![
         ("__main__.py", source(program)),
-        // `pulumi package add` appends each SDK after it has generated it.
+        // Pulumi appends each SDK after it has generated it.
         ("requirements.txt", "pulumi>=3.0.0,<4.0.0\n".to_owned()),
         (".gitignore", "__pycache__/\nvenv/\n".to_owned()),
     ]
@@ -44,6 +54,9 @@ fn source(program: &Program) -> String {
         let call = format!("{identifier} = {module}.{}(", declaration.class());
         let call = if arguments.len() > 1 { lines(&call, &arguments, ")") } else { bracketed(&call, arguments, ")") };
         let _ = writeln!(body, "\n{call}");
+    }
+    if body.contains("jsonencode(") {
+        body.insert_str(0, JSONENCODE);
     }
     let mut imports = String::from(if body.contains("pulumi.") { "import pulumi\n" } else { "" });
     for Import { package, identifier } in program.used_imports() {
@@ -81,9 +94,8 @@ fn expression(value: &Expression) -> String {
         Expression::Identifier(name) => name.clone(),
         Expression::Output(reference) => output(reference),
         Expression::Template(parts) => bracketed("pulumi.Output.concat(", parts.iter().map(expression), ")"),
-        Expression::Json(value) => {
-            bracketed("pulumi.Output.json_dumps(", [expression(value), r#"separators=(",", ":")"#.to_owned()], ")")
-        }
+        Expression::Digits(reference) => format!("{}.apply(lambda value: str(int(value)))", output(reference)),
+        Expression::Json(value) => format!("jsonencode({})", expression(value)),
         Expression::Secret(value) => format!("pulumi.Output.secret({})", expression(value)),
     }
 }

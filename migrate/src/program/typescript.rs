@@ -7,6 +7,14 @@ use serde_json::json;
 use super::text::{bracketed, escaped, is_multiline, lines, number, string};
 use super::{Access, Expression, Import, Kind, Output, Program};
 
+const JSONENCODE: &str = r#"
+/** Encodes a value as Terraform does. */
+function jsonencode(value: unknown): pulumi.Output<string> {
+    const escape = (character: string) => "\\u" + character.charCodeAt(0).toString(16).padStart(4, "0");
+    return pulumi.jsonStringify(value).apply((text) => text.replace(/[<>&\u2028\u2029]/g, escape));
+}
+"#;
+
 pub(super) fn files(project: &str, program: &Program) -> Vec<(&'static str, String)> {
     let manifest = json!({
         "name": project.to_lowercase(),
@@ -58,6 +66,9 @@ fn source(program: &Program) -> String {
         let (identifier, module) = (&declaration.identifier, &program.imports[declaration.package].identifier);
         let (class, name) = (declaration.class(), string(&declaration.name));
         let _ = writeln!(body, "\nconst {identifier} = new {module}.{class}({name}, {properties}{options});");
+    }
+    if body.contains("jsonencode(") {
+        body.insert_str(0, JSONENCODE);
     }
     let mut imports =
         String::from(if body.contains("pulumi.") { "import * as pulumi from \"@pulumi/pulumi\";\n" } else { "" });
@@ -112,7 +123,8 @@ fn expression(value: &Expression) -> String {
             };
             format!("pulumi.interpolate`{}`", parts.iter().map(part).collect::<String>())
         }
-        Expression::Json(value) => format!("pulumi.jsonStringify({})", expression(value)),
+        Expression::Json(value) => format!("jsonencode({})", expression(value)),
+        Expression::Digits(reference) => format!("{}.apply(String)", output(reference)),
         Expression::Secret(value) => format!("pulumi.secret({})", expression(value)),
     }
 }

@@ -94,6 +94,9 @@ fn node(value: &Expression) -> Node {
                 entries.iter().map(|(key, value)| entry(key, value)).collect::<Vec<_>>().join("\n"),
             );
         }
+        Expression::Digits(output) => {
+            return Node::Collection(entry("fn::toJSON", &Expression::Output(output.clone())));
+        }
         Expression::Json(value) => return Node::Collection(entry("fn::toJSON", value)),
         Expression::Secret(value) => return Node::Collection(entry("fn::secret", value)),
         text => Some(interpolated(text))
@@ -112,7 +115,7 @@ fn interpolated(value: &Expression) -> String {
     match value {
         Expression::String(text) => literal(text),
         Expression::Identifier(name) => format!("${{{name}}}"),
-        Expression::Output(Output { resource, path, .. }) => {
+        Expression::Output(Output { resource, path, .. }) | Expression::Digits(Output { resource, path, .. }) => {
             let step = |step: &Access| match step {
                 Access::Property(name) => format!(".{name}"),
                 Access::Key(key) => format!("[\"{}\"]", key.replace('"', "\\\"")),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use denobridge_process::user_file;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_yaml_ng::Value as Yaml;
 
 use crate::package::PLUGINS;
@@ -20,7 +20,7 @@ pub(crate) struct Project {
 }
 
 /// An entry of `packages` that denobridge or the Go bridge serves.
-#[derive(Clone, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct AddedPackage {
     pub source: String,
     pub version: Option<String>,

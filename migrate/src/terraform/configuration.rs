@@ -58,6 +58,11 @@ impl Block {
         self.arguments.get(name)?.get_or_init(parse).as_ref()
     }
 
+    /// Whether a variable or an output is declared as sensitive.
+    pub fn is_sensitive(&self) -> bool {
+        self.body.get("sensitive").is_some_and(|flag| *flag != false)
+    }
+
     /// Whether its instances have keys.
     pub fn is_repeated(&self) -> bool {
         self.has("count") || self.has("for_each")

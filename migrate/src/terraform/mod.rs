@@ -51,8 +51,16 @@ pub(crate) struct Workspace<'a> {
 }
 
 impl<'a> Workspace<'a> {
-    pub fn new(options: &'a Options, overrides: &'a Overrides) -> Self {
-        Self { folder: &options.terraform_folder, flavor: options.flavor, variable_files: &overrides.variable_files }
+    pub fn new(options: &'a Options, overrides: &'a Overrides) -> Result<Self> {
+        for file in &overrides.variable_files {
+            let hint = "the path of --var-file is relative to the current folder";
+            std::fs::metadata(file).map_err(|error| Error::io("read", file)(error).hint(hint))?;
+        }
+        Ok(Self {
+            folder: &options.terraform_folder,
+            flavor: options.flavor,
+            variable_files: &overrides.variable_files,
+        })
     }
 
     fn command(&self, subcommand: &str) -> Command {

@@ -53,6 +53,12 @@ pub(crate) struct Origins {
     pub parts: Vec<Reference>,
     /// The literal strings that it combines them with.
     pub fragments: Vec<String>,
+    /// The literal strings and keys of the expression that are not sensitive.
+    pub public: Vec<String>,
+    /// The expression uses a value that the configuration marks as sensitive.
+    pub is_sensitive: bool,
+    /// The root module's variable that the expression merely passes on.
+    pub passed_variable: Option<String>,
     /// The root module's variables that the value depends on. The command line may have overridden their defaults.
     pub variables: BTreeSet<String>,
     /// The value depends on a data source or an ephemeral resource.
@@ -124,6 +130,8 @@ struct Trace<'c> {
     found: Origins,
     visits: usize,
     depth: usize,
+    /// The current expression is inside a sensitive one.
+    is_sensitive: bool,
 }
 
 fn joined(first: impl IntoIterator<Item = Selector>, rest: &[Selector]) -> Vec<Selector> {
@@ -148,7 +156,7 @@ fn instance_key<'p>(block: &Block, path: &'p [Selector]) -> (Option<Key>, &'p [S
 
 impl<'c> Trace<'c> {
     fn new(tracer: Tracer<'c>) -> Self {
-        Self { tracer, found: Origins::default(), visits: 0, depth: 0 }
+        Self { tracer, found: Origins::default(), visits: 0, depth: 0, is_sensitive: false }
     }
 
     fn find(&self, scope: &Scope<'c>, name: &str) -> Option<&'c Block> {
@@ -189,6 +197,20 @@ impl<'c> Trace<'c> {
         self.found.parts.extend(inner.references.into_iter().chain(inner.parts));
         self.found.fragments.extend(inner.constants.iter().filter_map(|it| Some(it.as_str()?.to_owned())));
         self.found.fragments.extend(inner.fragments);
+        self.found.public.extend(inner.public);
+        self.found.is_sensitive |= inner.is_sensitive;
+    }
+
+    fn with_sensitivity(&mut self, is_sensitive: bool, trace: impl FnOnce(&mut Self)) {
+        let outer = self.is_sensitive;
+        self.is_sensitive |= is_sensitive;
+        self.found.is_sensitive |= is_sensitive;
+        trace(self);
+        self.is_sensitive = outer;
+    }
+
+    fn literal(&mut self, text: &str) {
+        self.found.public.extend((!self.is_sensitive).then(|| text.to_owned()));
     }
 
     fn computed_from(&mut self, scope: &Scope<'c>, operands: impl IntoIterator<Item = &'c Expression>) {
@@ -237,8 +259,14 @@ impl<'c> Trace<'c> {
         match expression {
             Expression::Null(_) => self.constant(Some(Json::Null), path),
             Expression::Bool(flag) => self.constant(Some((*flag.value()).into()), path),
-            Expression::Number(number) => self.constant(number.value().to_string().parse().ok(), path),
-            Expression::String(text) => self.constant(Some(text.as_str().into()), path),
+            Expression::Number(number) => {
+                self.literal(&number.value().to_string());
+                self.constant(number.value().to_string().parse().ok(), path);
+            }
+            Expression::String(text) => {
+                self.literal(text);
+                self.constant(Some(text.as_str().into()), path);
+            }
             Expression::Parenthesis(inner) => self.visit(scope, inner.inner(), path),
             Expression::Array(items) => match split(path) {
                 None => self.collection(items.is_empty()),
@@ -267,7 +295,9 @@ impl<'c> Trace<'c> {
                 let branches = [(true, &conditional.true_expr), (false, &conditional.false_expr)].into_iter();
                 branches.filter(|(when, _)| condition != Some(!when)).for_each(|(_, it)| self.visit(scope, it, path));
             }
-            Expression::FuncCall(call) => self.call(scope, call, path),
+            Expression::FuncCall(call) => {
+                self.with_sensitivity(call.name.name.as_str() == "sensitive", |trace| trace.call(scope, call, path));
+            }
             Expression::Traversal(traversal) => {
                 let operators: Vec<_> = traversal.operators.iter().map(|operator| operator.value()).collect();
                 match self.traversal(scope, &operators, path) {
@@ -302,6 +332,9 @@ impl<'c> Trace<'c> {
                 ObjectKey::Expression(Expression::String(name)) => Selector::Name(name.as_str().to_owned()),
                 ObjectKey::Expression(_) => Selector::Any,
             };
+            if let (Selector::Name(name), Selector::Everything) = (&key, selector) {
+                self.literal(name);
+            }
             is_present |= key == *selector;
             if key == *selector || key == Selector::Any || !matches!(selector, Selector::Name(_)) {
                 self.visit(scope, value.expr(), rest);
@@ -314,7 +347,10 @@ impl<'c> Trace<'c> {
 
     fn template(&mut self, scope: &Scope<'c>, element: &'c Element) {
         match element {
-            Element::Literal(text) => self.found.fragments.push(text.as_str().to_owned()),
+            Element::Literal(text) => {
+                self.literal(text);
+                self.found.fragments.push(text.as_str().to_owned());
+            }
             Element::Interpolation(inner) => self.visit(scope, &inner.expr, &[Selector::Everything]),
             Element::Directive(directive) => match &**directive {
                 Directive::If(choice) => {
@@ -431,7 +467,10 @@ impl<'c> Trace<'c> {
         let [Selector::Name(name), path @ ..] = path else { return self.constant(None, path) };
         let key = scope.instance.as_ref().and_then(|(_, key)| key.clone());
         match (root, name.as_str(), path) {
-            ("var", ..) => self.variable(scope, name, path),
+            ("var", ..) => {
+                let Some(variable) = self.find(scope, &format!("var.{name}")) else { return self.constant(None, path) };
+                self.with_sensitivity(variable.is_sensitive(), |trace| trace.variable(scope, name, variable, path));
+            }
             ("local", ..) => {
                 let path = joined([Selector::Name(name.clone())], path);
                 self.block(&Scope::of(scope.module.clone()), self.find(scope, "local"), &path);
@@ -460,8 +499,7 @@ impl<'c> Trace<'c> {
         }
     }
 
-    fn variable(&mut self, scope: &Scope<'c>, name: &str, path: &[Selector]) {
-        let Some(variable) = self.find(scope, &format!("var.{name}")) else { return self.constant(None, path) };
+    fn variable(&mut self, scope: &Scope<'c>, name: &str, variable: &'c Block, path: &[Selector]) {
         let is_set =
             matches!(variable.argument("type"), Some(Expression::FuncCall(ty)) if ty.name.name.as_str() == "set");
         // `for_each` selects an element of a set by its value.
@@ -476,6 +514,7 @@ impl<'c> Trace<'c> {
             }
         } else {
             self.found.variables.insert(name.to_owned());
+            self.found.passed_variable = path.is_empty().then(|| name.to_owned());
             self.found.is_open |= !has_default || self.tracer.assigned.contains(name);
         }
         if has_default {
@@ -519,7 +558,8 @@ impl<'c> Trace<'c> {
         child.module.0.push(Step { name: name.to_owned(), key });
         let [Selector::Name(output), path @ ..] = path else { return self.constant(None, path) };
         let output = self.find(&child, &format!("output.{output}"));
-        self.block(&child, output, &joined([Selector::Name("value".to_owned())], path));
+        let path = joined([Selector::Name("value".to_owned())], path);
+        self.with_sensitivity(output.is_some_and(Block::is_sensitive), |trace| trace.block(&child, output, &path));
     }
 }
 

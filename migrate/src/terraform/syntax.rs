@@ -166,7 +166,7 @@ impl<'t> Scanner<'t> {
         let opening = self.take_while(|it| it != '\n');
         let delimiter = opening.trim_start_matches(['<', '-']).trim_end();
         out.extend(["(", opening]);
-        while !self.rest.strip_prefix('\n').is_some_and(|rest| rest.lines().next().map(str::trim) == Some(delimiter)) {
+        while self.rest.strip_prefix('\n').is_none_or(|rest| rest.lines().next().map(str::trim) != Some(delimiter)) {
             self.template_part(out)?;
         }
         self.copy_character(out);

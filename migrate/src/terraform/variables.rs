@@ -85,7 +85,9 @@ impl Workspace<'_> {
             format!("try({encoded}, null), try(nonsensitive(sensitive({encoded})), null)")
         };
         let input = format!("[{}]\n", sources.iter().map(pair).collect::<Vec<_>>().join(", "));
-        let output = self.command("console").arguments(self.variable_flags()).input(input).run().await?;
+        // Without the empty flag, OpenTofu's console reads `terraform.tfstate` in every local workspace.
+        let output =
+            self.command("console").arguments(["-state="]).arguments(self.variable_flags()).input(input).run().await?;
         let lines = output.lines().skip_while(|line| *line != "[").skip(1).take_while(|line| *line != "]");
         let lines: Vec<_> = lines.map(|line| line.trim().trim_end_matches(',')).collect();
         if lines.len() != 2 * sources.len() {

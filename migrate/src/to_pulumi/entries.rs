@@ -197,6 +197,7 @@ impl Placement<'_> {
         let mut entry = Entry { urn, token, custom: true, id: random_uuid(), ..Entry::default() };
         if !is_default {
             inputs = self.filled(&provider.settings.values, additions);
+            inputs.values_mut().for_each(encode_secret_structure);
             root.clone_into(&mut entry.parent);
         }
         inputs.insert("version".to_owned(), package.version().into());
@@ -257,6 +258,14 @@ impl Placement<'_> {
             PropertyValue::Unknown => return None,
             known => known.clone(),
         })
+    }
+}
+
+/// Each language marks other parts of a secret list or object, which the engine would report as an update. The plugin
+/// compares JSON text by value instead.
+fn encode_secret_structure(value: &mut PropertyValue) {
+    if value.is_secret() && matches!(value.plain(), PropertyValue::Array(_) | PropertyValue::Object(_)) {
+        *value = PropertyValue::String(json::encode_value(&value.without_secrets()).to_string()).into_secret();
     }
 }
 

@@ -4,15 +4,13 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use denobridge_core::mask::{Secrets, is_long};
 use denobridge_pulumi::property_value::{self, PropertyMap, PropertyValue};
-use denobridge_sdk_gen::{ObjectNames, Shape, python_name};
-use serde_json::Value as Json;
+use denobridge_sdk_gen::{ObjectNames, Shape};
 
 use super::inputs::element_selector;
 use super::plan::Resource;
 use super::references::{Link, References};
 use super::variables::{Variable, shape_of};
-use crate::names::{Identifiers, camel_case};
-use crate::portability::json_document;
+use crate::names::{Identifiers, kebab_case};
 use crate::program::{Expression, Input, Language, Output};
 use crate::terraform::origins::{Origins, Selector, Tracer};
 
@@ -51,21 +49,26 @@ pub(super) struct Owner {
     pub referenced: BTreeMap<String, BTreeSet<usize>>,
     /// The resources that a literal may have been computed from.
     pub hidden: BTreeSet<usize>,
+    /// The properties with such a literal.
+    pub frozen: BTreeSet<String>,
 }
 
 /// A part of the owner's inputs.
 #[derive(Clone, Default)]
-struct Position {
+pub(super) struct Position {
     property: String,
     /// The path in Pulumi's notation.
     text: String,
     selectors: Vec<Selector>,
-    is_secret: bool,
+    pub is_secret: bool,
+    /// The Terraform variable that the value comes from.
+    variable: Option<String>,
 }
 
 impl Position {
-    fn then(&self, text: &str, selectors: impl IntoIterator<Item = Selector>) -> Self {
+    pub fn then(&self, text: &str, selectors: impl IntoIterator<Item = Selector>) -> Self {
         let mut next = self.clone();
+        next.variable = None;
         next.text.push_str(text);
         next.selectors.extend(selectors);
         next
@@ -114,6 +117,8 @@ impl Writer<'_> {
         if let Some(link) = user.and_then(|user| self.references.whole(user, &origins, value)) {
             return self.reference(link, at);
         }
+        let is_passed = origins.variables.len() == 1 && origins.public.is_empty() && origins.parts.is_empty();
+        let at = &Position { variable: origins.passed_variable.clone().filter(|_| is_passed), ..at.clone() };
         let element = shape.element().unwrap_or(&Shape::Dynamic);
         match value {
             PropertyValue::Array(items) => {
@@ -129,7 +134,7 @@ impl Writer<'_> {
             PropertyValue::Unknown => self.placeholder(value, shape, at),
             PropertyValue::String(text) => self.computed_string(text, &origins, at),
             other => {
-                self.depend_on_parts(&origins, &[]);
+                self.depend_on_parts(&origins, &[], at);
                 match other {
                     PropertyValue::Bool(flag) if !at.is_secret => Expression::Bool(*flag),
                     PropertyValue::Number(number) if !at.is_secret => Expression::Number(*number),
@@ -174,86 +179,27 @@ impl Writer<'_> {
         }
     }
 
-    fn reference(&mut self, Link { resource, path, is_optional, is_secret }: Link, at: &Position) -> Expression {
+    pub(super) fn reference(&mut self, link: Link, at: &Position) -> Expression {
+        let Link { resource, path, is_optional, is_secret, is_digits } = link;
         self.owner.referenced.entry(at.property.clone()).or_default().insert(resource);
-        let output = Expression::Output(Output { resource: self.names[resource].clone(), path, is_optional });
+        let output = Output { resource: self.names[resource].clone(), path, is_optional };
+        let output = if is_digits { Expression::Digits(output) } else { Expression::Output(output) };
         if at.is_secret && !is_secret { Expression::Secret(Box::new(output)) } else { output }
     }
 
     /// Records the resources that a value is computed from, unless it refers to an instance of the same block.
-    fn depend_on_parts(&mut self, origins: &Origins, linked: &[usize]) {
+    pub(super) fn depend_on_parts(&mut self, origins: &Origins, linked: &[usize], at: &Position) {
         for part in &origins.parts {
             let instances = self.references.instances(&part.resource);
-            if !instances.iter().any(|index| linked.contains(index)) {
+            if !instances.is_empty() && !instances.iter().any(|index| linked.contains(index)) {
                 self.owner.hidden.extend(instances);
+                self.owner.frozen.insert(at.property.clone());
             }
         }
     }
 
-    fn computed_string(&mut self, text: &str, origins: &Origins, at: &Position) -> Expression {
-        let links = self.owner.resource.map(|user| self.references.inside(user, origins, text)).unwrap_or_default();
-        self.depend_on_parts(origins, &links.iter().map(|(_, link)| link.resource).collect::<Vec<_>>());
-        let is_secret = at.is_secret || self.secrets.contains(text);
-        if let Some(document) = json_document(text).filter(|_| !is_secret) {
-            let known: Vec<_> = links.into_iter().map(|(range, link)| (&text[range], link)).collect();
-            return Expression::Json(Box::new(self.json(&document, &known, at)));
-        }
-        self.template(text, links, &Position { is_secret, ..at.clone() })
-    }
-
-    fn template(&mut self, text: &str, links: Vec<(std::ops::Range<usize>, Link)>, at: &Position) -> Expression {
-        if links.is_empty() {
-            return self.string(text, at);
-        }
-        let (mut parts, mut position) = (Vec::new(), 0);
-        let is_covered = links.iter().any(|(_, link)| link.is_secret);
-        let plain = Position { is_secret: false, ..at.clone() };
-        let literal = |writer: &mut Self, piece: &str| {
-            // Punctuation between references reveals nothing.
-            (!piece.is_empty())
-                .then(|| writer.string(piece, if piece.contains(char::is_alphanumeric) { at } else { &plain }))
-        };
-        for (range, link) in links {
-            parts.extend(literal(self, &text[position..range.start]));
-            parts.push(self.reference(link, &plain));
-            position = range.end;
-        }
-        parts.extend(literal(self, &text[position..]));
-        let whole = if parts.len() == 1 { parts.remove(0) } else { Expression::Template(parts) };
-        if at.is_secret && !is_covered { Expression::Secret(Box::new(whole)) } else { whole }
-    }
-
-    /// A part of a JSON document, in which the `known` strings are references.
-    fn json(&mut self, value: &Json, known: &[(&str, Link)], at: &Position) -> Expression {
-        match value {
-            Json::Array(items) => Expression::List(items.iter().map(|item| self.json(item, known, at)).collect()),
-            Json::Object(entries) => {
-                Expression::Map(entries.iter().map(|(key, entry)| (key.clone(), self.json(entry, known, at))).collect())
-            }
-            Json::String(text) => {
-                let (mut links, mut position) = (Vec::new(), 0);
-                let next = |position: usize| {
-                    let found = known
-                        .iter()
-                        .filter_map(|(part, link)| Some((position + text[position..].find(part)?, *part, link)));
-                    found.min_by_key(|(start, part, _)| (*start, std::cmp::Reverse(part.len())))
-                };
-                while let Some((start, part, link)) = next(position) {
-                    position = start + part.len();
-                    links.push((start..position, link.clone()));
-                }
-                self.template(text, links, at)
-            }
-            Json::Number(number) => Expression::Number(number.as_f64().unwrap_or_default()),
-            Json::Bool(flag) => Expression::Bool(*flag),
-            Json::Null => Expression::Null,
-        }
-    }
-
-    fn string(&mut self, text: &str, at: &Position) -> Expression {
-        if !at.is_secret {
-            return Expression::String(text.to_owned());
-        }
+    /// Reads a secret string from the configuration.
+    pub(super) fn secret(&mut self, text: &str, at: &Position) -> Expression {
         if text.is_empty() {
             // A Node.js SDK drops a sensitive input that is falsy.
             return Expression::Secret(Box::new(Expression::String(String::new())));
@@ -280,8 +226,13 @@ impl Writer<'_> {
     /// Adds a configuration key, and returns it after the expression that reads it.
     fn variable(&mut self, value: &PropertyValue, shape: &Shape, at: &Position) -> (Expression, String) {
         let Owner { identifier, title, resource, .. } = &self.owner;
-        let words = format!("{identifier} {}", at.text);
-        let key = self.configuration.keys.unique(&python_name(&camel_case(&words)).replace('_', "-"));
+        let words = match &at.variable {
+            // A key needs two words to differ from its identifier.
+            Some(name) if kebab_case(name).contains('-') => name.clone(),
+            Some(name) => format!("{name} value"),
+            None => format!("{identifier} {}", at.text),
+        };
+        let key = self.configuration.keys.unique(&kebab_case(&words));
         let identifier = self.identifiers.unique(&self.language.identifier(&words));
         let mut variable = Variable::new(key.clone(), value, shape, format!("`{}` of {title}", at.text));
         variable.is_provider_setting = resource.is_none();

@@ -56,7 +56,9 @@ impl Arguments<'_> {
         if field.write_only {
             return self.write_only(field);
         }
-        let value = entries.get(&*field.pulumi)?;
+        let Some(value) = entries.get(&*field.pulumi).filter(|value| !value.is_null()) else {
+            return empty_value(field).filter(|_| field.required);
+        };
         let is_set = field.required || !is_unset(field, value, &self.tracer.resource(self.address, &self.path));
         is_set.then(|| self.parts(value, &field.shape))
     }
@@ -99,6 +101,17 @@ impl Arguments<'_> {
             }
             _ => value.clone(),
         }
+    }
+}
+
+/// The value that a provider may have stored as null.
+fn empty_value(field: &Field) -> Option<PropertyValue> {
+    match &field.shape {
+        _ if field.flattened || field.is_id => None,
+        Shape::String => Some("".into()),
+        Shape::List(_) | Shape::Set(_) => Some(PropertyValue::Array(Vec::new())),
+        Shape::Map(_) => Some(PropertyValue::Object(PropertyMap::new())),
+        _ => None,
     }
 }
 

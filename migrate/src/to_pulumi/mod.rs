@@ -16,6 +16,7 @@ mod rehearsal;
 mod settings;
 mod setup;
 mod source;
+mod strings;
 mod variables;
 
 use std::collections::HashSet;
@@ -61,7 +62,7 @@ async fn migrate(
     overrides: &Overrides,
     console: &mut Console,
 ) -> Result<()> {
-    let workspace = Workspace::new(options, overrides);
+    let workspace = Workspace::new(options, overrides)?;
     if !workspace.folder.is_dir() {
         return Err(Error::new(format!("the folder {} does not exist", workspace.folder.display())));
     }
@@ -76,7 +77,7 @@ async fn migrate(
     if options.write && options.verify {
         defaults::omit(&mut plan, &source, console).await;
     }
-    let generated = &program::generate(&mut plan, &source, language, console);
+    let generated = &program::generate(&mut plan, &source, language, &mut report, console);
     report.variables = generated.variables.iter().map(ToString::to_string).collect();
     if let Language::Other(name) = language {
         report.warn(format!("code generation for {name} is untested; only the rehearsal checks the result"));
@@ -131,7 +132,7 @@ async fn write(
     let mut earlier = Vec::new();
     if options.verify && !is_new {
         console.step("Running `pulumi preview` to find the resources in the program");
-        let hint = "no state was written. Fix the program, or pass --no-verify to write the state without a preview";
+        let hint = "no state was written. Fix the program or its configuration, then run this command again";
         earlier = stack.preview(false).await.map_err(|error| error.hint(hint))?;
         let undeclared = placement.follow(&earlier);
         if !undeclared.is_empty() {

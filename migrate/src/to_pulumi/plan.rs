@@ -213,8 +213,15 @@ impl Plan {
         let evaluator =
             Evaluator { workspace: &source.workspace, tracer: source.tracer(), variables: &source.variables };
         let all = evaluator.settings(&blocks, report, console).await;
-        for ((_, names), settings) in blocks.iter().zip(&all) {
-            console.secrets.add_marked(&root(&settings.values, names, Origin::Program).0);
+        for ((block, names), settings) in blocks.iter().zip(&all) {
+            let config = root(&settings.values, names, Origin::Program).0;
+            console.secrets.add_marked(&config);
+            for (name, value) in config.as_entries().into_iter().flatten() {
+                let problem = stranded_path(value, source.workspace.folder, &source.options.pulumi_folder);
+                report
+                    .warnings
+                    .extend(problem.map(|problem| format!("`{name}` of the provider {} {problem}", block.title())));
+            }
         }
         self.providers.iter_mut().zip(all).for_each(|(provider, settings)| provider.settings = settings);
     }

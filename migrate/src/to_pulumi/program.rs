@@ -16,6 +16,7 @@ use crate::address::{Address, Module, Target};
 use crate::console::Console;
 use crate::program::{Declaration, Import, Language, Program, ROOT_SECTION};
 use crate::pulumi::deployment::PROVIDER_PREFIX;
+use crate::report::Report;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::syntax::{blocks, without_interpolation};
 
@@ -27,7 +28,13 @@ pub(super) struct Generated {
 
 /// Records the references of each resource in the plan. Each unknown input becomes an output that depends on the variable
 /// which supplies its value.
-pub(super) fn generate(plan: &mut Plan, source: &Source<'_>, language: &Language, console: &Console) -> Generated {
+pub(super) fn generate(
+    plan: &mut Plan,
+    source: &Source<'_>,
+    language: &Language,
+    report: &mut Report,
+    console: &Console,
+) -> Generated {
     let (existing, mut identifiers) = (ExistingProgram::read(&source.options.pulumi_folder), identifiers::available());
     let import = |package: &Package| {
         let identifier = identifiers.unique(&language.identifier(package.name()));
@@ -95,6 +102,10 @@ pub(super) fn generate(plan: &mut Plan, source: &Source<'_>, language: &Language
         let properties = writer.properties(resource.converter.names(), inputs, |_| false);
         let listed =
             ancestry.add(index, &writer.owner, &written_dependencies(&resource.address, &source.configuration));
+        for field in writer.owner.frozen.iter().filter_map(|name| resource.converter.names().by_pulumi(name)) {
+            let warning = "these arguments are computed from other resources, but the program has their current values";
+            report.warn_about(format!("{}.{}", resource.address.block_address(), field.terraform), warning.to_owned());
+        }
         program.declarations.push(Declaration {
             section: resource.address.module.in_state().unwrap_or_else(|| ROOT_SECTION.to_owned()),
             identifier,

@@ -3,7 +3,8 @@
 //! The configuration's expression names the candidates, and the stored values decide between them. Equal values alone
 //! never make a reference.
 
-use std::collections::HashMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 
 use denobridge_pulumi::property_value::{PropertyValue, json};
@@ -27,6 +28,8 @@ pub(super) struct Link {
     pub path: Vec<Access>,
     pub is_optional: bool,
     pub is_secret: bool,
+    /// The output is an integer, which the input has as a string.
+    pub is_digits: bool,
 }
 
 /// The parts that a reference selects, by the JSON text of their values.
@@ -41,6 +44,12 @@ pub(super) struct References<'p> {
 
 fn text_of(value: &PropertyValue) -> String {
     json::encode_value(&value.without_secrets()).to_string()
+}
+
+/// The text of an integer that every language prints in the same way.
+fn digits_of(value: &PropertyValue) -> Option<String> {
+    let PropertyValue::Number(number) = value else { return None };
+    (number.fract() == 0.0 && number.abs() < 1e15).then(|| number.to_string())
 }
 
 impl<'p> References<'p> {
@@ -88,54 +97,83 @@ impl<'p> References<'p> {
         if origins.references.is_empty() {
             return None;
         }
-        let (resources, text) = (self.resources, text_of(value));
-        if origins.constants.iter().any(|constant| constant.to_string() == text) {
+        let (resources, encoded) = (self.resources, json::encode_value(&value.without_secrets()));
+        if origins.constants.iter().any(|constant| *constant == encoded) {
             return None;
         }
-        let link = |reference| Self::closest(resources, user, &self.values(reference).get(&text)?.1);
+        let text = encoded.to_string();
+        let link = |reference| {
+            let values = self.values(reference);
+            // Terraform converts a number for an argument that is a string.
+            let digits = || values.get(encoded.as_str()?).filter(|(value, _)| digits_of(value).is_some());
+            let (is_digits, (_, links)) =
+                values.get(&text).map(|it| (false, it)).or_else(|| Some((true, digits()?)))?;
+            Some(Link { is_digits, ..Self::closest(resources, user, links)? })
+        };
         origins.references.iter().find_map(link)
     }
 
-    /// The outputs inside a computed string, in ascending order.
-    pub fn inside(&mut self, user: usize, origins: &Origins, text: &str) -> Vec<(Range<usize>, Link)> {
-        let (resources, mut candidates) = (self.resources, Vec::<(String, Link, usize)>::new());
+    /// The outputs inside a computed string, in ascending order. If the string `is_ordered` like its expression, the order
+    /// tells outputs with the same value apart.
+    pub fn inside(
+        &mut self,
+        user: usize,
+        origins: &Origins,
+        text: &str,
+        is_ordered: bool,
+    ) -> Vec<(Range<usize>, Link)> {
+        let (resources, mut candidates) = (self.resources, BTreeMap::<String, Vec<Link>>::new());
         for reference in &origins.parts {
             let values = self.values(reference);
             for (value, links) in values.values().filter(|_| values.len() <= MAX_SEARCHED) {
-                let PropertyValue::String(part) = value else { continue };
-                if part.is_empty() || !text.contains(part) || origins.fragments.iter().any(|it| it.contains(part)) {
-                    continue;
-                }
-                match candidates.iter_mut().find(|(known, ..)| known == part) {
-                    Some((.., uses)) => *uses += 1,
-                    None => {
-                        candidates.extend(Self::closest(resources, user, links).map(|link| (part.clone(), link, 1)))
-                    }
+                let digits = digits_of(value);
+                let part = if let PropertyValue::String(part) = value { Some(part) } else { digits.as_ref() };
+                let Some(part) = part.filter(|part| !part.is_empty() && text.contains(*part)) else { continue };
+                if origins.fragments.iter().all(|fragment| occurrences(fragment, part).next().is_none()) {
+                    let link =
+                        Self::closest(resources, user, links).map(|it| Link { is_digits: digits.is_some(), ..it });
+                    candidates.entry(part.clone()).or_default().extend(link);
                 }
             }
         }
-        candidates.sort_by(|(a, ..), (b, ..)| (b.len(), a).cmp(&(a.len(), b)));
+        let mut candidates = Vec::from_iter(candidates);
+        candidates.sort_by_key(|(part, _)| Reverse(part.len()));
         let mut found = Vec::<(Range<usize>, Link)>::new();
-        for (part, link, uses) in candidates {
+        for (part, links) in candidates {
             let is_free =
                 |range: &Range<usize>| found.iter().all(|(it, _)| it.end <= range.start || range.end <= it.start);
-            let ranges = text.match_indices(&part).map(|(start, _)| start..start + part.len());
-            let mut ranges: Vec<_> = ranges.filter(is_free).collect();
-            if part.len() < DISTINCTIVE_LENGTH && ranges.len() > uses {
-                // Another operand has the same text, so the place of the reference is not known.
-                ranges.clear();
+            let ranges: Vec<_> = occurrences(text, &part).filter(is_free).collect();
+            let is_one_output =
+                links.windows(2).all(|it| (it[0].resource, &it[0].path) == (it[1].resource, &it[1].path));
+            // Otherwise another operand has the same text, and the places of the references are not known.
+            let is_placed = match is_one_output {
+                true => part.len() >= DISTINCTIVE_LENGTH || ranges.len() <= links.len(),
+                false => is_ordered && ranges.len() == links.len(),
+            };
+            if is_placed {
+                found.extend(ranges.into_iter().zip(links.iter().cloned().cycle()));
             }
-            found.extend(ranges.into_iter().map(|range| (range, link.clone())));
         }
         found.sort_by_key(|(range, _)| range.start);
         found
     }
 }
 
+/// The places of `part` in `text`, except those inside a longer number.
+fn occurrences<'t>(text: &'t str, part: &'t str) -> impl Iterator<Item = Range<usize>> + 't {
+    let is_digit = |character: char| character.is_ascii_digit();
+    let ranges = text.match_indices(part).map(|(start, _)| start..start + part.len());
+    let is_number = part.chars().all(is_digit);
+    ranges
+        .filter(move |it| !is_number || !(text[..it.start].ends_with(is_digit) || text[it.end..].starts_with(is_digit)))
+}
+
 fn collect_outputs(resource: &Resource, index: usize, path: &[Selector], values: &mut Values) {
     let [Selector::Name(name), rest @ ..] = path else { return };
-    let (object, mut link) =
-        (&resource.pulumi, Link { resource: index, path: Vec::new(), is_optional: false, is_secret: false });
+    let (object, mut link) = (
+        &resource.pulumi,
+        Link { resource: index, path: Vec::new(), is_optional: false, is_secret: false, is_digits: false },
+    );
     let stored = resource.terraform.value.attribute(name).and_then(|value| value.as_str());
     if name == "id" && stored == Some(&object.id) {
         link.path.push(Access::Property("id".to_owned()));

@@ -1,11 +1,12 @@
 //! Prepares the destination project: its program, packages, stack and configuration. Each step skips what exists.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use denobridge_process::files::write_atomically;
 
 use super::existing::ExistingProgram;
+use super::packages::Package;
 use super::plan::Plan;
 use super::program::Generated;
 use super::variables::Variable;
@@ -14,7 +15,7 @@ use crate::names::snake_case;
 use crate::package::Plugin;
 use crate::program::{Kind, Language, pcl_source};
 use crate::pulumi::deployment::{Deployment, is_default_provider};
-use crate::pulumi::project::Project;
+use crate::pulumi::project::{AddedPackage, Project};
 use crate::pulumi::{Settings, Stack, command};
 use crate::shell::Shell;
 use crate::work_folder::{WorkFolder, scratch_folder};
@@ -47,17 +48,38 @@ impl Setup<'_> {
             console.step("Generating the program");
             std::fs::write(&marker, "").map_err(Error::io("create", &marker))?;
             let name = folder.file_name().unwrap_or_default().to_string_lossy();
-            write_new(self.files(&snake_case(&name).replace('_', "-")).await?, folder)?;
+            let mut files = self.files(&snake_case(&name).replace('_', "-")).await?;
+            let project = files.iter_mut().filter(|(file, _)| self.lists_packages() && file == Path::new(PROJECT_FILE));
+            for (_, content) in project {
+                content.extend(self.package_list()?.into_bytes());
+            }
+            write_new(files, folder)?;
         }
         let project = Project::read(folder)?.ok_or_else(|| Error::new("`pulumi convert` generated no project"))?;
         self.add_packages(&project, console).await?;
-        // For Python and Node.js, adding a package also installs the dependencies.
-        if marker.exists() && matches!(self.language, Language::Other(_)) {
+        if marker.exists() && (self.lists_packages() || matches!(self.language, Language::Other(_))) {
             console.step("Installing the program's dependencies");
             command(folder, "install").arguments(["--no-plugins"]).run().await?;
         }
         let _ = std::fs::remove_file(marker);
         Ok((project, is_new))
+    }
+
+    /// Whether a new project lists its packages for one `pulumi install`. Each `pulumi package add` would build the earlier
+    /// SDKs again.
+    fn lists_packages(&self) -> bool {
+        matches!(self.language, Language::Python | Language::TypeScript)
+            && self.plugins.iter().all(|it| it.parameter.is_some())
+    }
+
+    fn package_list(&self) -> Result<String> {
+        let entry = |(package, plugin): (&Package, &Plugin)| {
+            let parameters = package.arguments_from(&self.options.pulumi_folder);
+            let added = AddedPackage { source: plugin.name.clone(), version: Some(plugin.version.clone()), parameters };
+            (package.name().to_owned(), added)
+        };
+        let packages: BTreeMap<_, _> = self.plan.packages.all.iter().zip(self.plugins).map(entry).collect();
+        serde_yaml_ng::to_string(&BTreeMap::from([("packages", packages)])).map_err(Error::new)
     }
 
     async fn add_packages(&self, project: &Project, console: &mut Console) -> Result<()> {

@@ -15,7 +15,7 @@ use crate::address::Module;
 use crate::code::{Body, Expression, Part, explicit_dependencies, is_credential, is_identifier, traversal};
 use crate::console::Console;
 use crate::names::{Identifiers, snake_case};
-use crate::portability::json_document;
+use crate::portability::{SHORT_DOCUMENT, json_document};
 use crate::terraform::configuration::Configuration;
 use crate::terraform::sensitivity::{inheriting, is_sensitive};
 
@@ -203,7 +203,15 @@ impl Writer {
         let mut fields: Vec<_> = names.fields().collect();
         fields.sort_by_key(|field| matches!(field.source, Source::Block(_)));
         for field in fields {
-            let Some(value) = object.attribute(&field.terraform).filter(|value| !value.is_null()) else { continue };
+            let Some(value) = object.attribute(&field.terraform).filter(|value| !value.is_null()) else {
+                // A provider may store an empty collection as null.
+                match (&field.shape, field.required && field.source == Source::Attribute) {
+                    (Shape::List(_) | Shape::Set(_), true) => body.attribute(&field.terraform, &Expression::code("[]")),
+                    (Shape::Map(_), true) => body.attribute(&field.terraform, &Expression::code("{}")),
+                    _ => {}
+                }
+                continue;
+            };
             let (name, value) = (&*field.terraform, inheriting(value, object));
             let path = format!("{path}{name}");
             let Source::Block(nesting) = field.source else {
@@ -256,7 +264,10 @@ impl Writer {
             (ValueKind::Number(number), _) => return Expression::code(number),
             (ValueKind::String(text), _) => {
                 let encoded = |document| Expression::Call("jsonencode", Box::new(self.document(&document, path)));
-                return json_document(text).map(encoded).unwrap_or_else(|| self.template(text, path));
+                return json_document(text)
+                    .filter(|_| text.len() > SHORT_DOCUMENT)
+                    .map(encoded)
+                    .unwrap_or_else(|| self.template(text, path));
             }
             (ValueKind::Object(entries), Shape::Object(names)) => {
                 let entries = entries.iter().filter(|(_, entry)| !omits_nulls || !entry.is_null());

@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 use super::plan::Plan;
 use crate::Result;
+use crate::names::snake_case;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::sensitivity;
@@ -30,7 +31,9 @@ pub(super) fn added_to(mut state: State, plan: &Plan<'_>, configuration: &Config
             state.resources.len() - 1
         });
         // Generated code makes every secret input sensitive, but the original configuration may not.
-        let original = sensitivity::recorded(&resource.entry.inputs).filter(|_| resource.is_declared);
+        let variable = format!("var.{}_", snake_case(&address.to_string()));
+        let is_original = configuration.resource(address).is_some_and(|body| !body.to_string().contains(&variable));
+        let original = sensitivity::recorded(&resource.entry.inputs).filter(|_| is_original);
         state.resources[position].instances.push(Instance {
             index_key: address.resource.key.clone(),
             status: object.tainted.then(|| TAINTED.to_owned()),

@@ -50,7 +50,7 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
     let stack = Stack::select(options, true).await?;
     let missing = || Error::new(format!("the stack {} does not exist", stack.name)).hint("specify one with --stack");
     let deployment = stack.export().await?.ok_or_else(missing)?;
-    let workspace = Workspace::new(options, overrides);
+    let workspace = Workspace::new(options, overrides)?;
     let configuration = Configuration::read(workspace.folder, options.flavor)?;
     let pulled = workspace.pull().await?;
     let state = State::parse(&pulled)?;

@@ -26,6 +26,10 @@ struct Export {
     is_secret: bool,
     /// The provider chose the value, so another resource cannot have it as a constant.
     is_generated: bool,
+    /// The configuration sets the value, so it stays known while its resource is replaced.
+    is_configured: bool,
+    /// The words of the resource's type, such as `namespace`.
+    kinds: Vec<String>,
 }
 
 /// The string attributes of a resource, by value.
@@ -34,6 +38,7 @@ pub(super) struct Exports(HashMap<String, Vec<Export>>);
 
 impl Exports {
     pub fn of(resource: &Resource<'_>) -> Self {
+        let kinds: Vec<_> = resource.address.type_name.split('_').skip(1).map(str::to_owned).collect();
         let (mut exports, block) = (Self::default(), resource.converter.block().ok());
         for field in resource.converter.names().fields().filter(|_| resource.address.module.is_root()) {
             let (name, code) = (&*field.terraform, format!("{}.{}", resource.address, field.terraform));
@@ -48,7 +53,14 @@ impl Exports {
             let is_secret = resource.sensitive.iter().any(|path| path.first_attribute() == Some(name));
             let mut add = |code: String, name: &str, value: &Value, is_generated| {
                 if let Some(text) = value.as_str().filter(|text| !text.is_empty()) {
-                    let export = Export { code, name: name.to_owned(), is_secret, is_generated };
+                    let export = Export {
+                        code,
+                        name: name.to_owned(),
+                        is_secret,
+                        is_generated,
+                        is_configured: !is_generated && !is_unset,
+                        kinds: kinds.clone(),
+                    };
                     exports.0.entry(text.to_owned()).or_default().push(export);
                 }
             };
@@ -61,6 +73,10 @@ impl Exports {
                     add(format!("{code}[0].{name}"), name, value, false);
                 }
             }
+        }
+        // An ID that repeats a name can equal a constant.
+        for all in exports.0.values_mut().filter(|all| all.iter().any(|it| it.is_configured)) {
+            all.iter_mut().for_each(|export| export.is_generated &= export.is_secret);
         }
         exports
     }
@@ -117,14 +133,17 @@ impl Sources {
             None => (&self.unassigned, false),
         };
         let is_possible = |export: &Export| {
+            let is_named =
+                self.unassigned.is_empty() && export.kinds.iter().any(|kind| path.rsplit('.').next() == Some(kind));
             export.is_secret == is_sensitive(value)
-                && (is_certain || (export.is_generated && text.len() >= SHORTEST_GUESS))
+                && (is_certain || is_named || (export.is_generated && text.len() >= SHORTEST_GUESS))
         };
         let candidates = dependencies.iter().flat_map(|index| {
             exports[*index].0.get(text).into_iter().flatten().filter(|it| is_possible(it)).map(|it| (*index, it))
         });
-        // `vpc_id` refers to an `id`, and `role_name` to a `name`.
-        let rank = |(_, it): &(usize, &Export)| (!path.ends_with(&it.name), it.name != "id", it.name.len());
+        // An unknown ID would replace the dependent along with its parent. Otherwise `vpc_id` refers to an `id`.
+        let rank =
+            |(_, it): &(usize, &Export)| (!it.is_configured, !path.ends_with(&it.name), it.name != "id", it.name.len());
         candidates.min_by_key(rank).map(|(index, export)| (index, export.code.as_str()))
     }
 }

@@ -193,3 +193,35 @@ def test_shared_default_provider_is_not_reconfigured(tools_for):
         address: instance["provider"].endswith(".migrated") for address, instance in tools.instances("tf").items()
     }
     assert providers == {f"{EVERYTHING}.first": False, f"{EVERYTHING}.second": True}
+
+
+PROXY = """
+variable "password" {
+  default   = "hidden-proxy"
+  sensitive = true
+}
+resource "random_pet" "user" { prefix = terraform.workspace }
+provider "tls" {
+  alias = "b"
+  proxy {
+    url      = "http://127.0.0.1:1"
+    username = random_pet.user.id
+    password = var.password
+  }
+}
+resource "tls_private_key" "key" {
+  provider  = tls.b
+  algorithm = "ED25519"
+}
+"""
+
+
+def test_settings_come_from_the_selected_workspace(tools_for):
+    tools = tools_for("random_pet", "tls_private_key", executable="tofu")
+    tools.write("tf/main.tf", PROXY)
+    tools.create("tf")
+    tools.terraform("tf", "workspace", "new", "prod")
+    tools.create("tf")
+    assert CLEAN_PREVIEW in tools.migrate(*TO_PULUMI)
+    assert '"prod-' in tools.pulumi("pu", "config", "get", "tls-b-proxies")
+    tools.pulumi("pu", "preview", "--expect-no-changes")

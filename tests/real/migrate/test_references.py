@@ -1,8 +1,12 @@
 """Checks that references in a generated program follow the expressions of the configuration."""
 
+import json
+import re
+
+import pytest
 import yaml
 
-from migrate.tools import CLEAN_PREVIEW, EVERYTHING, declaration
+from migrate.tools import CLEAN_PREVIEW, EVERYTHING, declaration, reveal
 
 MAIN = """
 resource "random_pet" "one" {}
@@ -181,3 +185,76 @@ def test_later_stage_refers_to_earlier(tools_for):
     zone = stack['zone["b"]']["id"]
     assert stack["server"]["inputs"]["keepers"] == {"network": stack["network"]["id"], "zone": f"in-{zone}"}
     assert stack["policy"]["urn"] in stack["server"]["dependencies"]
+
+
+COMPUTED = """
+variable "api_key" {
+  default   = "hidden-key"
+  sensitive = true
+}
+resource "random_password" "password" {
+  length           = 16
+  min_special      = 8
+  override_special = "<>&\\"\\\\"
+}
+resource "random_integer" "port" {
+  min = 1000
+  max = 900000
+}
+resource "random_pet" "user" { prefix = "app" }
+resource "random_pet" "database" { prefix = "app" }
+resource "everything_everything" "client" {
+  secret = var.api_key
+  labels = {
+    document = jsonencode({ key = var.api_key, password = random_password.password.result, port = 5432 })
+    url      = "postgres://${random_pet.user.prefix}:${random_password.password.result}@db/${random_pet.database.prefix}"
+  }
+  texts = [random_integer.port.result, "http://host:${random_integer.port.result}/v1"]
+  text  = md5(random_pet.user.id)
+}
+"""
+
+
+@pytest.mark.parametrize(
+    ("language", "file"), [("yaml", "Main.yaml"), ("python", "__main__.py"), ("typescript", "index.ts")]
+)
+def test_computed_strings_follow_their_sources(tools_for, language, file):
+    tools = tools_for("random_pet", "everything_everything")
+    tools.write("tf/main.tf", COMPUTED)
+    tools.create("tf")
+    output = tools.migrate("to-pulumi", "tf", "pu", "--write", "--language", language)
+    assert "the program has their current values: everything_everything.client.text\n" in output
+    assert re.findall(r"^  ([\w-]+): .*secret; copied", output, re.MULTILINE) == ["client-labels-document-key"]
+    assert tools.leaks(["hidden-"], "pu") == []
+
+    # The second pet is the database, although both have the same prefix.
+    code = tools.read(f"pu/{file}")
+    tools.write(f"pu/{file}", re.sub(r"(database\b.*?)app", r"\1shop", code, count=1, flags=re.DOTALL))
+    tools.recreate("pu")
+    stack = {name: reveal(resource.get("outputs")) for name, resource in tools.stack("pu").items()}
+    password, port, client = stack["password"]["result"], stack["port"]["result"], stack["client"]
+    assert json.loads(client["labels"]["document"]) == {"key": "hidden-key", "password": password, "port": 5432}
+    assert client["labels"]["url"] == f"postgres://app:{password}@db/shop"
+    assert client["texts"] == [str(port), f"http://host:{port}/v1"]
+
+
+GRANT = """
+resource "postgresql_database" "shop" { name = "@_shop" }
+resource "postgresql_role" "reader" { name = "@_reader" }
+resource "postgresql_grant" "none" {
+  database    = postgresql_database.shop.name
+  role        = postgresql_role.reader.name
+  object_type = "database"
+  privileges  = []
+}
+"""
+
+
+def test_return_prefers_known_attributes(tools_for):
+    tools = tools_for("postgresql_grant")
+    tools.write("tf/main.tf", tools.workspace.expand(GRANT))
+    tools.create("tf")
+    tools.migrate("to-pulumi", "tf", "pu", "--write")
+    tools.migrate("to-terraform", "pu", "out", "--write")
+    assert re.search(r"privileges += \[\]", tools.read("out/migrated.tf"))
+    assert tools.terraform_outcome("out", "plan", "-replace=postgresql_role.reader").planned == {"reader": "replace"}

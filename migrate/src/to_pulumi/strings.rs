@@ -1,0 +1,136 @@
+//! Converts strings that an expression computes to templates and JSON documents, which keep their references.
+
+use std::cmp::Reverse;
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use serde_json::Value as Json;
+
+use super::expressions::{Position, Writer};
+use super::references::Link;
+use crate::portability::{SHORT_DOCUMENT, json_document};
+use crate::program::Expression;
+use crate::terraform::origins::Origins;
+
+/// The text that is left to convert: one string, or the strings of a JSON document with one separator after each.
+struct Remainder<'o> {
+    offset: usize,
+    links: VecDeque<(Range<usize>, Link)>,
+    /// The literals that are not secret. `None` if the string has no secret.
+    public: Option<Vec<&'o str>>,
+}
+
+impl Remainder<'_> {
+    /// Whether a piece has nothing but punctuation and literals that the configuration shows in plaintext.
+    fn is_public(&self, piece: &str) -> bool {
+        let Some(public) = &self.public else { return true };
+        let rest = public.iter().fold(piece.to_owned(), |rest, literal| rest.replace(literal, " "));
+        // Secret punctuation is only harmless if there is little of it.
+        !rest.contains(char::is_alphanumeric) && rest.split_whitespace().all(|run| run.len() <= MAX_PUNCTUATION)
+    }
+}
+
+const MAX_PUNCTUATION: usize = 3;
+
+impl Writer<'_> {
+    pub(super) fn computed_string(&mut self, text: &str, origins: &Origins, at: &Position) -> Expression {
+        let document = json_document(text);
+        let mut searched = String::new();
+        match &document {
+            Some(document) => strings_in(document, &mut searched),
+            None => searched.push_str(text),
+        }
+        let user = self.owner.resource;
+        let links =
+            user.map(|user| self.references.inside(user, origins, &searched, document.is_none())).unwrap_or_default();
+        self.depend_on_parts(origins, &links.iter().map(|(_, link)| link.resource).collect::<Vec<_>>(), at);
+
+        let (is_secret, has_secret_link) =
+            (at.is_secret || self.secrets.contains(text), links.iter().any(|(_, it)| it.is_secret));
+        if links.is_empty() && is_secret {
+            return self.secret(text, at);
+        }
+        // If nothing else explains why the string is secret, its literals may be the secret.
+        let is_explained = has_secret_link || origins.is_sensitive;
+        let mut public: Vec<_> = origins.public.iter().map(String::as_str).collect();
+        public.retain(|literal| is_explained && !literal.is_empty() && !self.secrets.contains(literal));
+        public.sort_by_key(|literal| Reverse(literal.len()));
+        let has_links = !links.is_empty();
+        let mut remainder = Remainder { offset: 0, links: links.into(), public: is_secret.then_some(public) };
+        let whole = match document.filter(|_| has_links || text.len() > SHORT_DOCUMENT) {
+            Some(document) if has_public_structure(&document, &remainder) => {
+                Expression::Json(Box::new(self.json(&document, &mut remainder, at)))
+            }
+            Some(_) => {
+                self.depend_on_parts(origins, &[], at);
+                return self.secret(text, at);
+            }
+            None => self.template(text, &mut remainder, at),
+        };
+        if is_secret && !has_secret_link { Expression::Secret(Box::new(whole)) } else { whole }
+    }
+
+    /// Converts the next string of the remainder.
+    fn template(&mut self, text: &str, remainder: &mut Remainder<'_>, at: &Position) -> Expression {
+        let (start, mut parts, mut position, mut plain) = (remainder.offset, Vec::new(), 0, at.clone());
+        plain.is_secret = false;
+        remainder.offset += text.len() + 1;
+        loop {
+            let next = remainder.links.front().filter(|(range, _)| range.start < remainder.offset).cloned();
+            let piece = &text[position..next.as_ref().map_or(text.len(), |(range, _)| range.start - start)];
+            if !piece.is_empty() {
+                parts.push(if remainder.is_public(piece) {
+                    Expression::String(piece.into())
+                } else {
+                    self.secret(piece, at)
+                });
+            }
+            let Some((range, link)) = next else { break };
+            remainder.links.pop_front();
+            parts.push(self.reference(link, &plain));
+            position = (range.end - start).min(text.len());
+        }
+        if parts.len() > 1 {
+            Expression::Template(parts)
+        } else {
+            parts.pop().unwrap_or(Expression::String(String::new()))
+        }
+    }
+
+    fn json(&mut self, value: &Json, remainder: &mut Remainder<'_>, at: &Position) -> Expression {
+        match value {
+            Json::Array(items) => Expression::List(items.iter().map(|item| self.json(item, remainder, at)).collect()),
+            Json::Object(entries) => {
+                let entry = |(key, entry): (&String, _)| {
+                    (key.clone(), self.json(entry, remainder, &at.then(&format!(".{key}"), [])))
+                };
+                Expression::Map(entries.iter().map(entry).collect())
+            }
+            Json::String(text) => self.template(text, remainder, at),
+            Json::Number(number) => Expression::Number(number.as_f64().unwrap_or_default()),
+            Json::Bool(flag) => Expression::Bool(*flag),
+            Json::Null => Expression::Null,
+        }
+    }
+}
+
+fn strings_in(value: &Json, out: &mut String) {
+    match value {
+        Json::String(text) => out.extend([text, "\0"]),
+        Json::Array(items) => items.iter().for_each(|item| strings_in(item, out)),
+        Json::Object(entries) => entries.values().for_each(|entry| strings_in(entry, out)),
+        _ => {}
+    }
+}
+
+/// Whether the program can show the keys and numbers of a document.
+fn has_public_structure(value: &Json, remainder: &Remainder<'_>) -> bool {
+    match value {
+        Json::Array(items) => items.iter().all(|item| has_public_structure(item, remainder)),
+        Json::Object(entries) => {
+            entries.iter().all(|(key, it)| remainder.is_public(key) && has_public_structure(it, remainder))
+        }
+        Json::Number(number) => remainder.is_public(&number.to_string()),
+        _ => true,
+    }
+}

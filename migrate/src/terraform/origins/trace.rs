@@ -1,9 +1,5 @@
-//! Traces an argument to the constants and resource attributes that its value can come from.
-//!
-//! The trace follows variables, local values, module outputs, loops and the functions that select or rearrange values.
-//! It over-approximates: callers compare its results with the stored value.
+//! Follows a path through the operators and functions of an expression.
 
-use std::collections::{BTreeSet, HashSet};
 use std::rc::Rc;
 
 use hcl_edit::expr::{
@@ -12,154 +8,39 @@ use hcl_edit::expr::{
 use hcl_edit::template::{Directive, Element};
 use serde_json::{Value as Json, json};
 
-use super::configuration::{Block, Configuration};
-use super::syntax::without_interpolation;
-use crate::address::{Address, Key, Module, Step};
+use super::names::Scope;
+use super::{Origins, Selector, Tracer};
+use crate::terraform::configuration::Block;
 
 /// Limits on the expressions that one trace visits. Beyond them, the value has an unknown origin.
 const MAX_VISITS: usize = 20_000;
 const MAX_DEPTH: usize = 150;
 
-/// Selects parts of a value.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Selector {
-    Name(String),
-    Index(i64),
-    /// Any element of a list or set. A single block counts as a list.
-    Element,
-    /// Any element or entry.
-    Any,
-    /// The value and all its parts.
-    Everything,
-}
-
-/// A part of a resource. A module or resource without a key stands for all its instances.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Reference {
-    pub resource: Address,
-    pub path: Vec<Selector>,
-}
-
-/// The possible origins of a value.
-#[derive(Debug, Default)]
-pub(crate) struct Origins {
-    /// The value may be one of these scalars or empty collections.
-    pub constants: Vec<Json>,
-    /// The value may be one of these attributes.
-    pub references: Vec<Reference>,
-    /// The value may be neither a constant nor an attribute.
-    pub is_open: bool,
-    /// The attributes that a template or function may compute the value from.
-    pub parts: Vec<Reference>,
-    /// The literal strings that it combines them with.
-    pub fragments: Vec<String>,
-    /// The literal strings and keys of the expression that are not sensitive.
-    pub public: Vec<String>,
-    /// The expression uses a value that the configuration marks as sensitive.
-    pub is_sensitive: bool,
-    /// The root module's variable that the expression merely passes on.
-    pub passed_variable: Option<String>,
-    /// The root module's variables that the value depends on. The command line may have overridden their defaults.
-    pub variables: BTreeSet<String>,
-    /// The value depends on a data source or an ephemeral resource.
-    pub reads_data: bool,
-}
-
-impl Origins {
-    fn is_closed(&self) -> bool {
-        !self.is_open && self.references.is_empty() && !self.constants.is_empty()
-    }
-
-    /// The value, if only one is possible with the defaults of [`Self::variables`].
-    pub fn only(&self) -> Option<&Json> {
-        self.constants.first().filter(|first| self.is_closed() && self.constants.iter().all(|it| it == *first))
-    }
-
-    /// Whether the value can only be null or an empty collection.
-    pub fn is_empty(&self) -> bool {
-        self.is_closed() && self.constants.iter().all(|it| it.is_null() || *it == json!([]))
-    }
-}
-
-/// The names that an expression can use.
-#[derive(Clone)]
-struct Scope<'c> {
-    module: Module,
-    /// The block that `count` and `each` belong to, and the instance's key if it is known.
-    instance: Option<(&'c Block, Option<Key>)>,
-    /// The innermost `for` expression, the selected part of its collection, and the scope around it.
-    iteration: Option<Rc<(&'c ForExpr, Selector, Scope<'c>)>>,
-}
-
-impl Scope<'_> {
-    fn of(module: Module) -> Self {
-        Self { module, instance: None, iteration: None }
-    }
-}
-
-/// Traces the expressions of one configuration.
-#[derive(Clone, Copy)]
-pub(crate) struct Tracer<'c> {
-    pub configuration: &'c Configuration,
-    /// The root module's variables that a file or the environment sets.
-    pub assigned: &'c HashSet<String>,
-}
-
-impl<'c> Tracer<'c> {
-    /// The origins of a part of a resource's configuration. `path` starts with the name of an argument.
-    pub fn resource(self, address: &Address, path: &[Selector]) -> Origins {
-        let block =
-            self.configuration.block(&address.module, &format!("{}.{}", address.type_name, address.resource.name));
-        let mut trace = Trace::new(self);
-        let instance = block.map(|block| (block, address.resource.key.clone()));
-        trace.block(&Scope { instance, ..Scope::of(address.module.clone()) }, block, path);
-        trace.found
-    }
-
-    /// The origins of an expression in a module.
-    pub fn expression(self, module: &Module, expression: &'c Expression, path: &[Selector]) -> Origins {
-        let mut trace = Trace::new(self);
-        trace.visit(&Scope::of(module.clone()), expression, path);
-        trace.found
-    }
-}
-
 /// Each method adds the origins of the part of a value that `path` selects.
-struct Trace<'c> {
-    tracer: Tracer<'c>,
-    found: Origins,
+pub(super) struct Trace<'c> {
+    pub tracer: Tracer<'c>,
+    pub found: Origins,
     visits: usize,
     depth: usize,
     /// The current expression is inside a sensitive one.
     is_sensitive: bool,
 }
 
-fn joined(first: impl IntoIterator<Item = Selector>, rest: &[Selector]) -> Vec<Selector> {
+pub(super) fn joined(first: impl IntoIterator<Item = Selector>, rest: &[Selector]) -> Vec<Selector> {
     first.into_iter().chain(rest.iter().cloned()).collect()
 }
 
 /// Splits a path into the selector for a collection and the path in its elements.
-fn split(path: &[Selector]) -> Option<(&Selector, &[Selector])> {
+pub(super) fn split(path: &[Selector]) -> Option<(&Selector, &[Selector])> {
     path.split_first().map(|(first, rest)| (first, if *first == Selector::Everything { path } else { rest }))
 }
 
-/// Takes the instance key of a block from the start of a path.
-fn instance_key<'p>(block: &Block, path: &'p [Selector]) -> (Option<Key>, &'p [Selector]) {
-    match split(path) {
-        Some((Selector::Name(_), _)) if !block.is_repeated() => (None, path),
-        Some((Selector::Name(name), rest)) if block.has("for_each") => (Some(Key::Name(name.clone())), rest),
-        Some((Selector::Index(index), rest)) if block.has("count") => (Some(Key::Index(*index)), rest),
-        Some((_, rest)) => (None, rest),
-        None => (None, path),
-    }
-}
-
 impl<'c> Trace<'c> {
-    fn new(tracer: Tracer<'c>) -> Self {
+    pub fn new(tracer: Tracer<'c>) -> Self {
         Self { tracer, found: Origins::default(), visits: 0, depth: 0, is_sensitive: false }
     }
 
-    fn find(&self, scope: &Scope<'c>, name: &str) -> Option<&'c Block> {
+    pub fn find(&self, scope: &Scope<'c>, name: &str) -> Option<&'c Block> {
         self.tracer.configuration.block(&scope.module, name)
     }
 
@@ -191,7 +72,7 @@ impl<'c> Trace<'c> {
     }
 
     /// Records that the value is computed from the results of `trace`.
-    fn computed(&mut self, trace: impl FnOnce(&mut Self)) {
+    pub fn computed(&mut self, trace: impl FnOnce(&mut Self)) {
         let inner = self.aside(trace);
         self.found.is_open = true;
         self.found.parts.extend(inner.references.into_iter().chain(inner.parts));
@@ -201,7 +82,7 @@ impl<'c> Trace<'c> {
         self.found.is_sensitive |= inner.is_sensitive;
     }
 
-    fn with_sensitivity(&mut self, is_sensitive: bool, trace: impl FnOnce(&mut Self)) {
+    pub fn with_sensitivity(&mut self, is_sensitive: bool, trace: impl FnOnce(&mut Self)) {
         let outer = self.is_sensitive;
         self.is_sensitive |= is_sensitive;
         self.found.is_sensitive |= is_sensitive;
@@ -217,7 +98,7 @@ impl<'c> Trace<'c> {
         self.computed(|trace| operands.into_iter().for_each(|it| trace.visit(scope, it, &[Selector::Everything])));
     }
 
-    fn constant(&mut self, value: Option<Json>, path: &[Selector]) {
+    pub fn constant(&mut self, value: Option<Json>, path: &[Selector]) {
         match value {
             Some(value) if value.is_null() || matches!(path, [] | [Selector::Everything]) => {
                 self.found.constants.push(value);
@@ -233,7 +114,7 @@ impl<'c> Trace<'c> {
         self.constant(is_empty.then(|| json!([])), &[]);
     }
 
-    fn block(&mut self, scope: &Scope<'c>, block: Option<&'c Block>, path: &[Selector]) {
+    pub fn block(&mut self, scope: &Scope<'c>, block: Option<&'c Block>, path: &[Selector]) {
         match (block, split(path)) {
             (Some(block), Some((Selector::Name(name), rest))) => self.argument(scope, block, name, rest),
             (Some(block), Some((_, rest))) => {
@@ -244,14 +125,14 @@ impl<'c> Trace<'c> {
         }
     }
 
-    fn argument(&mut self, scope: &Scope<'c>, block: &'c Block, name: &str, path: &[Selector]) {
+    pub fn argument(&mut self, scope: &Scope<'c>, block: &'c Block, name: &str, path: &[Selector]) {
         match block.argument(name) {
             Some(expression) => self.visit(scope, expression, path),
             None => self.constant((!block.has(name)).then_some(Json::Null), path),
         }
     }
 
-    fn visit(&mut self, scope: &Scope<'c>, expression: &'c Expression, path: &[Selector]) {
+    pub fn visit(&mut self, scope: &Scope<'c>, expression: &'c Expression, path: &[Selector]) {
         if self.visits >= MAX_VISITS || self.depth >= MAX_DEPTH {
             return self.constant(None, path);
         }
@@ -451,116 +332,6 @@ impl<'c> Trace<'c> {
             _ => self.computed_from(scope, arguments),
         }
     }
-
-    fn name(&mut self, scope: &Scope<'c>, root: &str, path: &[Selector]) {
-        let mut iterations =
-            std::iter::successors(scope.iteration.as_deref(), |(.., outer)| outer.iteration.as_deref());
-        let binds = |iteration: &ForExpr| {
-            iteration.intro.key_var.iter().chain([&iteration.intro.value_var]).any(|name| name.as_str() == root)
-        };
-        if let Some((iteration, selected, outer)) = iterations.find(|(iteration, ..)| binds(iteration)) {
-            return match iteration.intro.value_var.as_str() == root {
-                true => self.visit(outer, &iteration.intro.collection_expr, &joined([selected.clone()], path)),
-                false => self.constant(None, path),
-            };
-        }
-        let [Selector::Name(name), path @ ..] = path else { return self.constant(None, path) };
-        let key = scope.instance.as_ref().and_then(|(_, key)| key.clone());
-        match (root, name.as_str(), path) {
-            ("var", ..) => {
-                let Some(variable) = self.find(scope, &format!("var.{name}")) else { return self.constant(None, path) };
-                self.with_sensitivity(variable.is_sensitive(), |trace| trace.variable(scope, name, variable, path));
-            }
-            ("local", ..) => {
-                let path = joined([Selector::Name(name.clone())], path);
-                self.block(&Scope::of(scope.module.clone()), self.find(scope, "local"), &path);
-            }
-            ("each", "key", _) | ("count", "index", _) => self.constant(key.map(Json::from), path),
-            ("each", "value", _) => {
-                let selected = if let Some(Key::Name(key)) = key { Selector::Name(key) } else { Selector::Any };
-                let path = joined([Selector::Name("for_each".to_owned()), selected], path);
-                self.block(&Scope::of(scope.module.clone()), scope.instance.as_ref().map(|(block, _)| *block), &path);
-            }
-            ("module", ..) => self.output(scope, name, path),
-            ("data" | "ephemeral", _, [Selector::Name(label), path @ ..]) => {
-                let block = self.find(scope, &format!("{root}.{name}.{label}"));
-                let instance = block.map(|block| (block, instance_key(block, path).0));
-                self.found.reads_data = true;
-                let scope = Scope { instance, ..Scope::of(scope.module.clone()) };
-                self.computed(|trace| trace.block(&scope, block, &[Selector::Everything]));
-            }
-            _ => {
-                let Some(block) = self.find(scope, &format!("{root}.{name}")) else { return self.constant(None, path) };
-                let (key, path) = instance_key(block, path);
-                let resource = Step { name: name.clone(), key };
-                let resource = Address { module: scope.module.clone(), type_name: root.to_owned(), resource };
-                self.found.references.push(Reference { resource, path: path.to_vec() });
-            }
-        }
-    }
-
-    fn variable(&mut self, scope: &Scope<'c>, name: &str, variable: &'c Block, path: &[Selector]) {
-        let is_set =
-            matches!(variable.argument("type"), Some(Expression::FuncCall(ty)) if ty.name.name.as_str() == "set");
-        // `for_each` selects an element of a set by its value.
-        let path = &split(path).filter(|_| is_set).map_or(path.to_vec(), |(_, rest)| joined([Selector::Element], rest));
-        let mut has_default = variable.has("default");
-        if let Some((step, parent)) = scope.module.0.split_last() {
-            let mut caller = Scope::of(Module(parent.to_vec()));
-            if let Some(call) = self.find(&caller, &format!("module.{}", step.name)).filter(|call| call.has(name)) {
-                caller.instance = Some((call, step.key.clone()));
-                self.argument(&caller, call, name, path);
-                has_default &= variable.body["nullable"] == false;
-            }
-        } else {
-            self.found.variables.insert(name.to_owned());
-            self.found.passed_variable = path.is_empty().then(|| name.to_owned());
-            self.found.is_open |= !has_default || self.tracer.assigned.contains(name);
-        }
-        if has_default {
-            self.argument(scope, variable, "default", path);
-        }
-        match variable.argument("type") {
-            // JSON syntax writes a type as a string.
-            Some(Expression::String(ty)) => self.found.is_open |= without_interpolation(ty).contains("optional"),
-            Some(ty) => self.optional_defaults(scope, ty, path),
-            None => {}
-        }
-    }
-
-    /// Adds the defaults of a type constraint's optional attributes.
-    fn optional_defaults(&mut self, scope: &Scope<'c>, ty: &'c Expression, path: &[Selector]) {
-        let Expression::FuncCall(call) = ty else { return };
-        let arguments: Vec<_> = call.args.iter().collect();
-        match (call.name.name.as_str(), arguments.as_slice(), split(path)) {
-            ("optional", [inner, default @ ..], _) => {
-                default.iter().for_each(|default| self.visit(scope, default, path));
-                self.optional_defaults(scope, inner, path);
-            }
-            ("object", [Expression::Object(attributes)], Some((selector, rest))) => {
-                for (key, attribute) in attributes {
-                    let is_other =
-                        matches!((key, selector), (ObjectKey::Ident(a), Selector::Name(b)) if a.as_str() != b);
-                    if !is_other {
-                        self.optional_defaults(scope, attribute.expr(), rest);
-                    }
-                }
-            }
-            ("list" | "map" | "set", [element], Some((_, rest))) => self.optional_defaults(scope, element, rest),
-            _ => {}
-        }
-    }
-
-    fn output(&mut self, scope: &Scope<'c>, name: &str, path: &[Selector]) {
-        let Some(call) = self.find(scope, &format!("module.{name}")) else { return self.constant(None, path) };
-        let (key, path) = instance_key(call, path);
-        let mut child = Scope::of(scope.module.clone());
-        child.module.0.push(Step { name: name.to_owned(), key });
-        let [Selector::Name(output), path @ ..] = path else { return self.constant(None, path) };
-        let output = self.find(&child, &format!("output.{output}"));
-        let path = joined([Selector::Name("value".to_owned())], path);
-        self.with_sensitivity(output.is_some_and(Block::is_sensitive), |trace| trace.block(&child, output, &path));
-    }
 }
 
 /// The result of a logical operator or a comparison, if its known operands decide it.
@@ -578,93 +349,5 @@ fn compare(operator: BinaryOperator, left: Option<Json>, right: Option<Json>) ->
             is_comparable.then_some((left == right) == (operator == BinaryOperator::Eq))
         }
         _ => None,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::Flavor;
-
-    const ROOT: &str = r#"
-        variable given { default = null }
-        locals { ids = { for key, it in t.keyed : key => it.id } }
-        resource t single {}
-        resource t counted { count = 2 }
-        resource t keyed { for_each = {} }
-        data t document { text = "${t.single.arn}/*" }
-        module m {
-          source = "./child"
-          input  = t.single.name
-          rules  = [{ port = 1 }, {}]
-        }
-    "#;
-
-    const CHILD: &str = r#"
-        variable input {}
-        variable unset { default = null }
-        variable rules { type = list(object({ port = optional(number), mode = optional(string, "a") })) }
-        output input { value = var.unset == null ? var.input : "other" }
-        output unset { value = var.unset }
-        output rules { value = var.rules }
-    "#;
-
-    fn trace(body: &str, path: &[Selector]) -> Origins {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::create_dir(folder.path().join("child")).unwrap();
-        std::fs::write(folder.path().join("child/main.tf"), CHILD).unwrap();
-        let root = format!("{ROOT}resource t traced {{\nfor_each = local.ids\n{body}\n}}");
-        std::fs::write(folder.path().join("main.tf"), root).unwrap();
-        let configuration = Configuration::read(folder.path(), Flavor::Terraform).unwrap();
-        let tracer = Tracer { configuration: &configuration, assigned: &HashSet::new() };
-        tracer.resource(&Address::parse(r#"t.traced["k"]"#).unwrap(), &joined([Selector::Name("a".into())], path))
-    }
-
-    fn listed(references: &[Reference]) -> Vec<String> {
-        let name =
-            |selector: &Selector| if let Selector::Name(name) = selector { format!(".{name}") } else { String::new() };
-        references.iter().map(|it| it.resource.to_string() + &it.path.iter().map(name).collect::<String>()).collect()
-    }
-
-    #[test]
-    fn finds_references_through_indirections() {
-        for (body, expected) in [
-            ("a = module.m.input", "t.single.name"),
-            ("a = each.value", r#"t.keyed["k"].id"#),
-            ("a = element(concat(t.counted[*].id, [1]), 5)", "t.counted.id"),
-            ("a = t.counted.*.id[1]", "t.counted[1].id"),
-            ("a = lookup({ x = t.single.x, y = t.single.y }, \"y\", null)", "t.single.y"),
-        ] {
-            assert_eq!(listed(&trace(body, &[]).references), [expected], "{body}");
-        }
-    }
-
-    #[test]
-    fn follows_paths_into_blocks() {
-        let body = "dynamic a {\n for_each = t.counted\n content {\n x = a.value.id\n y = \"id\"\n}\n}";
-        let field = |name: &str| trace(body, &[Selector::Element, Selector::Name(name.into())]);
-        assert_eq!(listed(&field("x").references), ["t.counted.id"]);
-        assert_eq!(field("y").only(), Some(&json!("id")));
-        assert_eq!(field("z").only(), Some(&Json::Null));
-    }
-
-    #[test]
-    fn finds_parts_of_computed_values() {
-        let origins = trace("a = upper(data.t.document.json)", &[]);
-        assert_eq!((listed(&origins.parts), origins.fragments), (vec!["t.single.arn".into()], vec!["/*".into()]));
-        assert!(origins.is_open && origins.reads_data && origins.references.is_empty());
-    }
-
-    #[test]
-    fn finds_possible_constants() {
-        assert_eq!(trace("a = module.m.unset", &[]).only(), Some(&Json::Null));
-        assert_eq!(trace("a = module.m.rules[1].mode", &[]).constants, [Json::Null, json!("a")]);
-        let overridable = trace("a = var.given == null ? 1 : 2", &[]);
-        assert_eq!((overridable.constants.len(), overridable.variables.len()), (2, 1));
-    }
-
-    #[test]
-    fn cyclic_definitions_are_open() {
-        assert!(trace("a = local.a\n}\nlocals {\na = try(local.a, local.a)", &[]).is_open);
     }
 }

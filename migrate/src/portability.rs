@@ -15,9 +15,12 @@ pub(crate) fn contains(value: &Value, is_found: &impl Fn(&Value) -> bool) -> boo
 }
 
 /// Describes a path that a provider would not find from the destination folder.
-pub(crate) fn stranded_path(value: &Value, source: &Path, destination: &Path) -> Option<&'static str> {
-    let is_stranded =
-        |text: &str| text.contains(['.', '/']) && source.join(text).is_file() && !destination.join(text).is_file();
+pub(crate) fn stranded_path(name: &str, value: &Value, source: &Path, destination: &Path) -> Option<&'static str> {
+    // A plain file name can also be the name of an object, such as a key in a bucket.
+    let names_a_file = ["file", "path", "source", "script"].iter().any(|word| name.contains(word));
+    let is_stranded = |text: &str| {
+        (names_a_file || text.contains('/')) && source.join(text).is_file() && !destination.join(text).is_file()
+    };
     let found = source != destination
         && contains(value, &|part| part.as_str().is_some_and(|it| Path::new(it).is_relative() && is_stranded(it)));
     found.then_some("is a relative path to a file that the destination folder lacks")

@@ -2,7 +2,11 @@
 //!
 //! A rehearsal is a plan or preview of the destination against a scratch copy of its future state.
 
+use denobridge_pulumi::property_value::wire::UNKNOWN;
+use serde_json::Value as Json;
+
 use crate::console::Console;
+use crate::pulumi::deployment::MASKED;
 use crate::{Error, Result};
 
 /// A resource that a plan or preview would change.
@@ -15,6 +19,10 @@ pub(crate) struct Change {
     pub title: String,
     /// The top-level attributes or properties that change.
     pub properties: Vec<String>,
+    /// The planned attributes, or the program's inputs.
+    pub after: Json,
+    /// The planned attributes that are unknown.
+    pub unknown: Vec<String>,
 }
 
 impl Change {
@@ -35,6 +43,34 @@ impl Change {
             _ => format!("{action} {title} ({})", console.secrets.mask(&properties.join(", "))),
         }
     }
+}
+
+/// Whether a previewed input and a planned attribute can be the same value. The names inside them differ, and the attribute
+/// also has defaults, so this compares their sizes and their scalars.
+pub(crate) fn can_agree(input: &Json, plan: &Change, attribute: &str) -> bool {
+    fn scalars<'j>(value: &'j Json, out: &mut Vec<&'j Json>) {
+        match value {
+            Json::Array(items) => items.iter().for_each(|item| scalars(item, out)),
+            Json::Object(entries) => entries.values().for_each(|entry| scalars(entry, out)),
+            _ => out.extend(
+                Some(value).filter(|it| !it.is_null() && **it != "" && **it != false && it.as_f64() != Some(0.0)),
+            ),
+        }
+    }
+    let (planned, mut given, mut available) = (&plan.after[attribute], Vec::new(), Vec::new());
+    scalars(input, &mut given);
+    scalars(planned, &mut available);
+    if plan.unknown.iter().any(|name| name == attribute) || given.iter().any(|it| **it == MASKED || **it == UNKNOWN) {
+        return true;
+    }
+    let has_same_size = match (input, planned) {
+        (Json::Array(a), Json::Array(b)) => a.len() == b.len(),
+        // An omitted input takes the provider's default.
+        (Json::Null, _) => available.is_empty() || !(planned.is_array() || planned.is_object()),
+        _ => given.is_empty() == available.is_empty(),
+    };
+    let is_equal = |a: &Json, b: &Json| a == b || a.as_f64().is_some_and(|a| b.as_f64() == Some(a));
+    has_same_size && given.iter().all(|given| available.iter().any(|it| is_equal(given, it)))
 }
 
 /// The error for a rehearsal that failed.
@@ -81,11 +117,32 @@ pub(crate) fn print_changes(command: &str, changes: Option<Result<Vec<Change>>>,
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     fn change(action: &str, properties: &[&str]) -> Change {
         let properties = properties.iter().map(|name| (*name).to_owned()).collect();
-        Change { action: action.to_owned(), id: String::new(), title: String::new(), properties }
+        Change {
+            action: action.to_owned(),
+            id: String::new(),
+            title: String::new(),
+            properties,
+            after: Json::Null,
+            unknown: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn different_values_do_not_agree() {
+        let agrees =
+            |input, planned| can_agree(&input, &Change { after: json!({"a": planned}), ..change("update", &[]) }, "a");
+        assert!(agrees(json!([{"fromPort": 1}]), json!([{"from_port": 1, "mode": "default"}])));
+        assert!(agrees(json!("[secret]"), json!("b")));
+        assert!(!agrees(json!(1), json!(400)));
+        assert!(!agrees(json!(false), json!(true)));
+        assert!(!agrees(json!(["a"]), json!(["a", "b"])));
+        assert!(!agrees(json!(null), json!(["a"])));
     }
 
     #[test]

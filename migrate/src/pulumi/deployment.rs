@@ -10,6 +10,9 @@ use crate::{Error, Result};
 pub(crate) const STACK_TYPE: &str = "pulumi:pulumi:Stack";
 pub(crate) const PROVIDER_PREFIX: &str = "pulumi:providers:";
 
+/// The text that stands for a secret in a preview.
+pub(crate) const MASKED: &str = "[secret]";
+
 /// A stack's state.
 #[derive(Clone)]
 pub(crate) struct Deployment {

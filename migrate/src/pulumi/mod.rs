@@ -69,6 +69,8 @@ impl Step {
             id: self.urn.clone(),
             title: format!("{token} {}", name_in(&self.urn)),
             properties: self.diff_reasons.clone(),
+            after: self.new_state.as_ref().map(|entry| entry.inputs.clone()).into(),
+            unknown: Vec::new(),
         })
     }
 }

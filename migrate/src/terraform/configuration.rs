@@ -162,7 +162,7 @@ impl Configuration {
 
     /// Whether OpenTofu encrypts the state or the plan.
     pub fn has_encryption(&self) -> bool {
-        self.modules.first().is_some_and(|(_, root)| root.has_encryption)
+        self.modules.first().is_some_and(|(_, root)| root.has_encryption) || std::env::var_os("TF_ENCRYPTION").is_some()
     }
 }
 

@@ -51,7 +51,11 @@ impl Workspace<'_> {
         if !events.iter().any(|event| event["type"] == "planned_change" && event["change"]["action"] != "read") {
             return Ok(Vec::new());
         }
-        let json = prepare(self.command("show").arguments(["-json"]).arguments([&file])).run().await?;
+        let json = prepare(
+            self.command("show").arguments(["-json"]).arguments(self.early_variable_flags()).arguments([&file]),
+        )
+        .run()
+        .await?;
         let saved: SavedPlan = serde_json::from_str(&json).map_err(|error| Error::invalid_json("the plan", &error))?;
         Ok(saved.resource_changes.into_iter().filter_map(change).collect())
     }
@@ -70,7 +74,9 @@ fn change(ResourceChange { address, change }: ResourceChange) -> Option<Change> 
     let names = names.filter(|name| action == "update" || change.after_unknown[*name] != true);
     let properties = names.filter(differs).cloned().collect();
     let id = Address::parse(&address).map_or_else(|| address.clone(), |parsed| parsed.to_string());
-    Some(Change { action, id, title: address, properties })
+    let unknown = change.after_unknown.as_object().into_iter().flatten().filter(|(_, marks)| **marks == true);
+    let unknown = unknown.map(|(name, _)| name.clone()).collect();
+    Some(Change { action, id, title: address, properties, after: change.after, unknown })
 }
 
 fn has_unknown(marks: &Json) -> bool {

@@ -1,5 +1,6 @@
 //! Version 4 of Terraform's state format. Unknown fields are preserved.
 
+use std::collections::HashSet;
 use std::fmt::{self, Display};
 
 use base64::Engine as _;
@@ -93,6 +94,19 @@ impl State {
         let state = Self::parse(text)?;
         // The tool can invent a lineage for a state that was never written.
         Ok((state.serial > 0 || !state.resources.is_empty()).then_some((state.lineage, state.serial)))
+    }
+
+    /// The JSON text of this state without some instances.
+    pub fn without(&self, removed: &HashSet<Address>) -> Result<String> {
+        let mut state = Self::parse(&serde_json::to_string(self).map_err(Error::new)?)?;
+        for resource in state.resources.iter_mut().filter(|resource| resource.is_managed()) {
+            let mut address = resource.address()?;
+            resource.instances.retain(|instance| {
+                address.resource.key.clone_from(&instance.index_key);
+                !removed.contains(&address)
+            });
+        }
+        serde_json::to_string(&state).map_err(Error::new)
     }
 
     /// Every instance of a managed resource, including deposed objects.

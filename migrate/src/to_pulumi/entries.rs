@@ -11,12 +11,9 @@ use super::variables::Variable;
 use crate::order;
 use crate::package::Plugin;
 use crate::program::Kind;
-use crate::pulumi::deployment::{Deployment, Entry, PROVIDER_PREFIX, STACK_TYPE, is_default_provider, name_in};
+use crate::pulumi::deployment::{Deployment, Entry, MASKED, PROVIDER_PREFIX, STACK_TYPE, is_default_provider, name_in};
 use crate::pulumi::{Settings, Step, random_uuid};
 use crate::{Error, Result};
-
-/// The text that stands for a secret in a preview.
-const MASKED: &str = "[secret]";
 
 pub(super) struct Placement<'a> {
     pub plan: &'a Plan,

@@ -116,7 +116,7 @@ fn empty_value(field: &Field) -> Option<PropertyValue> {
 }
 
 /// Whether the argument was null, so that the provider chose the stored value.
-fn is_unset(field: &Field, value: &PropertyValue, origins: &Origins) -> bool {
+pub(super) fn is_unset(field: &Field, value: &PropertyValue, origins: &Origins) -> bool {
     let is_block = matches!(field.source, Source::Block(_));
     if !is_zero(value, &field.shape) {
         return origins.variables.is_empty()

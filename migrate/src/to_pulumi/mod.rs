@@ -17,6 +17,7 @@ mod settings;
 mod setup;
 mod source;
 mod strings;
+mod unset;
 mod variables;
 
 use std::collections::HashSet;

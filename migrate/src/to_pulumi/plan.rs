@@ -56,6 +56,8 @@ pub(super) struct Resource {
     pub dependencies: Vec<usize>,
     /// The resources that each input of the generated code refers to.
     pub references: BTreeMap<String, BTreeSet<usize>>,
+    /// The inputs whose arguments Terraform has evaluated to null.
+    pub unset: Vec<String>,
     pub is_moved: bool,
     /// False for a resource of an earlier stage, which the selected ones depend on.
     pub is_selected: bool,
@@ -87,11 +89,12 @@ impl Resource {
         report: &mut Report,
         console: &mut Console,
     ) -> Result<()> {
-        let Self { address, converter, terraform, pulumi, lifecycle, .. } = self;
+        let Self { address, converter, terraform, pulumi, lifecycle, unset, .. } = self;
         let (names, body) = (converter.names(), source.configuration.resource(address));
         terraform.value = sensitivity::mark_copies(&terraform.value, secrets);
-        let settable = || converter.settable(&terraform.value);
-        let configured = body.map(|_| inputs::configured(source.tracer(), address, names, &settable()));
+        let mut settable = converter.settable(&terraform.value);
+        settable.retain(|name, _| !unset.contains(name));
+        let configured = body.map(|_| inputs::configured(source.tracer(), address, names, &settable));
         let rejected;
         (*pulumi, rejected) = converter.to_pulumi_with_rejected(terraform, configured).await?;
         let config = root(&pulumi.inputs, names, Origin::Program).0;
@@ -103,7 +106,11 @@ impl Resource {
         if body.is_none() {
             report.warn_about(&block, "inputs are inferred from the state, because there is no block".to_owned());
         }
-        for (path, reason) in rejected {
+        // A write-only input has no stored value. If the provider rejects it, its argument was null.
+        let is_stored = |path: &PropertyPath| {
+            !path.first_property().and_then(|it| names.by_pulumi(it)).is_some_and(|it| it.write_only)
+        };
+        for (path, reason) in rejected.into_iter().filter(|(path, _)| is_stored(path)) {
             let reason = console.secrets.mask(&reason);
             report.warn(format!(
                 "`{path}` of {address} is omitted, because the provider rejects its stored value: {reason}"
@@ -117,7 +124,9 @@ impl Resource {
         }
         for field in names.fields().filter(|field| pulumi.inputs.contains_key(&*field.pulumi)) {
             let Some(value) = terraform.value.attribute(&field.terraform) else { continue };
-            let stranded = || stranded_path(value, &source.options.terraform_folder, &source.options.pulumi_folder);
+            let stranded = || {
+                stranded_path(&field.terraform, value, &source.options.terraform_folder, &source.options.pulumi_folder)
+            };
             let problem = inexact_number(value).or_else(stranded);
             report.warnings.extend(problem.map(|problem| format!("`{}` of {block} {problem}", field.terraform)));
         }
@@ -166,6 +175,9 @@ impl Plan {
             }
         }
         plan.evaluate_settings(source, report, console).await;
+        if source.options.write {
+            super::unset::find(&mut decoded, source, report, console).await;
+        }
         let recorded: HashSet<_> = selected.iter().flat_map(|(.., instance)| &instance.dependencies).collect();
         let selected: HashSet<_> = selected.iter().map(|(address, ..)| address).collect();
         for (address, resource, instance) in source.instances.iter().filter(|(address, ..)| !selected.contains(address))
@@ -217,7 +229,7 @@ impl Plan {
             let config = root(&settings.values, names, Origin::Program).0;
             console.secrets.add_marked(&config);
             for (name, value) in config.as_entries().into_iter().flatten() {
-                let problem = stranded_path(value, source.workspace.folder, &source.options.pulumi_folder);
+                let problem = stranded_path(name, value, source.workspace.folder, &source.options.pulumi_folder);
                 report
                     .warnings
                     .extend(problem.map(|problem| format!("`{name}` of the provider {} {problem}", block.title())));
@@ -278,6 +290,7 @@ impl Plan {
             ignore_changes,
             dependencies,
             references: BTreeMap::new(),
+            unset: Vec::new(),
             is_moved,
             is_selected: true,
         })

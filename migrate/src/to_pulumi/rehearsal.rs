@@ -9,7 +9,7 @@ use crate::console::Console;
 use crate::pulumi::deployment::Deployment;
 use crate::pulumi::scratch::Scratch;
 use crate::pulumi::{Settings, Stack, Step};
-use crate::rehearsal::{Change, ensure_unchanged};
+use crate::rehearsal::{Change, can_agree, ensure_unchanged};
 use crate::terraform::Workspace;
 
 const STACK_REFERENCE: &str = "::pulumi:pulumi:StackReference::";
@@ -68,7 +68,13 @@ impl Rehearsal<'_> {
         let is_expected = |(change, resource): &(&Change, &Resource)| {
             let translate = |name: &str| Some(resource.converter.names().by_pulumi(name)?.terraform.to_string());
             let planned = planned.get(resource.address.to_string().as_str());
-            change.action != "create" && planned.is_some_and(|planned| change.is_part_of(planned, translate))
+            let agrees = |planned: &Change, name: &String| {
+                translate(name).is_none_or(|attribute| can_agree(&change.after[name], planned, &attribute))
+            };
+            let is_shown = |it: &&Change| {
+                change.is_part_of(it, translate) && change.properties.iter().all(|name| agrees(it, name))
+            };
+            change.action != "create" && planned.is_some_and(is_shown)
         };
         let unexpected: Vec<_> = own.iter().filter(|it| !is_expected(it)).map(|(change, _)| *change).collect();
         ensure_unchanged("pulumi preview", &unexpected, &source, console)

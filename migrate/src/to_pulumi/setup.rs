@@ -163,6 +163,14 @@ impl Setup<'_> {
             Some(package) => !in_use.contains(&package),
             None => program.reads(&variable.key) || (variable.is_provider_setting && !self.options.verify),
         };
+        let is_outdated = |variable: &&Variable| {
+            let values = settings.get(&variable.qualified_key(&project.name)).zip(variable.value.as_ref());
+            variable.package().is_none() && values.is_some_and(|(setting, value)| setting.value != *value)
+        };
+        let outdated = self.generated.variables.iter().filter(is_needed).filter(is_outdated);
+        let title =
+            "The stack has other values than the workspace for these keys. To copy them again, run this and repeat:";
+        console.list(title, outdated.map(|variable| self.stack.command_line(["config", "rm", &variable.key])));
         let unset = self.generated.variables.iter().filter(is_needed);
         let unset: Vec<_> = unset.filter(|it| !settings.contains_key(&it.qualified_key(&project.name))).collect();
         let mut missing = Vec::new();

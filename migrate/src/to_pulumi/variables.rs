@@ -67,7 +67,7 @@ impl Variable {
 
 impl Display for Variable {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let value = if self.value.is_some() { "copied" } else { "you must set it" };
+        let value = if self.value.is_some() { "copied if unset" } else { "you must set it if unset" };
         write!(out, "{}: {} ({}{value})", self.key, self.origin, if self.is_secret { "secret; " } else { "" })
     }
 }

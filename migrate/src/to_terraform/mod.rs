@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 
 use self::hcl::Code;
 use self::plan::Plan;
+use crate::address::Module;
 use crate::console::Console;
 use crate::pulumi::Stack;
 use crate::pulumi::project::Project;
@@ -80,7 +81,7 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
     let flags = [format!("-var-file={}", file.display())];
     if plan.resources.iter().any(|resource| !resource.is_moved) {
         let state = serde_json::to_string(&instances::added_to(state, &plan, &configuration)?).map_err(Error::new)?;
-        let is_encrypted = configuration.has_encryption() || std::env::var_os("TF_ENCRYPTION").is_some();
+        let is_encrypted = configuration.has_encryption();
         if options.verify {
             console.step(&format!("Rehearsing `{command}` with a copy of the new state"));
             let found = async { Scratch::new(&workspace, &state, is_encrypted).await?.plan(&flags).await }.await;
@@ -95,8 +96,12 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
         changes = Some(Ok(workspace.plan(&flags, |command| command).await?));
     }
     print_changes(&command, changes, console);
+    // An earlier run may have generated the code.
+    let is_declared = |name: &str| configuration.block(&Module::default(), &format!("var.{name}")).is_some();
+    let unset =
+        code.variables.iter().filter(|it| (it.is_new || is_declared(&it.name)) && !own.loaded.contains(&it.name));
     let title = "Every plan needs these variables. Copy their values from `pulumi stack export --show-secrets` now:";
-    console.list(title, code.variables.iter().filter(|it| it.is_new).map(ToString::to_string));
+    console.list(title, unset.map(ToString::to_string));
     // Pulumi refuses to remove a resource before its dependents.
     let release = plan
         .resources

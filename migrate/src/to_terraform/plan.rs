@@ -6,8 +6,8 @@ use denobridge_core::cty::{Path, PathStep, Type, Value};
 use denobridge_core::mask::Secrets;
 use denobridge_core::schema::Block;
 use denobridge_pulumi::conversion::{PulumiObject, ResourceConverter, TerraformObject};
-use denobridge_pulumi::property_value::json;
-use denobridge_sdk_gen::{ObjectNames, PropertyPath};
+use denobridge_pulumi::property_value::{PropertyValue, json};
+use denobridge_sdk_gen::{ObjectNames, PropertyPath, Source};
 use serde_json::Value as Json;
 
 use super::destination::Destination;
@@ -133,7 +133,14 @@ impl<'d> Plan<'d> {
         let [inputs, outputs] = [&entry.inputs, &entry.outputs].map(|it| json::decode(it).map_err(Error::new));
         let stored = PulumiObject { id: entry.id.clone(), inputs: inputs?, outputs: outputs? };
         let ignored: Vec<PropertyPath> = entry.ignore_changes.iter().filter_map(|path| path.parse().ok()).collect();
-        let (mut object, config) = converter.to_terraform(&stored, &ignored).await?;
+        let (mut object, mut config) = converter.to_terraform(&stored, &ignored).await?;
+        // An ignored input takes its stored value, but only one that the program sets belongs in the configuration.
+        for field in converter.names().fields().filter(|it| !ignored.is_empty() && !it.required) {
+            let is_attribute = !matches!(field.source, Source::Block(_));
+            if is_attribute && stored.inputs.get(&*field.pulumi).is_none_or(PropertyValue::is_null) {
+                config = config.with_attribute(field.terraform.clone(), Value::null(field.ty.clone()));
+            }
+        }
         object.tainted |= entry.taint;
         let block = converter.block()?;
         learn_secrets(&mut console.secrets, block, &object.value, &config);
@@ -311,7 +318,7 @@ fn review(resource: &Resource<'_>, options: &Options, configuration: &Configurat
             }
         }
         let config = resource.config.attribute(name);
-        let problem = config.and_then(|it| stranded_path(it, &options.pulumi_folder, &options.terraform_folder));
+        let problem = config.and_then(|it| stranded_path(name, it, &options.pulumi_folder, &options.terraform_folder));
         report.warnings.extend(problem.map(|problem| format!("`{name}` of {title} {problem}")));
     }
 }

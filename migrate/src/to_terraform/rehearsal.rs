@@ -6,7 +6,7 @@ use super::plan::{Plan, Resource};
 use crate::Result;
 use crate::console::Console;
 use crate::pulumi::{Stack, Step};
-use crate::rehearsal::{Change, ensure_unchanged};
+use crate::rehearsal::{Change, can_agree, ensure_unchanged};
 
 /// Fails if a moving resource has a change that Pulumi's preview does not show.
 pub(super) async fn compare(
@@ -46,7 +46,12 @@ pub(super) async fn compare(
             ..(*change).clone()
         };
         let translate = |name: &str| Some(names.by_terraform(name)?.pulumi.to_string());
-        previewed.get(&resource.entry.urn).is_some_and(|previewed| change.is_part_of(previewed, translate))
+        let agrees = |previewed: &Change, name: &String| {
+            translate(name).is_none_or(|input| can_agree(&previewed.after[input], &change, name))
+        };
+        let is_shown =
+            |it: &&Change| change.is_part_of(it, translate) && change.properties.iter().all(|name| agrees(it, name));
+        previewed.get(&resource.entry.urn).is_some_and(is_shown)
     };
     let unexpected: Vec<_> = own.iter().filter(|it| !is_expected(it)).map(|(change, _)| *change).collect();
     ensure_unchanged(command, &unexpected, &source, console)

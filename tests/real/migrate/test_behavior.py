@@ -312,3 +312,43 @@ def test_global_python_is_never_changed(tools_for):
     tools.write("pu/Pulumi.yaml", "name: app\nruntime: python\n")
     assert "has no virtual environment" in tools.migrate(*TO_PULUMI, succeeds=False)
     assert not (tools.root / "pu/sdks").exists()
+
+
+CONDITIONAL = """
+variable "env" { default = "dev" }
+variable "groups" {}
+resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
+resource "aws_security_group" "group" {
+  for_each = var.groups
+  name     = try(each.value.name, null)
+  ingress  = var.env == "prod" ? [] : null
+  vpc_id   = aws_vpc.main.id
+  lifecycle {
+    prevent_destroy = true
+    ignore_changes  = [egress, name_prefix]
+  }
+}
+resource "aws_vpc_security_group_ingress_rule" "rule" {
+  security_group_id = aws_security_group.group["generated"].id
+  ip_protocol       = "-1"
+  cidr_ipv4         = "10.0.0.0/8"
+}
+"""
+
+
+def test_null_arguments_stay_unset(tools_for):
+    tools = tools_for("aws_security_group")
+    tools.write("tf/main.tf", NETWORK.partition("resource")[0] + CONDITIONAL)
+    tools.write(
+        "tf/terraform.tfvars", tools.workspace.expand('groups = { generated = {}, named = { name = "@_web" } }\n')
+    )
+    tools.create("tf")
+    tools.terraform_outcome("tf", "apply", "-auto-approve", "-refresh-only")
+    assert "null with the variables' defaults: aws_security_group.group.ingress\n" in tools.migrate(*TO_PULUMI)
+    program = yaml.safe_load(tools.read("pu/Main.yaml"))
+    inputs = {key: sorted(declaration(program, f'group["{key}"]')["properties"]) for key in ("generated", "named")}
+    assert inputs == {"generated": ["vpcId"], "named": ["name", "vpcId"]}
+
+    # The stored values of the ignored attributes would conflict with the name.
+    tools.migrate("to-terraform", "pu", "out", "--write")
+    assert not re.search(r"(name_prefix|egress) +=", tools.read("out/migrated.tf"))

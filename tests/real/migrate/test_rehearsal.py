@@ -221,3 +221,28 @@ def test_unexportable_key_stops_the_write(tools):
     tools.create("tf")
     assert "first (keepers" in tools.migrate(*TO_PULUMI, "--language=typescript", succeeds=False)
     assert tools.stack("pu") == {}
+
+
+def test_another_value_in_the_source_is_no_excuse(tools):
+    tools.migrate(*TO_PULUMI, "--target=random_pet.first", "--no-verify")
+    with tools.edit_program("pu") as program:
+        program["resources"]["second"] = {"type": "random:Pet", "properties": {"prefix": "other"}}
+    tools.write("tf/main.tf", PETS.replace('"prod"', '"third"'))
+    assert_stops(tools, TO_PULUMI)
+    tools.write("tf/main.tf", DIFFERENT)
+    assert changed(tools.migrate(*TO_PULUMI)) == {"second"}
+
+
+def test_repeated_runs_name_the_secrets(tools):
+    tools.write("tf/main.tf", 'resource "random_pet" "first" {\n  keepers = { a = sensitive("hidden-first") }\n}\n')
+    tools.create("tf")
+    tools.stand_in("pulumi", '[ "$1 $2" = "stack import" ] && exit 1\nexec "$real" "$@"')
+    tools.migrate(*TO_PULUMI, "--no-verify", succeeds=False)
+    (tools.root / "bin/pulumi").unlink()
+    tools.edit("tf/main.tf", "hidden-first", "hidden-second")
+    tools.create("tf")
+    (command,) = (line for line in tools.migrate(*TO_PULUMI, succeeds=False).splitlines() if "config rm" in line)
+    tools.run("sh", "-c", command)
+    tools.migrate(*TO_PULUMI)
+    for _ in range(2):
+        assert "random_pet_first_keepers" in tools.migrate(*TO_TERRAFORM).partition("Every plan needs")[2]

@@ -59,6 +59,8 @@ pub(crate) struct Origins {
     pub variables: BTreeSet<String>,
     /// The value depends on a data source or an ephemeral resource.
     pub reads_data: bool,
+    /// The value, or a condition that selects it, depends on any kind of resource.
+    pub reads_state: bool,
 }
 
 impl Origins {

@@ -72,7 +72,7 @@ impl<'c> Trace<'c> {
             ("data" | "ephemeral", _, [Selector::Name(label), path @ ..]) => {
                 let block = self.find(scope, &format!("{root}.{name}.{label}"));
                 let instance = block.map(|block| (block, instance_key(block, path).0));
-                self.found.reads_data = true;
+                (self.found.reads_data, self.found.reads_state) = (true, true);
                 let scope = Scope { instance, ..Scope::of(scope.module.clone()) };
                 self.computed(|trace| trace.block(&scope, block, &[Selector::Everything]));
             }
@@ -81,6 +81,7 @@ impl<'c> Trace<'c> {
                 let (key, path) = instance_key(block, path);
                 let resource = Step { name: name.clone(), key };
                 let resource = Address { module: scope.module.clone(), type_name: root.to_owned(), resource };
+                self.found.reads_state = true;
                 self.found.references.push(Reference { resource, path: path.to_vec() });
             }
         }

@@ -51,6 +51,7 @@ impl<'c> Trace<'c> {
         let inner = std::mem::replace(&mut self.found, outer);
         self.found.variables.extend(inner.variables.iter().cloned());
         self.found.reads_data |= inner.reads_data;
+        self.found.reads_state |= inner.reads_state;
         inner
     }
 

@@ -98,7 +98,7 @@ impl<'p> References<'p> {
             return None;
         }
         let (resources, encoded) = (self.resources, json::encode_value(&value.without_secrets()));
-        if origins.constants.iter().any(|constant| *constant == encoded) {
+        if origins.constants.contains(&encoded) {
             return None;
         }
         let text = encoded.to_string();

@@ -1,6 +1,6 @@
 """Deploys AWS resources to moto with Terraform, for the benchmark of a whole migration.
 
-Prints one line of JSON with the folder and the environment of the tools, then keeps the server running until stdin closes.
+Prints one line of JSON with the folder and the environment, then keeps the server running until stdin closes.
 """
 
 import argparse

@@ -9,6 +9,9 @@ from harness.workspace import Workspace
 
 # Prefixes of the tests for lost data and leaked secrets, which `cargo xtask test` runs first.
 CRITICAL = (
+    "migrate/test_behavior.py",
+    "migrate/test_provider_settings.py",
+    "migrate/test_rehearsal.py",
     "migrate/test_round_trip.py::test_secrets",
     "migrate/test_safety.py",
     "programs/test_replacement.py",

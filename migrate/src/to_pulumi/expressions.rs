@@ -191,7 +191,10 @@ impl Writer<'_> {
     pub(super) fn depend_on_parts(&mut self, origins: &Origins, linked: &[usize], at: &Position) {
         for part in &origins.parts {
             let instances = self.references.instances(&part.resource);
-            if !instances.is_empty() && !instances.iter().any(|index| linked.contains(index)) {
+            // A function may have changed one use of a value, while another use became a reference.
+            let uses = || origins.parts.iter().filter(|other| other.resource == part.resource).count();
+            let needed = if origins.transformed.contains(part) { uses() } else { 1 };
+            if !instances.is_empty() && linked.iter().filter(|index| instances.contains(index)).count() < needed {
                 self.owner.hidden.extend(instances);
                 self.owner.frozen.insert(at.property.clone());
             }

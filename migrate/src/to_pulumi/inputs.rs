@@ -2,24 +2,28 @@
 //!
 //! The state has no write-only values, so those are taken from literals in the block, or are left unknown.
 
+use std::collections::HashSet;
+
 use denobridge_pulumi::conversion::is_zero;
 use denobridge_pulumi::property_value::{PropertyMap, PropertyValue};
 use denobridge_pulumi::translate::outputs;
-use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source};
+use denobridge_sdk_gen::{Field, ObjectNames, Shape, Source as FieldSource};
 use serde_json::Value as Json;
 
 use super::settings::literal;
+use super::source::Source;
 use crate::address::Address;
 use crate::terraform::origins::{Origins, Selector, Tracer};
 
 /// Reduces the `settable` values of a resource to those that its block may set.
 pub(super) fn configured(
-    tracer: Tracer<'_>,
+    source: &Source<'_>,
     address: &Address,
     names: &ObjectNames,
     settable: &PropertyMap,
 ) -> PropertyMap {
-    Arguments { tracer, address, path: Vec::new() }.object(names, settable)
+    Arguments { tracer: source.tracer(), secret_data: &source.secret_data, address, path: Vec::new() }
+        .object(names, settable)
 }
 
 /// The selector for an element of a value with this shape.
@@ -32,6 +36,7 @@ pub(super) fn element_selector(shape: &Shape, position: usize) -> Selector {
 
 struct Arguments<'a> {
     tracer: Tracer<'a>,
+    secret_data: &'a HashSet<String>,
     address: &'a Address,
     path: Vec<Selector>,
 }
@@ -60,7 +65,17 @@ impl Arguments<'_> {
             return empty_value(field).filter(|_| field.required);
         };
         let is_set = field.required || !is_unset(field, value, &self.tracer.resource(self.address, &self.path));
-        is_set.then(|| self.parts(value, &field.shape))
+        let value = is_set.then(|| self.parts(value, &field.shape))?;
+        Some(if self.reads_secret_data(&field.shape) { value.into_secret() } else { value })
+    }
+
+    /// The fields of objects are checked one by one.
+    fn reads_secret_data(&mut self, shape: &Shape) -> bool {
+        let is_text = matches!(shape.element().unwrap_or(shape), Shape::String | Shape::Dynamic);
+        let data = |it: &mut Self| it.tracer.resource(it.address, &it.path).data;
+        is_text
+            && !self.secret_data.is_empty()
+            && self.at(Selector::Everything, data).iter().any(|it| self.secret_data.contains(it))
     }
 
     fn write_only(&self, field: &Field) -> Option<PropertyValue> {
@@ -117,7 +132,7 @@ fn empty_value(field: &Field) -> Option<PropertyValue> {
 
 /// Whether the argument was null, so that the provider chose the stored value.
 pub(super) fn is_unset(field: &Field, value: &PropertyValue, origins: &Origins) -> bool {
-    let is_block = matches!(field.source, Source::Block(_));
+    let is_block = matches!(field.source, FieldSource::Block(_));
     if !is_zero(value, &field.shape) {
         return origins.variables.is_empty()
             && if is_block { origins.is_empty() } else { origins.only() == Some(&Json::Null) };

@@ -94,7 +94,7 @@ impl Resource {
         terraform.value = sensitivity::mark_copies(&terraform.value, secrets);
         let mut settable = converter.settable(&terraform.value);
         settable.retain(|name, _| !unset.contains(name));
-        let configured = body.map(|_| inputs::configured(source.tracer(), address, names, &settable));
+        let configured = body.map(|_| inputs::configured(source, address, names, &settable));
         let rejected;
         (*pulumi, rejected) = converter.to_pulumi_with_rejected(terraform, configured).await?;
         let config = root(&pulumi.inputs, names, Origin::Program).0;
@@ -191,6 +191,8 @@ impl Plan {
                 decoded.extend(earlier.map(|resource| (Resource { is_selected: false, ..resource }, *instance)));
             }
         }
+        let data = source.state.resources.iter().filter(|resource| !resource.is_managed()).flat_map(|it| &it.instances);
+        data.for_each(|instance| console.secrets.add_marked(&sensitivity::without_schema(instance)));
         let (secrets, total, mut recorded) = (console.secrets.long(), decoded.len(), Vec::new());
         for (done, (mut resource, instance)) in decoded.into_iter().enumerate() {
             console.converted(done, total);

@@ -20,6 +20,9 @@ use crate::terraform::state::ProviderBlock;
 use crate::terraform::syntax::{argument_source, blocks, dynamic_blocks, literal_string, source, source_of};
 use crate::terraform::variables::{Evaluated, Variables};
 
+/// The lines of a failure to show. A crash is followed by a long stack trace.
+const ERROR_LINES: usize = 4;
+
 /// The settings of one provider block.
 #[derive(Default)]
 pub(super) struct Settings {
@@ -72,12 +75,9 @@ impl Evaluator<'_> {
         let mut values = HashMap::new();
         if !rooted.is_empty() {
             console.step("Evaluating the provider settings");
-            match self.workspace.evaluate(&rooted.iter().map(|it| it.source.as_str()).collect::<Vec<_>>()).await {
-                Ok(evaluated) => values.extend(keys.into_iter().zip(evaluated.into_iter().zip(&rooted))),
-                Err(error) => {
-                    report.warn(format!("the provider settings were not evaluated. {}", console.redacted(&error)))
-                }
-            }
+            let evaluated =
+                self.evaluate(&rooted.iter().map(|it| it.source.as_str()).collect::<Vec<_>>(), report, console).await;
+            values.extend(keys.into_iter().zip(evaluated.into_iter().zip(&rooted)));
         }
         for (index, ((block, names), settings)) in providers.iter().zip(&mut all).enumerate() {
             let mut look_up = |source: &str| {
@@ -87,6 +87,26 @@ impl Evaluator<'_> {
             if let Some(body) = self.tracer.configuration.provider(block) {
                 settings.values = outputs::root(&object(names, body, &mut look_up), names);
             }
+        }
+        all
+    }
+
+    /// One expression can crash the console, so after a failure each is evaluated by itself.
+    async fn evaluate(&self, sources: &[&str], report: &mut Report, console: &Console) -> Vec<Option<Evaluated>> {
+        if let Ok(all) = self.workspace.evaluate(sources).await {
+            return all;
+        }
+        let mut all = Vec::new();
+        for source in sources {
+            all.push(self.workspace.evaluate(&[source]).await.map_or_else(
+                |error| {
+                    let reason =
+                        console.redacted(&error).to_string().lines().take(ERROR_LINES).collect::<Vec<_>>().join("\n");
+                    report.warn(format!("a provider setting was not evaluated. {reason}"));
+                    None
+                },
+                |mut one| one.pop().flatten(),
+            ));
         }
         all
     }

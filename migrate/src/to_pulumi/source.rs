@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use crate::address::{Address, Target};
+use crate::address::{Address, Step, Target};
 use crate::names::NameMap;
 use crate::pulumi::project::Project;
 use crate::terraform::Workspace;
@@ -31,6 +31,8 @@ pub(super) struct Source<'a> {
     pub deposed: HashSet<Address>,
     /// The blocks with `create_before_destroy`, which Terraform extends to their dependencies.
     pub created_first: HashSet<String>,
+    /// The blocks of the data sources with a sensitive argument. Terraform does not mark their results.
+    pub secret_data: HashSet<String>,
 }
 
 impl<'a> Source<'a> {
@@ -55,6 +57,16 @@ impl<'a> Source<'a> {
                 created_first.extend(instance.dependencies.iter().cloned().chain([address.block_address()]));
             }
         }
+        let mut secret_data = HashSet::new();
+        for resource in state.resources.iter().filter(|resource| !resource.is_managed()) {
+            let Address { module, type_name, resource: Step { name, .. } } = resource.address()?;
+            let name = format!("data.{type_name}.{name}");
+            let paths = resource.instances.iter().flat_map(|instance| &instance.sensitive_attributes);
+            let mut attributes = paths.filter_map(|path| path[0]["value"].as_str());
+            if configuration.block(&module, &name).is_some_and(|block| attributes.any(|it| block.has(it))) {
+                secret_data.insert(format!("{}{name}", module.without_keys()));
+            }
+        }
         Ok(Self {
             variables: Variables::find(&workspace)?,
             names: NameMap::read(options.names.as_deref())?,
@@ -68,6 +80,7 @@ impl<'a> Source<'a> {
             instances,
             deposed,
             created_first,
+            secret_data,
         })
     }
 

@@ -16,6 +16,7 @@ use crate::code::{Body, Expression, Part, explicit_dependencies, is_credential, 
 use crate::console::Console;
 use crate::names::{Identifiers, snake_case};
 use crate::portability::{SHORT_DOCUMENT, json_document};
+use crate::report::Report;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::sensitivity::{inheriting, is_sensitive};
 
@@ -44,7 +45,7 @@ pub(super) struct Code {
 }
 
 impl Code {
-    pub fn new(plan: &Plan<'_>, configuration: &Configuration, console: &Console) -> Self {
+    pub fn new(plan: &Plan<'_>, configuration: &Configuration, report: &mut Report, console: &Console) -> Self {
         let mut writer = Writer { secrets: console.secrets.long(), ..Writer::default() };
         let (mut blocks, mut required) = (Body::default(), BTreeMap::new());
         let used: HashSet<_> = plan.resources.iter().filter(|it| !it.is_declared).map(|it| it.provider).collect();
@@ -70,6 +71,11 @@ impl Code {
         for resource in &plan.resources {
             let body = writer.resource(plan, resource);
             if !resource.is_declared {
+                for name in writer.sources.unreferenced(&writer.referenced) {
+                    let warning =
+                        "these arguments are computed from other resources, but the code has their current values";
+                    report.warn_about(format!("{}.{name}", resource.address), warning.to_owned());
+                }
                 blocks.block("resource", &[&resource.address.type_name, &resource.address.resource.name], &body);
             }
         }
@@ -154,7 +160,8 @@ struct Writer {
     sources: Sources,
     /// The index of each resource by URN.
     positions: HashMap<String, usize>,
-    referenced: Vec<usize>,
+    /// The path of each reference, and the resource that it refers to.
+    referenced: Vec<(String, usize)>,
 }
 
 impl Writer {
@@ -175,8 +182,8 @@ impl Writer {
         }
         self.fill(&mut body, names, &resource.config, "");
 
-        let listed =
-            explicit_dependencies(&resource.dependencies, &self.referenced, |it| &plan.resources[it].dependencies);
+        let referenced: Vec<_> = self.referenced.iter().map(|(_, index)| *index).collect();
+        let listed = explicit_dependencies(&resource.dependencies, &referenced, |it| &plan.resources[it].dependencies);
         let listed = listed.into_iter().map(|index| match &plan.resources[index].address {
             other if other.module.is_root() => other.block_address(),
             other => other.module.0.iter().take(1).map(|call| format!("module.{}", call.name)).collect(),
@@ -245,7 +252,7 @@ impl Writer {
     /// Only nested attributes can be omitted from an object.
     fn expression(&mut self, value: &Value, shape: &Shape, omits_nulls: bool, path: &str) -> Expression {
         if let Some((index, reference)) = self.sources.find(&self.exports, path, value) {
-            self.referenced.push(index);
+            self.referenced.push((path.to_owned(), index));
             return Expression::code(reference);
         }
         if is_sensitive(value) && !self.is_write_only {
@@ -306,7 +313,7 @@ impl Writer {
         let mut parts = Vec::new();
         while let Some((range, index, reference)) = self.sources.find_inside(&self.exports, path, text) {
             parts.extend([Part::Text(&text[..range.start]), Part::Code(reference.to_owned())]);
-            self.referenced.push(index);
+            self.referenced.push((path.to_owned(), index));
             text = &text[range.end..];
         }
         parts.push(Part::Text(text));

@@ -60,7 +60,7 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
     let mut plan = Plan::new(host, options, &deployment, &configuration, &state, &mut report, console).await?;
     let can_retain = plan.resources.iter().any(|it| it.entry.retain_on_delete) && workspace.can_retain().await?;
     plan.review(can_retain, options, &configuration, &mut report);
-    let code = Code::new(&plan, &configuration, console);
+    let code = Code::new(&plan, &configuration, &mut report, console);
     report.variables = code.variables.iter().filter(|it| it.is_new).map(ToString::to_string).collect();
     if !report.conclude(options, console)? {
         return Ok(());

@@ -171,6 +171,8 @@ impl<'d> Plan<'d> {
             self.resources.iter().enumerate().map(|(at, it)| (it.entry.urn.as_str(), at)).collect();
         // The moving resources that a dependency on each entry stands for.
         let mut stands_for = HashMap::<&str, Vec<usize>>::new();
+        // The dependencies of each component, which apply to everything inside it.
+        let mut inherited = HashMap::<&str, Vec<usize>>::new();
         let mut managed = HashSet::new();
         let by_urn: HashMap<_, _> = deployment.resources.iter().map(|entry| (entry.urn.as_str(), entry)).collect();
         for entry in deployment.resources.iter().filter(|entry| !entry.delete) {
@@ -179,8 +181,10 @@ impl<'d> Plan<'d> {
             let urns =
                 || entry.dependencies.iter().map(String::as_str).chain(custom_parent).chain([entry.provider_urn()]);
             let mut found: Vec<_> = urns().filter_map(|urn| stands_for.get(urn)).flatten().copied().collect();
+            found.extend(inherited.get(entry.parent.as_str()).into_iter().flatten());
             found.sort_unstable();
             found.dedup();
+            inherited.extend((!entry.custom).then(|| (entry.urn.as_str(), found.clone())));
             let is_moving = positions.contains_key(entry.urn.as_str());
             let is_managed = entry.custom && !entry.external && entry.provided_package().is_none();
             for urn in

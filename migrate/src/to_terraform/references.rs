@@ -70,7 +70,9 @@ impl Exports {
                 for (name, value) in
                     only.as_entries().into_iter().flatten().filter(|(name, _)| matches!(&***name, "name" | "namespace"))
                 {
-                    add(format!("{code}[0].{name}"), name, value, false);
+                    let written = resource.config.attribute(&field.terraform).and_then(|it| it.children().next());
+                    let is_generated = written.and_then(|it| it.attribute(name)).is_none_or(Value::is_null);
+                    add(format!("{code}[0].{name}"), name, value, is_generated && &**name == "name");
                 }
             }
         }
@@ -106,6 +108,16 @@ impl Sources {
         };
         let unassigned = if recorded.is_empty() { resource.dependencies.clone() } else { Vec::new() };
         Self { arguments: recorded.iter().filter_map(argument).collect(), unassigned }
+    }
+
+    /// The arguments that use a resource which is not among their `references`.
+    pub fn unreferenced<'s>(&'s self, references: &'s [(String, usize)]) -> impl Iterator<Item = &'s String> {
+        let refers =
+            |name: &str, index: usize| references.iter().any(|(path, it)| *it == index && argument_in(path) == name);
+        self.arguments
+            .iter()
+            .filter(move |(name, (all, _))| !all.iter().all(|it| refers(name, *it)))
+            .map(|(name, _)| name)
     }
 
     /// The first generated value inside `text`, with its position, its resource and the code that refers to it.

@@ -225,3 +225,15 @@ def test_settings_come_from_the_selected_workspace(tools_for):
     assert CLEAN_PREVIEW in tools.migrate(*TO_PULUMI)
     assert '"prod-' in tools.pulumi("pu", "config", "get", "tls-b-proxies")
     tools.pulumi("pu", "preview", "--expect-no-changes")
+
+
+def test_console_crash_affects_one_setting(tools_for):
+    tools = tools_for(EVERYTHING)
+    settings = 'provider "everything" {\n  endpoint = lower("FINE")\n  tags = [lower("CRASH")]\n}\n'
+    tools.write("tf/main.tf", settings + 'resource "everything_everything" "first" {}\n')
+    tools.create("tf")
+    crash = 'input=$(cat); case $input in *CRASH*) seq 100 140 >&2; exit 11 ;; esac; echo "$input" | "$real" "$@"'
+    tools.stand_in("terraform", f'[ "$1" = console ] || exec "$real" "$@"\n{crash}')
+    output = tools.migrate(*TO_PULUMI, succeeds=False)
+    assert re.findall(r"config set (\S+)", output) == ["everything:tags"]
+    assert not re.search(r"^ +140$", output, re.MULTILINE)

@@ -258,3 +258,59 @@ def test_return_prefers_known_attributes(tools_for):
     tools.migrate("to-terraform", "pu", "out", "--write")
     assert re.search(r"privileges += \[\]", tools.read("out/migrated.tf"))
     assert tools.terraform_outcome("out", "plan", "-replace=postgresql_role.reader").planned == {"reader": "replace"}
+
+
+INDIRECT = """
+variable "hook" {
+  sensitive = true
+  default   = "hidden-hook"
+}
+data "cloudinit_config" "plain" {
+  gzip          = false
+  base64_encode = false
+  part { content = "hook=${var.hook}" }
+}
+resource "random_pet" "source" {}
+resource "random_pet" "client" {
+  keepers = { encoded = base64encode(data.cloudinit_config.plain.rendered) }
+  prefix  = "${random_pet.source.id} ${sha1(random_pet.source.id)}"
+}
+resource "random_id" "client" {
+  byte_length = 1
+  prefix      = data.cloudinit_config.plain.rendered
+}
+"""
+
+
+def test_indirect_values_are_secret_or_reported(tools_for):
+    tools = tools_for("random_pet", "cloudinit_config")
+    tools.write("tf/main.tf", INDIRECT)
+    tools.create("tf")
+    output = tools.migrate("to-pulumi", "tf", "pu", "--write")
+    assert "the program has their current values: random_pet.client.prefix\n" in output
+    encoded = tools.instances("tf")["random_pet.client"]["attributes"]["keepers"]["encoded"]
+    assert tools.leaks(["hidden-", encoded], "pu") == []
+
+
+COMPONENTS = """
+import pulumi
+import pulumi_random as random
+
+first = random.Pet("first")
+outer = pulumi.ComponentResource("test:index:Group", "outer", opts=pulumi.ResourceOptions(depends_on=[first]))
+inner = pulumi.ComponentResource("test:index:Group", "inner", opts=pulumi.ResourceOptions(parent=outer))
+random.Pet("child", opts=pulumi.ResourceOptions(parent=inner))
+random.Pet("derived", prefix=first.id.apply(str.upper))
+"""
+
+
+def test_return_keeps_component_dependencies(tools_for):
+    tools = tools_for("random_pet")
+    tools.write("tf/main.tf", 'resource "random_pet" "first" {}\n')
+    tools.create("tf")
+    tools.migrate("to-pulumi", "tf", "pu", "--write", "--language=python", "--no-verify")
+    tools.write("pu/__main__.py", COMPONENTS)
+    tools.pulumi_outcome("pu", "up")
+    output = tools.migrate("to-terraform", "pu", "out", "--write")
+    assert "the code has their current values: random_pet.derived.prefix\n" in output
+    assert tools.instances("out")["random_pet.child"]["dependencies"] == ["random_pet.first"]

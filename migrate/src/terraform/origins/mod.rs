@@ -57,6 +57,10 @@ pub(crate) struct Origins {
     pub passed_variable: Option<String>,
     /// The root module's variables that the value depends on. The command line may have overridden their defaults.
     pub variables: BTreeSet<String>,
+    /// The blocks of the data sources that the value may be computed from.
+    pub data: BTreeSet<String>,
+    /// The parts that pass through a function which may change their text.
+    pub transformed: Vec<Reference>,
     /// The value depends on a data source or an ephemeral resource.
     pub reads_data: bool,
     /// The value, or a condition that selects it, depends on any kind of resource.

@@ -72,6 +72,7 @@ impl<'c> Trace<'c> {
             ("data" | "ephemeral", _, [Selector::Name(label), path @ ..]) => {
                 let block = self.find(scope, &format!("{root}.{name}.{label}"));
                 let instance = block.map(|block| (block, instance_key(block, path).0));
+                self.found.data.insert(format!("{}{root}.{name}.{label}", scope.module.without_keys()));
                 (self.found.reads_data, self.found.reads_state) = (true, true);
                 let scope = Scope { instance, ..Scope::of(scope.module.clone()) };
                 self.computed(|trace| trace.block(&scope, block, &[Selector::Everything]));

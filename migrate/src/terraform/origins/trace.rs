@@ -80,6 +80,8 @@ impl<'c> Trace<'c> {
         self.found.fragments.extend(inner.constants.iter().filter_map(|it| Some(it.as_str()?.to_owned())));
         self.found.fragments.extend(inner.fragments);
         self.found.public.extend(inner.public);
+        self.found.data.extend(inner.data);
+        self.found.transformed.extend(inner.transformed);
         self.found.is_sensitive |= inner.is_sensitive;
     }
 
@@ -97,6 +99,12 @@ impl<'c> Trace<'c> {
 
     fn computed_from(&mut self, scope: &Scope<'c>, operands: impl IntoIterator<Item = &'c Expression>) {
         self.computed(|trace| operands.into_iter().for_each(|it| trace.visit(scope, it, &[Selector::Everything])));
+    }
+
+    fn transformed_from(&mut self, scope: &Scope<'c>, operands: impl IntoIterator<Item = &'c Expression>) {
+        let known = self.found.parts.len();
+        self.computed_from(scope, operands);
+        self.found.transformed.extend(self.found.parts[known..].to_vec());
     }
 
     pub fn constant(&mut self, value: Option<Json>, path: &[Selector]) {
@@ -191,6 +199,9 @@ impl<'c> Trace<'c> {
                 let operand = self.evaluate(scope, &operation.expr).and_then(|it| it.as_bool());
                 let negated = operand.filter(|_| *operation.operator.value() == UnaryOperator::Not).map(|it| !it);
                 self.constant(negated.map(Json::from), path);
+            }
+            Expression::BinaryOp(operation) if is_arithmetic(*operation.operator.value()) => {
+                self.transformed_from(scope, [&operation.lhs_expr, &operation.rhs_expr]);
             }
             Expression::BinaryOp(operation) => {
                 let [left, right] = [&operation.lhs_expr, &operation.rhs_expr].map(|it| self.evaluate(scope, it));
@@ -326,13 +337,18 @@ impl<'c> Trace<'c> {
                 self.visit(scope, map, &joined([key], path));
             }
             ("keys", [map]) if self.is_empty(scope, map) => self.constant(Some(json!([])), path),
-            ("length", [collection]) => {
-                let is_empty = self.is_empty(scope, collection);
-                self.constant(is_empty.then(|| 0.into()), path);
+            ("length", [collection]) if self.is_empty(scope, collection) => self.constant(Some(0.into()), path),
+            ("format" | "formatlist" | "join" | "jsonencode" | "templatefile" | "templatestring" | "yamlencode", _) => {
+                self.computed_from(scope, arguments);
             }
-            _ => self.computed_from(scope, arguments),
+            _ => self.transformed_from(scope, arguments),
         }
     }
+}
+
+fn is_arithmetic(operator: BinaryOperator) -> bool {
+    use BinaryOperator::{Div, Minus, Mod, Mul, Plus};
+    matches!(operator, Div | Minus | Mod | Mul | Plus)
 }
 
 /// The result of a logical operator or a comparison, if its known operands decide it.

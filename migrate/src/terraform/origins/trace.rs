@@ -338,7 +338,9 @@ impl<'c> Trace<'c> {
             }
             ("keys", [map]) if self.is_empty(scope, map) => self.constant(Some(json!([])), path),
             ("length", [collection]) if self.is_empty(scope, collection) => self.constant(Some(0.into()), path),
-            ("format" | "formatlist" | "join" | "jsonencode" | "templatefile" | "templatestring" | "yamlencode", _) => {
+            ("format" | "formatlist" | "join" | "jsonencode" | "templatefile" | "templatestring" | "yamlencode", _)
+            // Modules use this function to fill placeholders in a document.
+            | ("replace", _) => {
                 self.computed_from(scope, arguments);
             }
             _ => self.transformed_from(scope, arguments),

@@ -352,3 +352,20 @@ def test_null_arguments_stay_unset(tools_for):
     # The stored values of the ignored attributes would conflict with the name.
     tools.migrate("to-terraform", "pu", "out", "--write")
     assert not re.search(r"(name_prefix|egress) +=", tools.read("out/migrated.tf"))
+
+
+def test_included_types_grow_with_the_project(tools_for):
+    tools = tools_for("vault_policy", "vault_mount")
+    policy = 'resource "vault_policy" "app" {\n  name = "@_app"\n  policy = "# no rights"\n}\n'
+    mount = 'resource "vault_mount" "store" {\n  path = "@_store"\n  type = "kv"\n}\n'
+    for folder, code in {"tf": policy, "more": mount}.items():
+        tools.write(
+            f"{folder}/main.tf", 'provider "vault" { skip_child_token = true }\n' + tools.workspace.expand(code)
+        )
+        tools.create(folder)
+    tools.migrate(*TO_PULUMI)
+    assert "`pulumi up` would delete" in tools.migrate("to-pulumi", "more", "pu", "--write", succeeds=False)
+    offered = tools.read("pu/.denobridge-migrate/program/Main.yaml").removeprefix("resources:\n")
+    tools.write("pu/Main.yaml", tools.read("pu/Main.yaml") + offered)
+    tools.migrate("to-pulumi", "more", "pu", "--write")
+    assert tools.pulumi_outcome("pu", "up").applied == {}

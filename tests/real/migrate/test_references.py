@@ -314,3 +314,17 @@ def test_return_keeps_component_dependencies(tools_for):
     output = tools.migrate("to-terraform", "pu", "out", "--write")
     assert "the code has their current values: random_pet.derived.prefix\n" in output
     assert tools.instances("out")["random_pet.child"]["dependencies"] == ["random_pet.first"]
+
+
+def test_other_languages_use_the_converter(tools_for):
+    tools = tools_for("random_pet", "everything_everything")
+    tools.write("tf/main.tf", COMPUTED)
+    tools.create("tf")
+    # The tests cannot run Go, so this stand-in converts the same input to YAML.
+    tools.stand_in(
+        "pulumi", 'for word; do shift; [ "$word" = go ] && word=yaml; set -- "$@" "$word"; done\nexec "$real" "$@"'
+    )
+    output = tools.migrate("to-pulumi", "tf", "pu", "--write", "--language=go")
+    assert "code generation for go is untested" in output
+    assert CLEAN_PREVIEW in output
+    assert tools.stack("pu")["client"]["propertyDependencies"].keys() == {"labels", "texts"}

@@ -290,7 +290,7 @@ mod tests {
     fn both_syntaxes_and_override_files_describe_the_same_lifecycle() {
         let native = "resource t a {\n lifecycle {\n ignore_changes = [\n# why\n tags[\"a.b\"], rule.0.x ]\n}\n}\n";
         let json = r#"{"resource": {"t": {"a": {"lifecycle": {"ignore_changes": ["tags[\"a.b\"]", "rule[0].x"]}}}}}"#;
-        let overridden = "resource t a {\n lifecycle { ignore_changes = [other] }\n}\n";
+        let overridden = "resource t a {\n lifecycle { ignore_changes = all }\n}\n";
         for files in
             [&[("a.tf", native)][..], &[("a.tf.json", json)], &[("a_override.tf", native), ("z.tf", overridden)]]
         {

@@ -5,8 +5,11 @@ use std::fmt::Write as _;
 use denobridge_core::cty::{Path, PathStep};
 use denobridge_core::mask::names_a_secret;
 
-/// A list that fits into this many characters is written on one line.
-const INLINE_WIDTH: usize = 60;
+/// Brackets whose content fits into this many characters stay on one line.
+pub(crate) const INLINE_WIDTH: usize = 60;
+
+/// A string of this length does not occur inside another one by chance, so a template can refer to its source.
+pub(crate) const DISTINCTIVE_LENGTH: usize = 12;
 
 pub(crate) enum Expression {
     Code(String),
@@ -36,7 +39,10 @@ impl Expression {
         let part = |(position, part): (usize, &Part<'_>)| match part {
             // A `$` before an interpolation would escape it.
             Part::Text(text) if text.ends_with('$') && position + 1 < parts.len() => format!("${{{}}}", quoted(text)),
-            Part::Text(text) => Some(quoted(text)).map(|it| it[1..it.len() - 1].to_owned()).unwrap_or_default(),
+            Part::Text(text) => {
+                let quoted = quoted(text);
+                quoted[1..quoted.len() - 1].to_owned()
+            }
             Part::Code(code) => format!("${{{code}}}"),
         };
         match parts.as_slice() {

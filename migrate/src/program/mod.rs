@@ -11,6 +11,7 @@ mod yaml;
 use denobridge_sdk_gen::{PropertyPath, python_name};
 
 use crate::names::camel_case;
+use crate::pulumi::deployment::PROVIDER_PREFIX;
 
 pub(crate) use pcl::source as pcl_source;
 
@@ -124,7 +125,7 @@ pub(crate) struct Declaration {
 impl Declaration {
     /// The class in the package's SDK.
     fn class(&self) -> &str {
-        if self.token.starts_with("pulumi:providers:") { "Provider" } else { class_in(&self.token) }
+        if self.token.starts_with(PROVIDER_PREFIX) { "Provider" } else { class_in(&self.token) }
     }
 
     /// The options, by their names in TypeScript.

@@ -2,8 +2,7 @@
 
 use std::fmt::Write as _;
 
-/// Brackets whose content fits into this many characters stay on one line.
-const INLINE_WIDTH: usize = 60;
+use crate::code::INLINE_WIDTH;
 
 /// Whether a character is invisible, or is a line break in some language.
 pub(super) fn needs_escape(character: char) -> bool {

@@ -62,10 +62,11 @@ fn indented(text: &str) -> String {
 }
 
 fn entry(key: &str, value: &Expression) -> String {
-    let key = Some(scalar(&literal(key))).map(|key| if key.len() > LONGEST_KEY { format!("? {key}\n") } else { key });
+    let key = scalar(&literal(key));
+    let key = if key.len() > LONGEST_KEY { format!("? {key}\n") } else { key };
     match node(value) {
-        Node::Scalar(text) => format!("{}: {text}", key.unwrap_or_default()),
-        Node::Collection(text) => format!("{}:\n  {}", key.unwrap_or_default(), indented(&text)),
+        Node::Scalar(text) => format!("{key}: {text}"),
+        Node::Collection(text) => format!("{key}:\n  {}", indented(&text)),
     }
 }
 
@@ -99,9 +100,10 @@ fn node(value: &Expression) -> Node {
         }
         Expression::Json(value) => return Node::Collection(entry("fn::toJSON", value)),
         Expression::Secret(value) => return Node::Collection(entry("fn::secret", value)),
-        text => Some(interpolated(text))
-            .map(|text| block_scalar(&text).unwrap_or_else(|| scalar(&text)))
-            .unwrap_or_default(),
+        text => {
+            let text = interpolated(text);
+            block_scalar(&text).unwrap_or_else(|| scalar(&text))
+        }
     })
 }
 

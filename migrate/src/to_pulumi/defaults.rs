@@ -19,13 +19,16 @@ pub(super) async fn omit(plan: &mut Plan, source: &Source<'_>, console: &mut Con
             let is_candidate = |field: &&Field| {
                 // An author who spells out a value has chosen it.
                 let written = body.and_then(|body| body.get(&*field.terraform)?.as_str());
-                let origins =
-                    || source.tracer().resource(&resource.address, &[Selector::Name(field.terraform.to_string())]);
+                let has_no_origin = || {
+                    let origins =
+                        source.tracer().resource(&resource.address, &[Selector::Name(field.terraform.to_string())]);
+                    origins.references.is_empty() && origins.parts.is_empty()
+                };
                 !field.required
                     && !field.write_only
                     && resource.pulumi.inputs.get(&*field.pulumi).is_some_and(|value| !value.contains_secret())
                     && written.is_some_and(|text| literal_string(text).is_none())
-                    && Some(origins()).is_some_and(|it| it.references.is_empty() && it.parts.is_empty())
+                    && has_no_origin()
             };
             let names: Vec<_> =
                 resource.converter.names().fields().filter(is_candidate).map(|it| it.pulumi.to_string()).collect();

@@ -12,11 +12,9 @@ use denobridge_sdk_gen::{Field, Shape};
 
 use super::plan::Resource;
 use crate::address::{Address, Target};
+use crate::code::DISTINCTIVE_LENGTH;
 use crate::program::Access;
 use crate::terraform::origins::{Origins, Reference, Selector};
-
-/// A string of this length does not occur inside another one by chance.
-const DISTINCTIVE_LENGTH: usize = 12;
 
 /// The most values of one reference that a string is searched for. Beyond that, the string stays a literal.
 const MAX_SEARCHED: usize = 1000;

@@ -11,13 +11,11 @@ use denobridge_core::cty::Value;
 use denobridge_sdk_gen::Shape;
 
 use super::plan::Resource;
+use crate::code::DISTINCTIVE_LENGTH;
 use crate::terraform::sensitivity::is_sensitive;
 
 /// A shorter string is too likely to equal an output by chance.
 const SHORTEST_GUESS: usize = 5;
-
-/// A generated string of this length does not occur inside another one by chance.
-const DISTINCTIVE_LENGTH: usize = 12;
 
 /// An attribute that code can refer to.
 struct Export {

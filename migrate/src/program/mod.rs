@@ -164,6 +164,8 @@ pub(crate) enum Expression {
     Digits(Output),
     /// The JSON text of a value, as Terraform's `jsonencode` writes it.
     Json(Box<Expression>),
+    /// The Base64 encoding of a string.
+    Base64(Box<Expression>),
     Secret(Box<Expression>),
 }
 

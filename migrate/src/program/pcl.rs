@@ -97,6 +97,7 @@ fn expression(value: &Expression) -> code::Expression {
         }
         Expression::Digits(output) => expression(&Expression::Json(Box::new(Expression::Output(output.clone())))),
         Expression::Json(value) => code::Expression::Call("toJSON", Box::new(expression(value))),
+        Expression::Base64(value) => code::Expression::Call("toBase64", Box::new(expression(value))),
         Expression::Secret(value) => code::Expression::Call("secret", Box::new(expression(value))),
     }
 }

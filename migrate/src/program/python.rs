@@ -20,6 +20,13 @@ def jsonencode(value: object) -> pulumi.Output[str]:
 
 "#;
 
+const BASE64ENCODE: &str = r"
+
+def base64encode(value: pulumi.Input[str]) -> pulumi.Output[str]:
+    return pulumi.Output.from_input(value).apply(lambda text: b64encode(text.encode()).decode())
+
+";
+
 pub(super) fn files(program: &Program) -> Vec<(&'static str, String)> {
     vec![
         ("__main__.py", source(program)),
@@ -58,7 +65,12 @@ fn source(program: &Program) -> String {
     if body.contains("jsonencode(") {
         body.insert_str(0, JSONENCODE);
     }
-    let mut imports = String::from(if body.contains("pulumi.") { "import pulumi\n" } else { "" });
+    let mut imports = String::new();
+    if body.contains("base64encode(") {
+        body.insert_str(0, BASE64ENCODE);
+        imports.push_str("from base64 import b64encode\n\n");
+    }
+    imports.extend(body.contains("pulumi.").then_some("import pulumi\n"));
     for Import { package, identifier } in program.used_imports() {
         let _ = writeln!(imports, "import pulumi_{} as {identifier}", package.replace('-', "_"));
     }
@@ -96,6 +108,7 @@ fn expression(value: &Expression) -> String {
         Expression::Template(parts) => bracketed("pulumi.Output.concat(", parts.iter().map(expression), ")"),
         Expression::Digits(reference) => format!("{}.apply(lambda value: str(int(value)))", output(reference)),
         Expression::Json(value) => format!("jsonencode({})", expression(value)),
+        Expression::Base64(value) => format!("base64encode({})", expression(value)),
         Expression::Secret(value) => format!("pulumi.Output.secret({})", expression(value)),
     }
 }

@@ -15,6 +15,12 @@ function jsonencode(value: unknown): pulumi.Output<string> {
 }
 "#;
 
+const BASE64ENCODE: &str = r#"
+function base64encode(value: pulumi.Input<string>): pulumi.Output<string> {
+    return pulumi.output(value).apply((text) => Buffer.from(text).toString("base64"));
+}
+"#;
+
 pub(super) fn files(project: &str, program: &Program) -> Vec<(&'static str, String)> {
     let manifest = json!({
         "name": project.to_lowercase(),
@@ -69,6 +75,9 @@ fn source(program: &Program) -> String {
     }
     if body.contains("jsonencode(") {
         body.insert_str(0, JSONENCODE);
+    }
+    if body.contains("base64encode(") {
+        body.insert_str(0, BASE64ENCODE);
     }
     let mut imports =
         String::from(if body.contains("pulumi.") { "import * as pulumi from \"@pulumi/pulumi\";\n" } else { "" });
@@ -125,6 +134,7 @@ fn expression(value: &Expression) -> String {
         }
         Expression::Json(value) => format!("jsonencode({})", expression(value)),
         Expression::Digits(reference) => format!("{}.apply(String)", output(reference)),
+        Expression::Base64(value) => format!("base64encode({})", expression(value)),
         Expression::Secret(value) => format!("pulumi.secret({})", expression(value)),
     }
 }

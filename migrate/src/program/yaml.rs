@@ -99,6 +99,7 @@ fn node(value: &Expression) -> Node {
             return Node::Collection(entry("fn::toJSON", &Expression::Output(output.clone())));
         }
         Expression::Json(value) => return Node::Collection(entry("fn::toJSON", value)),
+        Expression::Base64(value) => return Node::Collection(entry("fn::toBase64", value)),
         Expression::Secret(value) => return Node::Collection(entry("fn::secret", value)),
         text => {
             let text = interpolated(text);

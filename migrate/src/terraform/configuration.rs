@@ -1,6 +1,6 @@
 //! Reads the structure of a Terraform configuration, without evaluating it.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
@@ -155,6 +155,11 @@ impl Configuration {
         })
     }
 
+    /// The names of the root module's variables.
+    pub fn variables(&self) -> HashSet<String> {
+        self.modules.iter().take(1).flat_map(|(_, root)| root.named("var")).map(|(name, _)| name.to_owned()).collect()
+    }
+
     /// Whether the root module has a `required_providers` block. A module can only have one.
     pub fn has_required_providers(&self) -> bool {
         self.modules.first().is_some_and(|(_, root)| root.required_providers.is_some())
@@ -230,8 +235,11 @@ fn merge(target: &mut Json, body: &Json) {
         for (name, value) in labeled(body) {
             let slot = merged.entry(name).or_insert(Json::Null);
             if name == "lifecycle" && !slot.is_null() {
-                // Its arguments are replaced one by one, and an empty list replaces nothing.
-                let all = labeled(slot).chain(labeled(value).filter(|(_, value)| **value != json!([])));
+                // Its arguments are replaced one by one. An empty list replaces nothing, and no list replaces `all`.
+                let ignores_all = labeled(slot).any(|(name, it)| name == "ignore_changes" && it.is_string());
+                let replaces =
+                    |(name, it): &(&String, &Json)| **it != json!([]) && !(ignores_all && *name == "ignore_changes");
+                let all = labeled(slot).chain(labeled(value).filter(replaces));
                 *slot = all.map(|(name, value)| (name.clone(), value.clone())).collect();
             } else {
                 slot.clone_from(value);
@@ -290,13 +298,23 @@ mod tests {
     fn both_syntaxes_and_override_files_describe_the_same_lifecycle() {
         let native = "resource t a {\n lifecycle {\n ignore_changes = [\n# why\n tags[\"a.b\"], rule.0.x ]\n}\n}\n";
         let json = r#"{"resource": {"t": {"a": {"lifecycle": {"ignore_changes": ["tags[\"a.b\"]", "rule[0].x"]}}}}}"#;
-        let overridden = "resource t a {\n lifecycle { ignore_changes = all }\n}\n";
+        let overridden = "resource t a {\n lifecycle { ignore_changes = [other] }\n}\n";
         for files in
             [&[("a.tf", native)][..], &[("a.tf.json", json)], &[("a_override.tf", native), ("z.tf", overridden)]]
         {
             let lifecycle = Lifecycle::of(read(files, Flavor::Terraform).unwrap().resource(&address("t.a")).unwrap());
             let paths: Vec<_> = lifecycle.ignore_changes.iter().map(crate::code::traversal).collect();
             assert_eq!(paths, [r#"tags["a.b"]"#, "rule[0].x"]);
+        }
+    }
+
+    #[test]
+    fn ignoring_all_changes_survives_overrides() {
+        let [all, list] =
+            ["all", "[a]"].map(|it| format!("resource t a {{\n lifecycle {{ ignore_changes = {it} }}\n}}"));
+        for (base, changes) in [(&all, &list), (&list, &all)] {
+            let configuration = read(&[("main.tf", base), ("override.tf", changes)], Flavor::Terraform).unwrap();
+            assert!(Lifecycle::of(configuration.resource(&address("t.a")).unwrap()).ignores_all, "{base}");
         }
     }
 

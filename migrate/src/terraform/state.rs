@@ -38,7 +38,7 @@ pub(crate) struct Resource {
     name: String,
     /// Absent if OpenTofu's `for_each` selects a provider for each instance.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub provider: Option<String>,
+    provider: Option<String>,
     #[serde(default)]
     pub instances: Vec<Instance>,
     #[serde(flatten)]
@@ -66,6 +66,9 @@ pub(crate) struct Instance {
     pub private: String,
     pub dependencies: Vec<String>,
     pub create_before_destroy: bool,
+    /// Only for a provider with `for_each`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub provider: Option<String>,
     #[serde(flatten)]
     pub other: Map<String, Json>,
 }
@@ -125,15 +128,27 @@ impl State {
 
 impl Resource {
     /// A managed resource without instances.
-    pub fn new(address: &Address, provider: &ProviderBlock) -> Self {
+    pub fn new(address: &Address) -> Self {
         Self {
             module: address.module.in_state(),
             mode: "managed".to_owned(),
             type_name: address.type_name.clone(),
             name: address.resource.name.clone(),
-            provider: Some(provider.to_string()),
             ..Self::default()
         }
+    }
+
+    pub fn add(&mut self, mut instance: Instance, provider: &ProviderBlock) {
+        if provider.key.is_some() || self.instances.iter().any(|other| other.provider.is_some()) {
+            instance.provider = Some(provider.to_string());
+        } else {
+            self.provider.get_or_insert_with(|| provider.to_string());
+        }
+        self.instances.push(instance);
+    }
+
+    pub fn provider_of(&self, instance: &Instance) -> Option<ProviderBlock> {
+        ProviderBlock::parse(instance.provider.as_ref().or(self.provider.as_ref())?)
     }
 
     pub fn is_managed(&self) -> bool {
@@ -170,12 +185,14 @@ impl Instance {
     }
 }
 
-/// The address of a provider configuration: `module.m.provider["HOST/NAMESPACE/TYPE"].ALIAS`.
+/// The address of a provider configuration: `module.m.provider["HOST/NAMESPACE/TYPE"].ALIAS["KEY"]`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct ProviderBlock {
     pub module: Module,
     pub source: String,
     pub alias: Option<String>,
+    /// The instance of a block with OpenTofu's `for_each`.
+    pub key: Option<Key>,
 }
 
 impl ProviderBlock {
@@ -183,12 +200,21 @@ impl ProviderBlock {
         let (module, steps) = Module::split(text)?;
         let (provider, rest) = steps.split_first()?;
         let Some(Key::Name(source)) = provider.key.clone() else { return None };
-        let alias = match rest {
-            [] => None,
-            [Step { name, key: None }] => Some(name.clone()),
-            _ => return None,
-        };
-        Some(Self { module, source, alias })
+        (rest.len() <= 1).then(|| Self::new(module, source, rest.first()))
+    }
+
+    pub fn new(module: Module, source: String, alias: Option<&Step>) -> Self {
+        Self {
+            module,
+            source,
+            alias: alias.map(|step| step.name.clone()),
+            key: alias.and_then(|step| step.key.clone()),
+        }
+    }
+
+    /// The text that follows the provider's name in a reference, such as `.site["eu"]`.
+    pub fn suffix(&self) -> String {
+        self.alias.clone().map(|name| format!(".{}", Step { name, key: self.key.clone() })).unwrap_or_default()
     }
 
     /// The name of the explicit Pulumi provider that stands for this block, or `None` for the default provider.
@@ -197,22 +223,20 @@ impl ProviderBlock {
     }
 
     pub fn title(&self) -> String {
-        let alias = self.alias.as_ref().map(|alias| format!(".{alias}")).unwrap_or_default();
-        format!("{}{}{alias}", self.module, provider_type(&self.source))
+        format!("{}{}{}", self.module, provider_type(&self.source), self.suffix())
     }
 
     /// The inverse of [`Self::pulumi_name`].
     pub fn from_pulumi_name(name: &str, source: &str) -> Option<Self> {
         let (module, steps) = Module::split(name)?;
-        let block = Self { module, source: source.to_owned(), alias: steps.get(1).map(|step| step.name.clone()) };
+        let block = Self::new(module, source.to_owned(), steps.get(1));
         (block.pulumi_name()? == name).then_some(block)
     }
 }
 
 impl Display for ProviderBlock {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(out, "{}provider[\"{}\"]", self.module, self.source)?;
-        self.alias.iter().try_for_each(|alias| write!(out, ".{alias}"))
+        write!(out, "{}provider[\"{}\"]{}", self.module, self.source, self.suffix())
     }
 }
 
@@ -250,11 +274,12 @@ mod tests {
 
     #[test]
     fn provider_blocks_survive_their_pulumi_names() {
-        for text in [r#"provider["h/n/aws"].west"#, r#"module.m.provider["h/n/aws"]"#] {
+        for text in
+            [r#"provider["h/n/aws"].west"#, r#"module.m.provider["h/n/aws"]"#, r#"provider["h/n/aws"].by_region["eu"]"#]
+        {
             let block = ProviderBlock::parse(text).unwrap();
             let back = ProviderBlock::from_pulumi_name(&block.pulumi_name().unwrap(), "h/n/aws").unwrap();
             assert_eq!(back.to_string(), text);
         }
-        assert_eq!(ProviderBlock::parse(r#"provider["h/n/aws"].by_region["eu"]"#), None);
     }
 }

@@ -10,7 +10,7 @@ use super::inputs::element_selector;
 use super::plan::Resource;
 use super::references::{Link, References};
 use super::variables::{Variable, shape_of};
-use crate::names::{Identifiers, kebab_case};
+use crate::names::{Identifiers, kebab_case, path_ending};
 use crate::program::{Expression, Input, Language, Output};
 use crate::terraform::origins::{Origins, Selector, Tracer};
 
@@ -132,7 +132,9 @@ impl Writer<'_> {
             }
             PropertyValue::Null => Expression::Null,
             PropertyValue::Unknown => self.placeholder(value, shape, at),
-            PropertyValue::String(text) => self.computed_string(text, &origins, at),
+            PropertyValue::String(text) => {
+                self.encoded_string(text, &origins, at).unwrap_or_else(|| self.computed_string(text, &origins, at))
+            }
             other => {
                 self.depend_on_parts(&origins, &[], at);
                 match other {
@@ -233,7 +235,7 @@ impl Writer<'_> {
             // A key needs two words to differ from its identifier.
             Some(name) if kebab_case(name).contains('-') => name.clone(),
             Some(name) => format!("{name} value"),
-            None => format!("{identifier} {}", at.text),
+            None => format!("{identifier} {}", path_ending(&at.text)),
         };
         let key = self.configuration.keys.unique(&kebab_case(&words));
         let identifier = self.identifiers.unique(&self.language.identifier(&words));

@@ -9,13 +9,13 @@ use crate::names::{Identifiers, snake_case};
 use crate::program::Language;
 
 /// Keywords and predefined names of the languages.
-const RESERVED: &str = "abstract and any arguments as assert async await bool boolean break case catch chan class config \
-                        const continue ctx debugger def default defer del delete do elif else enum err eval except exec \
-                        export exports extends false final finally for from func function global go goto if implements \
-                        import in instanceof int interface is item jsonencode lambda let map module namespace new nonlocal not \
-                        null number object or package pass print private process protected public pulumi raise range \
-                        require return select static str string struct super switch this throw true try type typeof \
-                        undefined value var void while with yield";
+const RESERVED: &str = "abstract and any arguments as assert async await b64encode base64encode bool boolean break \
+                        case catch chan class config const continue ctx debugger def default defer del delete do elif \
+                        else enum err eval except exec export exports extends false final finally for from func \
+                        function global go goto if implements import in instanceof int interface is item jsonencode \
+                        lambda let map module namespace new nonlocal not null number object or package pass print \
+                        private process protected public pulumi raise range require return select static str string \
+                        struct super switch this throw true try type typeof undefined value var void while with yield";
 
 /// Keys can be long, such as URLs. The end tells them apart best.
 const LONGEST_KEY: usize = 24;

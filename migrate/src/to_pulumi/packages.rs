@@ -118,7 +118,8 @@ fn include(arguments: &mut Vec<String>, types: &BTreeSet<&str>) -> bool {
 async fn load(source: &str, context: &Source<'_>, report: &mut Report) -> Result<Package> {
     let (&Source { host, options, project, .. }, name) = (context, provider_type(source));
     if source == "terraform.io/builtin/terraform" {
-        return Err(Error::new("it is built into Terraform, so no Pulumi package can manage it"));
+        return Err(Error::new("it is built into Terraform, so no Pulumi package can manage it")
+            .hint("it has no infrastructure, so pass --partial to leave it behind"));
     }
     let folder = &options.pulumi_folder;
     if name == DENOBRIDGE {

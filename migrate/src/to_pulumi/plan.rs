@@ -256,7 +256,8 @@ impl Plan {
         let legacy =
             || Error::new("its state has the format of Terraform 0.11").hint("run `apply -refresh-only` first");
         let attributes = instance.attributes.as_ref().ok_or_else(legacy)?;
-        let provider = self.provider(source, resource, report, console).await?;
+        let block = resource.provider_of(instance).ok_or_else(|| Error::new("its provider has an invalid address"))?;
+        let provider = self.provider(source, block, report, console).await?;
         let package = &self.packages.all[self.providers[provider].package];
         let missing = || Error::new(format!("the package {} has no such resource type", package.name()));
         let tokens = &package.converter.package().package.names;
@@ -302,12 +303,10 @@ impl Plan {
     async fn provider(
         &mut self,
         source: &Source<'_>,
-        resource: &state::Resource,
+        block: ProviderBlock,
         report: &mut Report,
         console: &mut Console,
     ) -> Result<usize> {
-        let block = resource.provider.as_deref().and_then(ProviderBlock::parse);
-        let block = block.ok_or_else(|| Error::new("its provider block uses `for_each`, which is not supported"))?;
         if let Some(known) = self.providers.iter().position(|provider| provider.block == block) {
             return Ok(known);
         }

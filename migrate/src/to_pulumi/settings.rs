@@ -10,8 +10,8 @@ use denobridge_sdk_gen::{Field, ObjectNames, Shape};
 use hcl_edit::parser::parse_expr;
 use serde_json::Value as Json;
 
-use crate::address::Module;
-use crate::code::is_credential;
+use crate::address::{Key, Module};
+use crate::code::{is_credential, quoted};
 use crate::console::Console;
 use crate::report::Report;
 use crate::terraform::Workspace;
@@ -121,6 +121,11 @@ impl Evaluator<'_> {
         report: &mut Report,
     ) -> Option<Rooted> {
         let (mut module, mut source) = (block.module.clone(), source.to_owned());
+        if let Some(Key::Name(key)) = block.key.as_ref().filter(|_| source.contains("each")) {
+            let (all, key) = (argument_source(self.tracer.configuration.provider(block)?, "for_each"), quoted(key));
+            let value = format!("{{ for key, value in {all} : key => value }}[{key}]");
+            source = format!("[for each in [{{ key = {key}, value = {value} }}] : {source}][0]");
+        }
         // The console has only the root module's names, so an argument of a module call replaces its variable.
         while let Some(call) = module.0.pop() {
             let (name, configuration) = (source.strip_prefix("var.")?, self.tracer.configuration);

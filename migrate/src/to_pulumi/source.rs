@@ -9,7 +9,7 @@ use crate::terraform::Workspace;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::origins::Tracer;
-use crate::terraform::state::{Instance, ProviderBlock, Resource, State};
+use crate::terraform::state::{Instance, Resource, State};
 use crate::terraform::variables::Variables;
 use crate::{Error, Host, Options, Result};
 
@@ -113,10 +113,10 @@ impl<'a> Source<'a> {
 
     /// The resource types of a provider in the whole workspace, which later stages need too.
     pub fn types_of(&self, provider: &str) -> BTreeSet<&str> {
-        let uses = |resource: &Resource| {
-            resource.provider.as_deref().and_then(ProviderBlock::parse).is_some_and(|block| block.source == provider)
+        let uses = |(_, resource, instance): &&Stored<'_>| {
+            resource.provider_of(instance).is_some_and(|it| it.source == provider)
         };
         let firsts = self.instances.chunk_by(|(_, a, _), (_, b, _)| std::ptr::eq(*a, *b)).map(|all| &all[0]);
-        firsts.filter(|(_, resource, _)| uses(resource)).map(|(address, ..)| address.type_name.as_str()).collect()
+        firsts.filter(uses).map(|(address, ..)| address.type_name.as_str()).collect()
     }
 }

@@ -4,6 +4,8 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::ops::Range;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use serde_json::Value as Json;
 
 use super::expressions::{Position, Writer};
@@ -33,6 +35,23 @@ impl Remainder<'_> {
 const MAX_PUNCTUATION: usize = 3;
 
 impl Writer<'_> {
+    /// Converts the result of `base64encode`, if its argument uses a resource.
+    pub(super) fn encoded_string(&mut self, text: &str, origins: &Origins, at: &Position) -> Option<Expression> {
+        let (user, plain) = (self.owner.resource?, origins.encoded.as_deref()?);
+        let uses = plain.references.len() + plain.parts.len();
+        // Otherwise another branch of the expression uses a resource too.
+        let is_only_use = uses > 0 && uses == origins.references.len() + origins.parts.len();
+        let decoded = String::from_utf8(STANDARD.decode(text).ok().filter(|_| is_only_use)?).ok()?;
+        let at = &mut at.clone();
+        at.is_secret |= self.secrets.contains(text);
+        let argument = match self.references.whole(user, plain, &decoded.as_str().into()) {
+            Some(link) => self.reference(link, at),
+            None if plain.references.is_empty() => self.computed_string(&decoded, plain, at),
+            None => return None,
+        };
+        Some(Expression::Base64(Box::new(argument)))
+    }
+
     pub(super) fn computed_string(&mut self, text: &str, origins: &Origins, at: &Position) -> Expression {
         let document = json_document(text);
         let mut searched = String::new();

@@ -11,10 +11,9 @@ use serde_json::Value as Json;
 
 use super::plan::{Plan, Resource};
 use super::references::{Exports, Sources};
-use crate::address::Module;
 use crate::code::{Body, Expression, Part, explicit_dependencies, is_credential, is_identifier, traversal};
 use crate::console::Console;
-use crate::names::{Identifiers, snake_case};
+use crate::names::{Identifiers, path_ending, snake_case};
 use crate::portability::{SHORT_DOCUMENT, json_document};
 use crate::report::Report;
 use crate::terraform::configuration::Configuration;
@@ -46,7 +45,8 @@ pub(super) struct Code {
 
 impl Code {
     pub fn new(plan: &Plan<'_>, configuration: &Configuration, report: &mut Report, console: &Console) -> Self {
-        let mut writer = Writer { secrets: console.secrets.long(), ..Writer::default() };
+        let mut writer =
+            Writer { secrets: console.secrets.long(), declared: configuration.variables(), ..Writer::default() };
         let (mut blocks, mut required) = (Body::default(), BTreeMap::new());
         let used: HashSet<_> = plan.resources.iter().filter(|it| !it.is_declared).map(|it| it.provider).collect();
         // Without its block, a provider would use its default server.
@@ -84,8 +84,7 @@ impl Code {
             let file = if configuration.has_required_providers() { &mut overrides } else { &mut main };
             file.block("terraform", &[], &requirements(&required));
         }
-        let is_declared = |name: &str| configuration.block(&Module::default(), &format!("var.{name}")).is_some();
-        for variable in writer.variables.iter().filter(|it| it.is_new && !is_declared(&it.name)) {
+        for variable in writer.variables.iter().filter(|it| it.is_new && !writer.declared.contains(&it.name)) {
             main.block("variable", &[&variable.name], &declaration(variable));
         }
         main.append(&blocks);
@@ -102,7 +101,7 @@ impl Code {
 fn provider_reference(plan: &Plan<'_>, index: usize) -> String {
     let provider = &plan.providers.all[index];
     let name = &plan.providers.packages[provider.package].local_name;
-    provider.block.alias.as_ref().map_or_else(|| name.clone(), |alias| format!("{name}.{alias}"))
+    format!("{name}{}", provider.block.suffix())
 }
 
 fn requirements(required: &BTreeMap<&String, &(String, Option<String>)>) -> Body {
@@ -150,6 +149,8 @@ fn type_constraint(ty: &Type) -> Expression {
 struct Writer {
     secrets: Secrets,
     identifiers: Identifiers,
+    /// The variables of the destination.
+    declared: HashSet<String>,
     variables: Vec<Variable>,
     exports: Vec<Exports>,
     /// The address of the current resource or provider.
@@ -321,7 +322,9 @@ impl Writer {
     }
 
     fn variable(&mut self, value: &Value, path: &str) -> Expression {
-        let name = self.identifiers.unique(&snake_case(&format!("{} {path}", self.owner)));
+        // Code from an earlier release has the whole path in its names.
+        let [whole, short] = [path, path_ending(path)].map(|path| snake_case(&format!("{} {path}", self.owner)));
+        let name = self.identifiers.unique(if self.declared.contains(&whole) { &whole } else { &short });
         let ty = value.ty();
         self.variables.push(Variable {
             name: name.clone(),

@@ -27,14 +27,14 @@ pub(super) fn added_to(mut state: State, plan: &Plan<'_>, configuration: &Config
     for (resource, dependencies) in plan.resources.iter().zip(dependencies).filter(|(resource, _)| !resource.is_moved) {
         let (address, object) = (&resource.address, &resource.object);
         let position = *positions.entry(address.resource_address()).or_insert_with(|| {
-            state.resources.push(Resource::new(address, &plan.providers.all[resource.provider].block));
+            state.resources.push(Resource::new(address));
             state.resources.len() - 1
         });
         // Generated code makes every secret input sensitive, but the original configuration may not.
         let variable = format!("var.{}_", snake_case(&address.to_string()));
         let is_original = configuration.resource(address).is_some_and(|body| !body.to_string().contains(&variable));
         let original = sensitivity::recorded(&resource.entry.inputs).filter(|_| is_original);
-        state.resources[position].instances.push(Instance {
+        let instance = Instance {
             index_key: address.resource.key.clone(),
             status: object.tainted.then(|| TAINTED.to_owned()),
             sensitive_attributes: original
@@ -42,7 +42,8 @@ pub(super) fn added_to(mut state: State, plan: &Plan<'_>, configuration: &Config
             dependencies: dependencies.into_iter().collect(),
             create_before_destroy: created_first.contains(&address.block_address()),
             ..Instance::new(resource.attributes.clone(), object.kept.clone())
-        });
+        };
+        state.resources[position].add(instance, &plan.providers.all[resource.provider].block);
     }
     state.serial += 1;
     Ok(state)

@@ -12,7 +12,6 @@ use std::path::{Path, PathBuf};
 
 use self::hcl::Code;
 use self::plan::Plan;
-use crate::address::Module;
 use crate::console::Console;
 use crate::pulumi::Stack;
 use crate::pulumi::project::Project;
@@ -97,9 +96,9 @@ async fn migrate(host: &dyn Host, options: &Options, overrides: &Overrides, cons
     }
     print_changes(&command, changes, console);
     // An earlier run may have generated the code.
-    let is_declared = |name: &str| configuration.block(&Module::default(), &format!("var.{name}")).is_some();
+    let declared = configuration.variables();
     let unset =
-        code.variables.iter().filter(|it| (it.is_new || is_declared(&it.name)) && !own.loaded.contains(&it.name));
+        code.variables.iter().filter(|it| (it.is_new || declared.contains(&it.name)) && !own.loaded.contains(&it.name));
     let title = "Every plan needs these variables. Copy their values from `pulumi stack export --show-secrets` now:";
     console.list(title, unset.map(ToString::to_string));
     // Pulumi refuses to remove a resource before its dependents.

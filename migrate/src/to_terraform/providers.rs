@@ -63,8 +63,7 @@ pub(super) type Context<'a> = (&'a dyn Host, &'a Options, &'a Configuration);
 
 impl Providers {
     pub fn new(destination: &State) -> Self {
-        let blocks =
-            destination.resources.iter().filter_map(|resource| ProviderBlock::parse(resource.provider.as_deref()?));
+        let blocks = destination.resources.iter().filter_map(|it| it.provider_of(it.instances.first()?));
         Self { in_use: blocks.collect(), ..Self::default() }
     }
 
@@ -85,9 +84,12 @@ impl Providers {
         console.secrets.add_marked(&settings);
 
         let (name, configuration) = (entry.name(), context.2);
-        let in_root = |alias| ProviderBlock { module: Module::default(), source: source.clone(), alias };
+        let in_root = |alias| ProviderBlock { module: Module::default(), source: source.clone(), alias, key: None };
         let original = ProviderBlock::from_pulumi_name(name, source);
-        let original = original.filter(|block| block.module.is_root() || configuration.provider(block).is_some());
+        let original = original.filter(|block| match configuration.provider(block) {
+            Some(body) => body.get("for_each").is_some() == block.key.is_some(),
+            None => block.module.is_root() && block.key.is_none(),
+        });
         let wanted = if is_default_provider(name) {
             // A new default block would also configure the destination's own resources.
             let (default, separate) = (in_root(None), in_root(Some(SEPARATE_ALIAS.to_owned())));

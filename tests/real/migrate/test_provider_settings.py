@@ -237,3 +237,48 @@ def test_console_crash_affects_one_setting(tools_for):
     output = tools.migrate(*TO_PULUMI, succeeds=False)
     assert re.findall(r"config set (\S+)", output) == ["everything:tags"]
     assert not re.search(r"^ +140$", output, re.MULTILINE)
+
+
+REPEATED = """
+variable "sites" {
+  default = { eu = { endpoint = "eu.example" }, "us east" = { endpoint = "us.example" } }
+}
+provider "everything" {
+  alias    = "site"
+  for_each = var.sites
+  endpoint = each.value.endpoint
+  tags     = [each.key]
+}
+provider "everything" {
+  alias    = "named"
+  for_each = toset(["a"])
+  endpoint = "${each.value}.example"
+}
+resource "everything_everything" "site" {
+  for_each = { for key, site in var.sites : key => site }
+  provider = everything.site[each.key]
+}
+module "child" {
+  source    = "./child"
+  providers = { everything = everything.named["a"] }
+}
+"""
+
+
+def test_provider_for_each_moves_both_ways(tools_for):
+    tools = tools_for(EVERYTHING, executable="tofu")
+    tools.write("tf/main.tf", REPEATED)
+    tools.write("tf/child/main.tf", 'resource "everything_everything" "inner" {}\n')
+    tools.create("tf")
+    assert CLEAN_PREVIEW in tools.migrate(*TO_PULUMI)
+    stack = tools.stack("pu")
+    endpoints = {'site["eu"]': "eu.example", 'site["us east"]': "us.example", "module.child.inner": "a.example"}
+    assert {name: provider_inputs(stack, name)["endpoint"] for name in endpoints} == endpoints
+    assert decoded(provider_inputs(stack, 'site["us east"]')["tags"]) == ["us east"]
+
+    tools.copy_configuration("tf", "original")
+    for folder in ("original", "generated"):
+        assert "`tofu plan` shows no changes." in tools.migrate("to-terraform", "pu", folder, "--write")
+    assert tools.instances("original") == tools.instances("tf")
+    assert not (tools.root / "original/migrated.tf").exists()
+    assert re.search(r'endpoint += "us.example"', tools.read("generated/migrated.tf"))

@@ -2,6 +2,7 @@
 
 import json
 import re
+from base64 import b64decode
 
 import pytest
 import yaml
@@ -328,3 +329,31 @@ def test_other_languages_use_the_converter(tools_for):
     assert "code generation for go is untested" in output
     assert CLEAN_PREVIEW in output
     assert tools.stack("pu")["client"]["propertyDependencies"].keys() == {"labels", "texts"}
+
+
+ENCODED = """
+resource "random_pet" "host" {}
+resource "random_password" "password" { length = 16 }
+resource "terraform_data" "relay" { input = random_pet.host.id }
+resource "everything_everything" "client" {
+  text   = base64encode("#!/bin/sh\\nécho ${random_pet.host.id}\\n")
+  texts  = [base64encode(random_pet.host.id), base64encode("constant"), terraform_data.relay.output]
+  secret = base64encode("user:${random_password.password.result}")
+}
+"""
+
+
+@pytest.mark.parametrize("language", ["yaml", "python", "typescript"])
+def test_encoded_strings_follow_their_sources(tools_for, language):
+    tools = tools_for("random_pet", EVERYTHING)
+    tools.write("tf/main.tf", ENCODED)
+    tools.create("tf")
+    output = tools.migrate("to-pulumi", "tf", "pu", "--write", "--partial", "--language", language)
+    assert "current values" not in output
+    tools.recreate("pu")
+    stack = {name: reveal(resource.get("outputs")) for name, resource in tools.stack("pu").items()}
+    host, client = tools.stack("pu")["host"]["id"], stack["client"]
+    assert b64decode(client["text"]).decode() == f"#!/bin/sh\nécho {host}\n"
+    assert [b64decode(text).decode() for text in client["texts"][:2]] == [host, "constant"]
+    assert client["texts"][2] == host
+    assert b64decode(client["secret"]).decode() == f"user:{stack['password']['result']}"

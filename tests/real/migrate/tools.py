@@ -189,7 +189,9 @@ class Tools:
             for instance in resource["instances"] if resource["mode"] == "managed" else ():
                 key = f"[{json.dumps(instance['index_key'])}]" if "index_key" in instance else ""
                 paths = sorted(instance.get("sensitive_attributes", []), key=json.dumps)
-                found[address + key] = instance | {"provider": resource["provider"], "sensitive_attributes": paths}
+                found[address + key] = (
+                    {"provider": resource.get("provider")} | instance | {"sensitive_attributes": paths}
+                )
         return found
 
     def stack(self, folder: str, name: str = "dev") -> dict[str, Any]:

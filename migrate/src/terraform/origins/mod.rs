@@ -61,6 +61,8 @@ pub(crate) struct Origins {
     pub data: BTreeSet<String>,
     /// The parts that pass through a function which may change their text.
     pub transformed: Vec<Reference>,
+    /// The origins of the argument, if the value may be the result of `base64encode`.
+    pub encoded: Option<Box<Origins>>,
     /// The value depends on a data source or an ephemeral resource.
     pub reads_data: bool,
     /// The value, or a condition that selects it, depends on any kind of resource.

@@ -80,6 +80,16 @@ impl<'c> Trace<'c> {
             _ => {
                 let Some(block) = self.find(scope, &format!("{root}.{name}")) else { return self.constant(None, path) };
                 let (key, path) = instance_key(block, path);
+                if let ("terraform_data", [Selector::Name(name), rest @ ..]) = (root, path)
+                    && matches!(name.as_str(), "input" | "output")
+                {
+                    // This resource does not move, and only passes its input on.
+                    let scope = Scope { instance: Some((block, key)), ..Scope::of(scope.module.clone()) };
+                    self.found.reads_state = true;
+                    self.argument(&scope, block, "input", rest);
+                    // `ignore_changes` can keep an older input.
+                    return self.constant(None, &[]);
+                }
                 let resource = Step { name: name.clone(), key };
                 let resource = Address { module: scope.module.clone(), type_name: root.to_owned(), resource };
                 self.found.reads_state = true;

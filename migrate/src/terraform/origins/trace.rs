@@ -336,6 +336,10 @@ impl<'c> Trace<'c> {
                 let key = self.selector(scope, key);
                 self.visit(scope, map, &joined([key], path));
             }
+            ("base64encode", [plain]) => {
+                self.found.encoded = Some(Box::new(self.aside(|trace| trace.visit(scope, plain, &[]))));
+                self.transformed_from(scope, arguments);
+            }
             ("keys", [map]) if self.is_empty(scope, map) => self.constant(Some(json!([])), path),
             ("length", [collection]) if self.is_empty(scope, collection) => self.constant(Some(0.into()), path),
             ("format" | "formatlist" | "join" | "jsonencode" | "templatefile" | "templatestring" | "yamlencode", _)

@@ -64,7 +64,9 @@ pub(crate) use ephemeral::ScriptEphemeral;
 pub(crate) use function::CallScript;
 pub(crate) use list::ScriptList;
 pub(crate) use messages::{placed, shown_at};
-pub(crate) use resource::{PlanResponse, VERSION, is_imported, mark_imported, plan_with_script, planned_defaults};
+pub(crate) use resource::{
+    PlanResponse, VERSION, is_imported, is_unfinished, mark_imported, plan_with_script, planned_defaults,
+};
 pub(crate) use runtime::Scripts;
 pub(crate) use schema::{permissions as permissions_schema, provider as provider_schema};
 pub(crate) use schema_calls::{evaluate, migrate_state};

@@ -146,6 +146,11 @@ pub(crate) fn is_imported(private: &PrivateData) -> bool {
     private.contains(IMPORTED)
 }
 
+/// Whether the object's creation failed, so that its outputs may be incomplete.
+pub(crate) fn is_unfinished(private: &PrivateData) -> bool {
+    unfinished::is_marked(private)
+}
+
 /// Whether the script would run with the same settings and props for both objects. For example, equivalent permissions
 /// can be written in several ways.
 fn same_to_script(scripts: &Scripts, prior: &Value, planned: &Value) -> bool {

@@ -72,3 +72,29 @@ pub(super) fn unnamed(names: &[String], file: &str, method: &str) -> Option<Diag
     );
     Some(Diagnostic::warning("Undeclared response fields ignored", detail))
 }
+
+/// Warns about server-chosen props that are missing because `read` failed after `method`.
+pub(super) fn unread(paths: &[Path], file: &str, method: &str) -> Diagnostic {
+    let detail = format!(
+        "Script {file} could not read the object after \"{method}\", so {} {} stored as null until the next refresh. \
+         Dependent resources receive null too.\n\n\
+         hint: wait in \"{method}\" until the object can be read, or return these values in its state",
+        listed(paths),
+        if paths.len() == 1 { "is" } else { "are" }
+    );
+    Diagnostic::warning("Server-chosen values are missing", detail)
+}
+
+/// Warns about props that fall back to their defaults because `read` omitted them.
+pub(super) fn reset(paths: &[Path], file: &str) -> Option<Diagnostic> {
+    let detail = format!(
+        "Script {file} did not return {} from \"read\", so the default replaces the stored value.\n\n\
+         hint: return every prop that has a default. If the API cannot return it, mark it \"x-unreadable\": true",
+        listed(paths)
+    );
+    (!paths.is_empty()).then(|| Diagnostic::warning("Props reset to their defaults", detail))
+}
+
+fn listed(paths: &[Path]) -> String {
+    paths.iter().map(|path| format!("`{path}`")).collect::<Vec<_>>().join(", ")
+}

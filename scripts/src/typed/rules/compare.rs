@@ -5,13 +5,12 @@ use std::cell::LazyCell;
 use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::planning::same_value;
 
-use super::defaults::with_static_defaults;
+use super::defaults::{with_readable_defaults, with_static_defaults};
 use super::equality::Equality;
 use super::features::Described;
 use super::pairing::{matching, pair_similar};
 use super::tree::{ABSENT, Key, elements, keys};
 use super::{Functions, Node};
-use crate::typed::schema::Property;
 
 /// The kind of comparison.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -47,16 +46,15 @@ impl Comparer<'_> {
     }
 
     fn with_defaults(self, test: Test, node: &Node<'_>, left: &Value, right: &Value) -> bool {
-        self.passes(test, node, &with_static_defaults(node, left), &with_static_defaults(node, right))
+        let complete = if test == Test::Updatable { with_readable_defaults } else { with_static_defaults };
+        self.passes(test, node, &complete(node, left), &with_static_defaults(node, right))
     }
 
     pub(super) fn passes(self, test: Test, node: &Node<'_>, left: &Value, right: &Value) -> bool {
         #[cfg(test)]
         super::tests::count_comparison();
-        // A required attribute without a value was never recorded: it is new, or `read` cannot return it.
-        let is_unrecorded = left.is_null() && node.attribute.is_some_and(Property::must_be_given);
         if (right.is_null() && (left.is_null() || (test != Test::Equal && node.is_chosen_later())))
-            || (test == Test::Updatable && is_unrecorded)
+            || (test == Test::Updatable && left.is_null() && node.may_be_unrecorded())
         {
             return true;
         }
@@ -116,7 +114,10 @@ impl Comparer<'_> {
             let (node, actual, wanted) = (element(at, partner), &actual[partner], &wanted[at]);
             let is_shared =
                 |key: &&Key| self.satisfies(&node.child(key, &[actual, wanted]), key.of(actual), key.of(wanted));
-            keys(&[wanted]).iter().filter(is_shared).count()
+            let fields = keys(&[wanted]);
+            // The identifying field outweighs all others.
+            fields.iter().filter(is_shared).count()
+                * if self.has_same_key(&node, actual, wanted) { fields.len() } else { 1 }
         });
         pairs
     }

@@ -21,22 +21,33 @@ pub(in crate::typed) fn with_valid_nulls(node: &Node<'_>, value: &Value) -> Valu
 
 /// Fills in constant defaults.
 pub(in crate::typed) fn with_static_defaults(node: &Node<'_>, value: &Value) -> Value {
+    with_defaults(node, value, |_| true)
+}
+
+/// Like [`with_static_defaults`], for a stored value. There, an unreadable prop without a value may have any.
+pub(super) fn with_readable_defaults(node: &Node<'_>, value: &Value) -> Value {
+    with_defaults(node, value, |node| !node.is_unreadable())
+}
+
+fn with_defaults(node: &Node<'_>, value: &Value, applies: fn(&Node<'_>) -> bool) -> Value {
     let node = &node.for_value(value);
     if value.is_null() {
-        return node.default_value().map_or_else(|| value.clone(), |default| with_static_defaults(node, &default));
+        let default = node.default_value().filter(|_| applies(node));
+        return default.map_or_else(|| value.clone(), |default| with_defaults(node, &default, applies));
     }
     map_children(value, node.keys(&[value]), |key, child| {
         let node = node.child(key, &[value]);
-        if is_explicit_null(&node, key, value) { child.clone() } else { with_static_defaults(&node, child) }
+        if is_explicit_null(&node, key, value) { child.clone() } else { with_defaults(&node, child, applies) }
     })
 }
 
-/// Fills in the constant defaults inside dynamic attributes. The others are part of the plan already.
+/// Fills in the constant defaults of unreadable props and inside dynamic attributes. The others are in the plan already.
 pub(in crate::typed) fn with_nested_defaults(node: &Node<'_>, value: &Value) -> Value {
-    if !value.is_null() && !node.has_nested_attributes() {
+    let lacks_defaults = if value.is_null() { node.is_unreadable() } else { !node.has_nested_attributes() };
+    if lacks_defaults {
         return with_static_defaults(node, value);
     }
-    map_children(value, keys(&[value]), |key, child| with_nested_defaults(&node.child(key, &[value]), child))
+    map_children(value, node.keys(&[value]), |key, child| with_nested_defaults(&node.child(key, &[value]), child))
 }
 
 /// Only a dynamic attribute can distinguish a null field from an omitted one.
@@ -80,7 +91,7 @@ fn completed(
     if planned.is_null() || !planned.is_known() {
         return generate(node).unwrap_or_else(|| planned.clone());
     }
-    let counterpart = comparer.counterparts(node, prior, planned);
+    let counterpart = comparer.predecessors(node, prior, planned);
     map_children(planned, node.keys(&[planned]), |key, child| {
         let node = node.child(key, &[planned]);
         match is_explicit_null(&node, key, planned) {

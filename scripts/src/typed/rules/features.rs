@@ -12,7 +12,6 @@ use super::Node;
 use super::compare::Test;
 use super::equality::{Equality, is_empty};
 use super::tree::{Key, keys};
-use crate::typed::schema::Property;
 
 /// The features of the elements of two arrays. If a pair passes the test, the subject has all features of the pattern.
 pub(super) struct Described {
@@ -58,13 +57,13 @@ struct Walk {
     test: Test,
     /// A set makes the array that it is compared with unordered.
     has_sets: bool,
-    /// The positions at which an actual element lacks a required attribute, which can be updated to any value.
+    /// The positions at which an actual element has an unrecorded value, which can be updated to any value.
     unrecorded: HashSet<Position>,
 }
 
 impl Walk {
     fn subject(&mut self, node: &Node<'_>, value: &Value, at: Position, features: &mut Features) {
-        if self.test == Test::Updatable && value.is_null() && node.attribute.is_some_and(Property::must_be_given) {
+        if self.test == Test::Updatable && value.is_null() && node.may_be_unrecorded() {
             self.unrecorded.insert(at);
         }
         features.add(at, if is_empty(value) { Some(Summary::Empty) } else { summary(node, value) });

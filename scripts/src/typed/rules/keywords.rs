@@ -13,22 +13,28 @@ pub(super) const DEFAULT_FUNCTION: &str = "x-default-function";
 pub(super) const EQUALITY: &str = "x-equality";
 pub(super) const REPLACES: &str = "x-replaces";
 pub(super) const STABLE: &str = "x-stable";
+pub(in crate::typed) const UNREADABLE: &str = "x-unreadable";
+pub(in crate::typed) const CREATE_FIRST: &str = "x-create-first";
+pub(in crate::typed) const ENVIRONMENT: &str = "x-env";
 const SENSITIVE: &str = "x-sensitive";
 const AUTONAMED: &str = "x-autonamed";
 
-const FLAGS: [&str; 6] = [AUTONAMED, COMPUTED, EXACT_TYPES, REPLACES, SENSITIVE, STABLE];
+const FLAGS: [&str; 8] = [AUTONAMED, COMPUTED, CREATE_FIRST, EXACT_TYPES, REPLACES, SENSITIVE, STABLE, UNREADABLE];
 
 /// Each keyword, and the words that people try for it, in lower case and without separators.
-const SPELLINGS: [(&str, &[&str]); 9] = [
+const SPELLINGS: [(&str, &[&str]); 12] = [
     (AUTONAMED, &["autonamed"]),
     (COMPUTED, &["computed", "serverdefault"]),
+    (CREATE_FIRST, &["createfirst", "createbeforedestroy", "createbeforedelete"]),
     (DEFAULT_FUNCTION, &["defaultfunction"]),
     ("x-deprecated", &["deprecated"]),
+    (ENVIRONMENT, &["environment", "envvar", "fromenv"]),
     (EQUALITY, &["equality", "equals", "compare", "unordered", "caseinsensitive"]),
     (EXACT_TYPES, &["exacttypes"]),
     (REPLACES, &["replaces", "replacement", "forcenew", "immutable", "requiresreplace", "replaceonchanges"]),
     (SENSITIVE, &["sensitive", "secret", "password"]),
     (STABLE, &["stable", "usestateforunknown"]),
+    (UNREADABLE, &["unreadable", "notreturned", "returnedonce", "inputonly"]),
 ];
 
 /// Warnings about keywords that look like denobridge's but have no effect. Other tools' extensions are ignored.
@@ -62,11 +68,21 @@ fn visit(schema: &Json, place: &Place<'_>, warnings: &mut Vec<String>) {
             "items" | "prefixItems" | "additionalProperties" => visit(value, &place.elements(), warnings),
             "allOf" | "anyOf" | "oneOf" => visit(value, place, warnings),
             _ => {
-                warnings.extend(hint(keyword, value).map(|hint| {
+                warnings.extend(hint(keyword, value).or_else(|| misplaced(keyword, &place.path)).map(|hint| {
                     format!("{}: `{keyword}` on `{}` has no effect.\nhint: {hint}", place.file, place.path)
                 }))
             }
         }
+    }
+}
+
+/// Where a keyword belongs, if it has no effect at `path`.
+fn misplaced(keyword: &str, path: &str) -> Option<String> {
+    let is_setting = path.strip_prefix("config.").is_some_and(|name| !name.contains(['.', '[']));
+    match keyword {
+        CREATE_FIRST if path != "props" => Some("set it on the props object of a resource".to_owned()),
+        ENVIRONMENT if !is_setting => Some("set it on a top-level setting in denobridge.json".to_owned()),
+        _ => None,
     }
 }
 

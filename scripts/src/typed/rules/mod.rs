@@ -9,6 +9,7 @@
 mod compare;
 mod cursor;
 mod defaults;
+mod elements;
 mod equality;
 mod features;
 mod functions;
@@ -28,6 +29,7 @@ pub(super) use defaults::{
 pub use equality::equal_under;
 pub(super) use functions::Functions;
 pub use keywords::schema_warnings;
+pub(super) use keywords::{CREATE_FIRST, ENVIRONMENT, UNREADABLE};
 pub(super) use node::{Node, Rules};
 pub(super) use plan::{Planner, with_outputs, without_pending};
-pub(super) use refresh::{refreshed, visible, with_fallback};
+pub(super) use refresh::{refreshed, reset_to_default, visible, with_fallback, with_unreadable};

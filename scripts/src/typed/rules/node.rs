@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 use super::cursor::Cursor;
 use super::equality::Equality;
-use super::keywords::{COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, STABLE};
+use super::keywords::{COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, STABLE, UNREADABLE};
 use super::tree::{self, Key};
 use crate::scripted::values;
 use crate::typed::schema::{Property, Shape};
@@ -58,7 +58,8 @@ pub(in crate::typed) struct Node<'s> {
     pub(super) is_required: bool,
     /// The value or one of its parents is marked `x-replaces`.
     pub(super) replaces: bool,
-    is_stable: bool,
+    /// The value or one of its parents is marked `x-stable`.
+    pub(super) is_stable: bool,
     /// The built-in equality rules, including those inherited from parents.
     pub(super) equality: BTreeSet<Equality>,
 }
@@ -165,6 +166,26 @@ impl<'s> Node<'s> {
         (self.is_output || self.flag(COMPUTED) || self.flag(STABLE)) && !is_mandatory && !has_default()
     }
 
+    /// Whether `read` cannot return the value.
+    pub fn is_unreadable(&self) -> bool {
+        self.flag(UNREADABLE)
+    }
+
+    /// Whether a null in the state means that the value was never recorded: it is new, or `read` cannot return it.
+    pub(super) fn may_be_unrecorded(&self) -> bool {
+        self.attribute.is_some_and(Property::must_be_given) || self.is_unreadable()
+    }
+
+    /// The declared fields that can tell objects of this schema apart, the required ones first.
+    pub(super) fn distinguishing_fields(&self) -> impl Iterator<Item = (Key, bool)> {
+        let required = self.input.items("required").filter_map(Json::as_str).map(|name| (name, true));
+        let names = required.chain(self.input.field_names().map(|name| (name, false)));
+        names.map(|(name, is_required)| (Key::Field(name.into()), is_required)).filter(|(key, _)| {
+            let field = self.child_with(key, &[]);
+            field.input.get("const").chain(field.input.get("enum")).next().is_none() && !field.is_unreadable()
+        })
+    }
+
     /// Whether this is an optional prop for which the schema declares no kind of default.
     pub(super) fn is_plain_option(&self) -> bool {
         let is_optional = self.is_prop && (!self.is_required || self.allows_null());
@@ -218,7 +239,7 @@ impl<'s> Node<'s> {
         self.replaces
             || !self.equality.is_empty()
             || is_prop_and_output
-            || [COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, STABLE, "default"].into_iter().any(is_used)
+            || [COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, STABLE, UNREADABLE, "default"].into_iter().any(is_used)
     }
 
     /// Whether the children are planned one by one, because they are or contain attributes.

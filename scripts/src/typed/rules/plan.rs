@@ -18,6 +18,8 @@ pub(in crate::typed) struct Planner<'f> {
     pub comparer: Comparer<'f>,
     /// Whether the script will be called, so that values chosen by the server may change.
     pub applies: bool,
+    /// Whether the server has confirmed the nulls in the prior state, so that stable ones stay null.
+    pub trusts_nulls: bool,
 }
 
 impl Planner<'_> {
@@ -34,9 +36,13 @@ impl Planner<'_> {
         if !node.has_nested_attributes() {
             return if !same_value(stored, config) && can_keep() { kept() } else { config.clone() };
         }
-        let counterpart = self.comparer.counterparts(node, prior, config);
+        let counterpart = self.comparer.predecessors(node, prior, config);
         let planned = map_children(config, node.keys(&[config]), |key, config| {
-            self.plan(&node.child_with(key, &[counterpart(key), config]), key.of(stored), counterpart(key), config)
+            let node = node.child_with(key, &[counterpart(key), config]);
+            match !prior.is_null() && counterpart(key).is_null() && config.is_null() && self.keeps_null(&node) {
+                true => ABSENT.clone(),
+                false => self.plan(&node, key.of(stored), counterpart(key), config),
+            }
         });
         if node.has_own_equality() && planned.is_wholly_known() && can_keep() { kept() } else { planned }
     }
@@ -49,11 +55,36 @@ impl Planner<'_> {
             return self.plan(node, stored, prior, &default);
         }
         match (node.is_chosen_later(), self.applies) {
-            (true, true) => surviving(node, &visible(node, stored, prior)),
+            (true, true) => self.surviving(node, &visible(node, stored, prior)),
             (true, false) => stored.clone(),
             (false, _) if node.treats_as_absent(stored) => stored.clone(),
             (false, _) => ABSENT.clone(),
         }
+    }
+
+    /// Whether an omitted field that is null in an existing object stays null.
+    fn keeps_null(self, node: &Node<'_>) -> bool {
+        let is_stable = self.trusts_nulls && node.is_stable && node.is_server_chosen() && !node.is_required_output();
+        // Storing the default would claim a value that the imported object may not have.
+        is_stable || (node.is_unreadable() && node.default_value().is_some())
+    }
+
+    /// The parts of a server-chosen value that an update cannot change. The rest is unknown.
+    fn surviving(self, node: &Node<'_>, prior: &Value) -> Value {
+        if prior.is_null() {
+            return unknown();
+        }
+        if node.survives_updates() {
+            return prior.clone();
+        }
+        let Some(Shape::Object(properties)) = node.shape else { return unknown() };
+        let object = Value::object(properties.iter().map(|property| {
+            let key = Key::Field(property.script.clone());
+            let (node, prior) = (node.child(&key, &[prior]), key.of(prior));
+            let is_kept = prior.is_null() && self.keeps_null(&node);
+            (property.script.clone(), if is_kept { prior.clone() } else { self.surviving(&node, prior) })
+        }));
+        if object.children().any(Value::is_known) { object } else { unknown() }
     }
 }
 
@@ -87,25 +118,13 @@ fn unknown_attributes(node: &Node<'_>) -> Option<Value> {
     Some(Value::object(properties.iter().map(|property| (property.script.clone(), unknown()))))
 }
 
-/// The parts of a server-chosen value that an update cannot change. The rest is unknown.
-fn surviving(node: &Node<'_>, prior: &Value) -> Value {
-    if prior.is_null() {
-        return unknown();
-    }
-    if node.survives_updates() {
-        return prior.clone();
-    }
-    let object = unknown_attributes(node).map(|object| {
-        map_children(&object, node.keys(&[]), |key, _| surviving(&node.child(key, &[prior]), key.of(prior)))
-    });
-    object.filter(|object| object.children().any(Value::is_known)).unwrap_or_else(unknown)
-}
-
 /// Removes the fields of `value` that the server has yet to choose in `planned`. Scripts do not receive them as props.
+/// An element that is swapped out keeps its stable values, which the script may need to remove it.
 pub(in crate::typed) fn without_pending(node: &Node<'_>, value: &Value, planned: &Value, config: &Value) -> Value {
     map_children(value, keys(&[value]), |key, child| {
         let (node, planned, config) = (node.child(key, &[value]), key.of(planned), key.of(config));
-        match config.is_null() && node.is_server_chosen() && !planned.is_wholly_known() {
+        let is_stable = node.is_stable && child.is_known();
+        match config.is_null() && node.is_server_chosen() && !planned.is_wholly_known() && !is_stable {
             true => ABSENT.clone(),
             false => without_pending(&node, child, planned, config),
         }

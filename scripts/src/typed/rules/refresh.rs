@@ -2,10 +2,11 @@
 
 use std::collections::HashSet;
 
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Path, Value};
 
 use super::compare::is_unordered;
 use super::defaults::with_static_defaults;
+use super::equality::is_empty;
 use super::tree::{ABSENT, Key, elements, keys, map_children, with_missing};
 use super::{Comparer, Node};
 use crate::scripted::values;
@@ -39,7 +40,10 @@ pub(in crate::typed) fn refreshed(comparer: Comparer<'_>, node: &Node<'_>, prior
     let merged = map_children(remote, branch.keys(&[remote]), |key, child| {
         let node = branch.child_with(key, &[counterpart(key), child]);
         let is_omitted = counterpart(key).is_null() && node.is_plain_option();
+        // Some APIs return a placeholder for an unreadable value.
+        let is_first_output = !node.is_prop && counterpart(key).is_null() && !is_empty(child);
         match prior.is_null() {
+            _ if node.is_unreadable() && !is_first_output => counterpart(key).clone(),
             true if child.is_null() => imported(&node),
             true if node.treats_as_absent(child) => child.clone(),
             // A value that cannot change cannot have drifted, so it is the server's default.
@@ -59,13 +63,52 @@ fn unreported(comparer: Comparer<'_>, node: &Node<'_>, prior: &Value, remote: &V
     // Many APIs never return a value that can only be set once. Forgetting it would replace the object.
     let cannot_change = node.replaces || was_chosen_once || comparer.replaces(node, prior, &ABSENT);
     let is_equal = remote.is_null() && (comparer.equal(node, prior, remote) || node.treats_as_absent(prior));
-    if !prior.is_null() && (cannot_change || is_equal || node.is_required_output()) {
+    let is_required = node.is_required_output() || (remote.is_null() && node.is_required && !node.allows_null());
+    if !prior.is_null() && (cannot_change || is_equal || is_required) {
         prior.clone()
     } else if remote.is_null() && node.attribute.is_some() {
         with_static_defaults(node, &ABSENT)
     } else {
         ABSENT.clone()
     }
+}
+
+/// The props that a refresh resets from another value to their default, because `read` omitted them.
+pub(in crate::typed) fn reset_to_default(
+    comparer: Comparer<'_>,
+    node: &Node<'_>,
+    prior: &Value,
+    remote: &Value,
+) -> Vec<Path> {
+    if prior.is_null() || node.is_unreadable() {
+        return Vec::new();
+    }
+    if remote.is_null() {
+        let is_reset = node.default_value().is_some() && unreported(comparer, node, prior, remote) != *prior;
+        return is_reset.then(|| node.path.clone()).into_iter().collect();
+    }
+    let counterpart = comparer.counterparts(node, prior, remote);
+    let inside = |key: Key| reset_to_default(comparer, &node.child(&key, &[remote]), counterpart(&key), key.of(remote));
+    node.keys(&[remote]).into_iter().flat_map(inside).collect()
+}
+
+/// Restores the unreadable server-chosen values that an update did not return again.
+pub(in crate::typed) fn with_unreadable(
+    comparer: Comparer<'_>,
+    node: &Node<'_>,
+    prior: &Value,
+    value: &Value,
+) -> Value {
+    if prior.is_null() || !node.has_rules() {
+        return value.clone();
+    }
+    if node.is_unreadable() && node.is_server_chosen() && (value.is_null() || !value.is_known()) {
+        return prior.clone();
+    }
+    let predecessor = comparer.predecessors(node, prior, value);
+    map_children(value, node.keys(&[value]), |key, child| {
+        with_unreadable(comparer, &node.child(key, &[value]), predecessor(key), child)
+    })
 }
 
 /// The value for an absent field when no configuration is known. A plan can keep an empty value, but not a null one.

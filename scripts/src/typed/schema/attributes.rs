@@ -93,7 +93,8 @@ fn annotations(property: &Property, role: Role, has_default: bool) -> Annotation
         },
         replaces: facts.replaces && matches!(role, Role::Given | Role::GivenOrFound { .. }),
         autonamed: facts.autonamed && matches!(role, Role::Given | Role::GivenOrFound { .. }),
-        default: facts.default.clone().filter(|_| has_default),
+        // An SDK would send the default, which must not override an environment variable or describe an imported object.
+        default: facts.default.clone().filter(|_| has_default && !facts.unreadable && facts.variable.is_none()),
         whole_number: matches!(property.shape, Shape::Number { whole: true }),
         ..Annotations::default()
     }

@@ -147,7 +147,7 @@ pub(in crate::typed) fn member(
     convert_part(&property.script, mismatches, |mismatches| match value.filter(|value| !value.is_null()) {
         Some(value) => from_script(&property.shape, value, missing, mismatches),
         None => {
-            if missing == Missing::IsMismatch && property.required && !property.nullable {
+            if missing == Missing::IsMismatch && property.required && !property.nullable && !property.facts.unreadable {
                 mismatches.push(Mismatch { place: String::new(), wanted: property.shape.words(), found: None });
             }
             Value::null(property.shape.ty())

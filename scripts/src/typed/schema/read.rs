@@ -15,6 +15,7 @@ use crate::scripted::values;
 use crate::typed::TypedError;
 use crate::typed::error::SchemaFault;
 use crate::typed::names::{camel_case, snake_case};
+use crate::typed::rules::{ENVIRONMENT, UNREADABLE};
 use crate::typed::sdk::EXACT_TYPES;
 
 /// Reads the properties of an object schema.
@@ -305,6 +306,8 @@ fn facts(keywords: &Map<String, Json>) -> Facts {
         deprecation: deprecation.or_else(|| is_deprecated.then(String::new)),
         sensitive: flag("x-sensitive"),
         replaces: flag("x-replaces"),
+        unreadable: flag(UNREADABLE),
+        variable: text(ENVIRONMENT).map(str::to_owned),
         autonamed: flag("x-autonamed"),
         default: None,
         allowed: Vec::new(),

@@ -59,6 +59,10 @@ pub(in crate::typed) struct Facts {
     pub sensitive: bool,
     /// Whether a change replaces the object.
     pub replaces: bool,
+    /// Whether `read` cannot return the value.
+    pub unreadable: bool,
+    /// The environment variable that supplies an omitted provider setting.
+    pub variable: Option<String>,
     /// Whether Pulumi auto-generates a name if the value is omitted.
     pub autonamed: bool,
     /// The default value, with Terraform's names.

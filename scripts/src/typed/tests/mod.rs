@@ -2,6 +2,7 @@
 
 mod configuration;
 mod defaults;
+mod incomplete_reads;
 mod keywords;
 mod kinds;
 mod life;
@@ -9,6 +10,7 @@ mod moved;
 mod names;
 mod planning;
 mod redaction;
+mod shared_cases;
 mod stored;
 
 use std::path::PathBuf;

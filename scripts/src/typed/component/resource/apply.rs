@@ -1,5 +1,7 @@
 //! Creating and updating an object.
 
+use std::time::Duration;
+
 use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::planning::{same_value, unknowns_as_null};
 use denobridge_core::{Diagnostic, Diagnostics};
@@ -12,15 +14,18 @@ use super::change::GenericChange;
 use super::read::as_warning;
 use super::{TypedResource, part, private};
 use crate::scripted::{self, ScriptResource};
-use crate::typed::rules::{Comparer, Functions, Node, Planner, visible, with_generated, with_outputs};
+use crate::typed::rules::{Comparer, Functions, Node, Planner, visible, with_generated, with_outputs, with_unreadable};
+
+/// The pauses between attempts to read an object that was just written.
+const READ_DELAYS_MS: [u64; 5] = [100, 200, 400, 800, 1500];
 
 /// Planned fields, completed with a response.
 struct Merged {
     fields: Value,
     /// Values that the plan showed as known, but that the script returned differently.
     mispredicted: Vec<Path>,
-    /// Whether a server-chosen prop is missing that only `read` returns.
-    needs_read: bool,
+    /// The missing server-chosen props that only `read` returns.
+    unread: Vec<Path>,
 }
 
 impl TypedResource {
@@ -37,8 +42,8 @@ impl TypedResource {
         let (configured, stored) = (layout.fields(&config), private::full_fields(layout, &prior, private));
         let shown = layout.fields(&planned);
         let generate = |comparer: Comparer<'_>, root: &Node<'_>| {
-            let retried =
-                is_retry.then(|| Planner { comparer, applies: true }.plan(root, &shown, &stored, &configured));
+            let planner = Planner { comparer, applies: true, trusts_nulls: false };
+            let retried = is_retry.then(|| planner.plan(root, &shown, &stored, &configured));
             with_generated(comparer, root, &stored, retried.as_ref().unwrap_or(&shown))
         };
         let fields = self.component.evaluate(context, (&self.schema, &[&config, &prior]), generate).await?;
@@ -56,15 +61,26 @@ impl TypedResource {
         if !diagnostics.has_errors() {
             diagnostics.extend(merged.mispredicted.iter().map(|path| self.mispredicted(path, method)));
         }
-        if merged.needs_read && !diagnostics.has_errors() {
-            let read = Read { state: result, private: &mut private.clone() };
-            let found = ScriptResource.read(&self.component.script.context(context), read).await;
+        if !merged.unread.is_empty() && !diagnostics.has_errors() {
+            let found = self.read_back(context, &result, private).await;
             diagnostics.extend(layout.diagnostics(found.diagnostics).into_iter().map(as_warning));
-            if let Some(found) = found.state {
-                merged = self.merged(context, &config, &merged.fields, part(&found, "props"), false).await;
+            match found.state {
+                Some(found) => {
+                    merged = self.merged(context, &config, &merged.fields, part(&found, "props"), false).await
+                }
+                None => diagnostics.push(messages::unread(&merged.unread, &self.component.script.file, method)),
             }
         }
-        let full = self.finished(&merged.fields, &stored);
+        let restore =
+            |comparer: Comparer<'_>, root: &Node<'_>| with_unreadable(comparer, root, &stored, &merged.fields);
+        let restored = self
+            .evaluate_or_compare_exactly(
+                context,
+                &[&config, &prior, &layout.with_fields(&config, &merged.fields)],
+                restore,
+            )
+            .await;
+        let full = self.finished(&restored, &stored);
         let shown = visible(&layout.rules.root(), &shown, &full);
         diagnostics.extend(private::store_left_out(private, &left_out).err());
         diagnostics.extend(private::store_hidden(private, &shown, &full).err());
@@ -81,6 +97,34 @@ impl TypedResource {
             false => ScriptResource.update(&context, Update { config, prior, planned, private }).await,
         };
         Outcome { diagnostics: self.component.layout.diagnostics(outcome.diagnostics), ..outcome }
+    }
+
+    /// Reads an object that was just written. Many APIs show it only after a moment.
+    async fn read_back(&self, context: &Context, object: &Value, private: &PrivateData) -> Outcome {
+        let (context, mut delays) = (self.component.script.context(context), READ_DELAYS_MS.into_iter());
+        loop {
+            let found =
+                ScriptResource.read(&context, Read { state: object.clone(), private: &mut private.clone() }).await;
+            let is_missing = found.state.is_none() && !found.diagnostics.has_errors();
+            let Some(delay) = delays.next().filter(|_| is_missing) else { return found };
+            let pause = tokio::time::sleep(Duration::from_millis(delay));
+            if context.call().cancellation().run_until_cancelled(pause).await.is_none() {
+                return found;
+            }
+        }
+    }
+
+    /// Applies a rule that must not fail. If the script cannot run its equality functions, they equate nothing.
+    async fn evaluate_or_compare_exactly<T>(
+        &self,
+        context: &Context,
+        secrets: &[&Value],
+        rule: impl Fn(Comparer<'_>, &Node<'_>) -> T,
+    ) -> T {
+        let result = self.component.evaluate(context, (&self.schema, secrets), &rule).await;
+        result.unwrap_or_else(|_| {
+            rule(Comparer { functions: &Functions::default() }, &self.component.layout.rules.root())
+        })
     }
 
     /// An invalid state fails a create. After an update it is a warning, so that an object can always be corrected.
@@ -110,25 +154,27 @@ impl TypedResource {
         let layout = &self.component.layout;
         let configured = layout.fields(config);
         let merge = |comparer: Comparer<'_>, root: &Node<'_>| {
-            let (mut mispredicted, mut needs_read) = (Vec::new(), false);
+            let (mut mispredicted, mut unread) = (Vec::new(), Vec::new());
             let fields =
                 with_outputs(comparer, root, [planned, &configured, returned], &mut |node, planned, returned| {
                     let is_open = !planned.is_wholly_known() || (node.shape.is_none() && planned.is_null());
-                    match returned.filter(|returned| !returned.is_null()) {
+                    let is_placeholder =
+                        |returned: &Value| node.is_unreadable() && (!verify || returned.as_str() == Some(""));
+                    match returned.filter(|returned| !returned.is_null() && !is_placeholder(returned)) {
                         Some(returned) if is_open => return returned.clone(),
                         Some(returned) if verify && !comparer.equal(node, planned, returned) => {
                             mispredicted.push(node.path.clone());
                             return returned.clone();
                         }
-                        _ => needs_read |= is_open && !node.is_output,
+                        _ if is_open && !node.is_output && !node.is_unreadable() => unread.push(node.path.clone()),
+                        _ => {}
                     }
                     planned.clone()
                 });
-            Merged { fields, mispredicted, needs_read }
+            Merged { fields, mispredicted, unread }
         };
         let secrets = [config, &layout.with_fields(config, planned), &layout.with_fields(config, returned)];
-        let merged = self.component.evaluate(context, (&self.schema, &secrets), &merge).await;
-        merged.unwrap_or_else(|_| merge(Comparer { functions: &Functions::default() }, &layout.rules.root()))
+        self.evaluate_or_compare_exactly(context, &secrets, merge).await
     }
 
     /// Resolves the values that no response contained. A required output keeps its stored value, and the rest is null.

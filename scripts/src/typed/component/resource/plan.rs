@@ -8,7 +8,7 @@ use super::super::layout::SECRETS_VERSION;
 use super::super::messages;
 use super::{GENERIC, TypedResource, part, private};
 use crate::scripted::{self, DETECT_WRITE_ONLY_CHANGES, PlanResponse, ScriptResource, values};
-use crate::typed::rules::{Comparer, Node, Planner, visible, with_outputs, with_surviving};
+use crate::typed::rules::{Comparer, Node, Planner, visible, with_fallback, with_outputs, with_surviving};
 use crate::typed::schema::{Missing, convert_part, from_script};
 
 /// The fields that the schema's rules plan.
@@ -17,6 +17,8 @@ struct Draft {
     unchanged: Value,
     /// The plan if it is.
     applied: Value,
+    /// `applied`, if the server confirms the null values in the state.
+    confirmed: Value,
     /// `applied` with the values that dynamic attributes cannot show.
     full: Value,
 }
@@ -32,7 +34,8 @@ impl TypedResource {
         }
         let base = if prior.is_null() { plan.planned().clone() } else { prior.clone() };
         let object = |fields: &Value| layout.planned_object(&base, &config, fields);
-        let mut draft = self.draft(context, plan, &config).await?;
+        let (mut wanted, none) = (config.clone(), Value::null(Type::Dynamic));
+        let mut draft = self.draft(context, plan, &wanted, &none).await?;
         let mut unchanged = object(&draft.unchanged);
         let mut props_change = !self.same_fields(&unchanged, &prior);
 
@@ -45,17 +48,24 @@ impl TypedResource {
         if response.keeps_props {
             // The script considers the configured props equal to the current ones.
             let kept = layout.props.iter().filter(|property| !part(&config, &property.terraform).is_null());
-            let kept = kept.fold(config.clone(), |config, property| match part(&prior, &property.terraform) {
+            wanted = kept.fold(wanted, |config, property| match part(&prior, &property.terraform) {
                 stored if stored.is_null() => config,
                 stored => config.with_attribute(property.terraform.clone(), stored.clone()),
             });
-            draft = self.draft(context, plan, &kept).await?;
+            draft = self.draft(context, plan, &wanted, &none).await?;
             unchanged = object(&draft.unchanged);
             props_change = !self.same_fields(&unchanged, &prior);
         }
 
         let mut planned = match props_change || generic.has_changes() {
             true => {
+                // A stable output can also be null because it is new in the schema, and Pulumi plans without a refresh.
+                if draft.confirmed != draft.applied
+                    && !scripted::is_unfinished(&stored)
+                    && let Ok(Some(remote)) = self.fetch(context, &prior, &stored).await
+                {
+                    draft.applied = self.draft(context, plan, &wanted, &remote).await?.confirmed;
+                }
                 let filled = scripted::planned_defaults(&plan.private).added_to(&props);
                 object(&self.predicted(context, &config, &draft.applied, &filled, response.planned_state).await?)
             }
@@ -87,20 +97,29 @@ impl TypedResource {
         planned.is_wholly_known() && values::to_json(&planned) == values::to_json(&prior)
     }
 
-    async fn draft(&self, context: &Context, plan: &PlanEdit, config: &Value) -> Result<Draft, Diagnostics> {
+    /// `remote` supplies values that the state lacks, and may be null.
+    async fn draft(
+        &self,
+        context: &Context,
+        plan: &PlanEdit,
+        config: &Value,
+        remote: &Value,
+    ) -> Result<Draft, Diagnostics> {
         let layout = &self.component.layout;
         let (stored, fields) = (layout.fields(plan.prior()), layout.fields(config));
         let prior = private::full_fields(layout, plan.prior(), &plan.private);
         let draft = |comparer: Comparer<'_>, root: &Node<'_>| {
-            let planner = Planner { comparer, applies: true };
+            let planner = Planner { comparer, applies: true, trusts_nulls: false };
+            let prior = with_fallback(comparer, root, &prior, &layout.fields(remote));
             let applied = planner.plan(root, &stored, &prior, &fields);
             Draft {
                 unchanged: Planner { applies: false, ..planner }.plan(root, &stored, &prior, &fields),
+                confirmed: Planner { trusts_nulls: true, ..planner }.plan(root, &stored, &prior, &fields),
                 full: with_surviving(comparer, root, &prior, &applied),
                 applied,
             }
         };
-        self.component.evaluate(context, (&self.schema, &[config, plan.prior()]), draft).await
+        self.component.evaluate(context, (&self.schema, &[config, plan.prior(), remote]), draft).await
     }
 
     /// Plans the generic resource, which calls `modifyPlan` if anything changes.

@@ -13,7 +13,7 @@ use super::super::layout::LeftOut;
 use super::super::{PackageData, messages};
 use super::{TypedResource, part, private};
 use crate::scripted::{self, ScriptResource};
-use crate::typed::rules::{Comparer, Functions, Node, refreshed, visible, with_fallback};
+use crate::typed::rules::{Comparer, Functions, Node, refreshed, reset_to_default, visible, with_fallback};
 use crate::typed::schema::{Mismatch, Missing, convert_part, member};
 
 impl TypedResource {
@@ -45,9 +45,12 @@ impl TypedResource {
         let known = if is_imported { &none } else { &state };
         let prior = private::full_fields(layout, known, private);
         let merge = |comparer: Comparer<'_>, root: &Node<'_>| {
-            refreshed(comparer, root, &prior, &self.remote_fields(comparer, &found, &left_out))
+            let remote = self.remote_fields(comparer, &found, &left_out);
+            (refreshed(comparer, root, &prior, &remote), reset_to_default(comparer, root, &prior, &remote))
         };
-        let full = self.component.evaluate(context, (&self.schema, &[&state, &self.converted(&found)]), merge).await?;
+        let (full, reset) =
+            self.component.evaluate(context, (&self.schema, &[&state, &self.converted(&found)]), merge).await?;
+        diagnostics.extend(messages::reset(&reset, &self.component.script.file));
         let shown = visible(&layout.rules.root(), &layout.fields(known), &full);
         private::store_left_out(private, &left_out)?;
         private::store_hidden(private, &shown, &full)?;

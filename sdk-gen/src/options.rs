@@ -55,6 +55,8 @@ pub struct Refinements {
     /// Functions with object parameters take named arguments. For a positional object, Pulumi's TypeScript generator
     /// refers to a type that it does not emit.
     pub named_object_arguments: bool,
+    /// The Terraform types of the resources whose replacements create the new object first.
+    pub create_first: BTreeSet<String>,
 }
 
 /// The base plugin of a parameterized package.

@@ -10,6 +10,7 @@ use serde_json::Value as Json;
 
 use super::component::ComponentName;
 use super::folder::Manifest;
+use super::rules::CREATE_FIRST;
 use super::schema::{Place, Property, read_object};
 use super::{ScriptPackage, TypedError, component_names, type_prefix};
 
@@ -98,6 +99,9 @@ pub fn generate(
         let Ok(name) = ComponentName::new(&script.file, description, prefix) else { continue };
         let inputs = collections(&[&description.props, &description.write_only_props]);
         refinements.components.insert((name.kind, name.terraform.clone()), inputs);
+        if description.props.as_ref().is_some_and(|props| props[CREATE_FIRST] == true) {
+            refinements.create_first.insert(name.terraform.clone());
+        }
         if description.list.is_some() {
             refinements.components.insert((name.list().kind, name.terraform), collections(&[&description.list]));
         }

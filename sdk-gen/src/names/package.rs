@@ -1,6 +1,6 @@
 //! Looks up a package's components by token or by Terraform type name.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::panic::RefUnwindSafe;
 use std::sync::Arc;
@@ -23,6 +23,7 @@ pub struct PackageNames {
     /// Each token's index in `source`.
     indexes: BTreeMap<Arc<str>, usize>,
     tokens: BTreeMap<ComponentKind, BTreeMap<Arc<str>, Arc<str>>>,
+    pub(crate) create_first: BTreeSet<String>,
 }
 
 /// A list of components' tables, which may be built on demand.
@@ -59,7 +60,14 @@ impl PackageNames {
         for (token, (_, kind, type_name)) in by_token {
             tokens.entry(kind).or_default().insert(Arc::clone(type_name), Arc::clone(token));
         }
-        Self { package, provider, source, indexes, tokens }
+        Self { package, provider, source, indexes, tokens, create_first: BTreeSet::new() }
+    }
+
+    /// Whether a resource type declares that its replacements create the new object first.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn creates_first(&self, type_name: &str) -> bool {
+        self.create_first.contains(type_name)
     }
 
     /// Looks up a component by token, building its tables if necessary.

@@ -29,11 +29,18 @@ fn default_of(field: &Field) -> Option<Json> {
         return None;
     }
     match default.kind() {
-        ValueKind::String(text) => Some(json!(&**text)),
+        ValueKind::String(text) => text.chars().all(needs_no_escape).then(|| json!(&**text)),
         ValueKind::Bool(value) => Some(json!(value)),
         ValueKind::Number(exact) => number(exact, field.is_whole()),
         _ => None,
     }
+}
+
+/// Pulumi's generators copy a default into source code, and not all of them escape it.
+fn needs_no_escape(character: char) -> bool {
+    character == ' '
+        || character.is_alphanumeric()
+        || (character.is_ascii_punctuation() && !"'\"`\\$".contains(character))
 }
 
 /// Whole numbers are 32 bits wide in some languages; all others are doubles, which this one has to be when it is written.

@@ -75,7 +75,8 @@ pub fn generate_refined(
     languages::unions::widen(&mut spec);
     languages::dotnet::rename_members(&mut spec);
 
-    let names = PackageNames::new(options.name.as_str().into(), provider, components);
+    let mut names = PackageNames::new(options.name.as_str().into(), provider, components);
+    names.create_first.clone_from(&refinements.create_first);
     if refinements.named_object_arguments {
         spec.functions.values_mut().for_each(functions::name_object_arguments);
     }

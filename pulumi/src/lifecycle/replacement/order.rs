@@ -21,7 +21,7 @@ impl EngineRequest {
         plan: &Plan,
         inputs: &PropertyMap,
     ) -> Option<DeleteFirst> {
-        if self.is_auto_named(inputs) {
+        if self.is_auto_named(inputs) || self.package.served.package.names.creates_first(&self.type_name) {
             return None;
         }
         let default = if self.is_bridged() { ReplacementOrder::CreateFirst } else { ReplacementOrder::Terraform };

@@ -167,6 +167,7 @@ export class JSocket<ClientMethods, ServerMethods> implements AsyncDisposable {
       writer.writable,
       (method, params) => this.server.call(method, params),
       {
+        sendsErrorData: true,
         responseTimeoutSec: options?.responseTimeoutSec,
         log: options?.debugLogging ? (line) => console.error(line) : undefined,
         onLine: async (line) => {

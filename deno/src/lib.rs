@@ -11,6 +11,8 @@
 //! - Return `"concurrent": true` from `health` to receive concurrent calls.
 //! - Return `"cancel": true` from `health` to receive `$/cancelRequest` with the `id` of a cancelled call.
 //! - Return `"configure": true` from `health` to receive `configure` before any other call.
+//! - Return `"exclusive": true` from `health` to receive one call at a time across all processes.
+//! - Send the request `lock` during a call to exclude other calls with the same key.
 //! - Send `reportId` during `create`, so the object is stored even if the call fails.
 //! - Add `requestId` to `invokeProgress` and `reportId` to identify the call. Concurrent calls require it.
 
@@ -27,6 +29,7 @@ pub mod install;
 #[doc(hidden)]
 pub mod library;
 pub mod limits;
+mod lock;
 pub mod log;
 pub mod message;
 #[doc(hidden)]

@@ -60,6 +60,11 @@ pub(crate) fn response(id: &Value, unknown_method: Option<&str>) -> Vec<u8> {
     line(&json!({ "jsonrpc": "2.0", "id": id, "error": error }))
 }
 
+/// Encodes the response to a request from the script that failed.
+pub(crate) fn failure(id: &Value, reason: &str) -> Vec<u8> {
+    line(&json!({ "jsonrpc": "2.0", "id": id, "error": { "code": INTERNAL_ERROR, "message": reason } }))
+}
+
 fn line(message: &impl Serialize) -> Vec<u8> {
     let mut line = Vec::with_capacity(256);
     // Serializing JSON values to memory cannot fail.

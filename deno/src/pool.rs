@@ -3,7 +3,7 @@
 //! Each distinct [`ScriptSpec`] has its own processes. By default, a process serves one call at a time, as scripts for
 //! other hosts expect. The pool starts another only when queueing costs more than startup: 200 fast calls share a
 //! process, and ten slow calls run in parallel (see `pool::pace`). A script that returns `"concurrent": true` from
-//! `health` receives all calls in one process.
+//! `health` receives all calls in one process, and one that returns `"exclusive": true` receives one call at a time.
 //!
 //! A process stops after [`Limits::idle`], when its script changes, after a cancelled or timed-out call, or with the
 //! pool. Calls that are running when the script changes finish on the old process.
@@ -25,6 +25,7 @@ use super::environment::Inherited;
 use super::error::{ScriptError, ScriptErrorKind};
 use super::http::{Remote, Transport};
 use super::limits::Limits;
+use super::lock::Lock;
 use super::log::{LogSink, NoLog};
 use super::object_id::ReportedId;
 use super::process::CallOptions;
@@ -174,11 +175,11 @@ impl Pool {
         // A process is usually free, so polling for it first avoids registering for cancellation.
         let lease = tokio::select! {
             biased;
-            lease = self.admitted(&entry, options.log.as_ref()), if !self.is_off(options) => lease,
+            lease = self.in_turn(&entry, options.log.as_ref()), if !self.is_off(options) => lease,
             () = options.cancel.cancelled() => Err(ScriptErrorKind::Cancelled { grace: Duration::ZERO }),
             () = self.shared.closed.cancelled() => Err(ScriptErrorKind::ShutDown),
         };
-        let lease = lease.map_err(|kind| error(None, kind))?;
+        let (lease, _turn) = lease.map_err(|kind| error(None, kind))?;
         let limit = self.shared.options.limits.call;
         let outcome = lease.process().call_tracking_id(method, params, options, limit, reported_id).await;
         drop(lease);
@@ -211,6 +212,23 @@ impl Pool {
     /// Whether the call is cancelled or the pool is closed.
     fn is_off(&self, options: &CallOptions) -> bool {
         options.cancel.is_cancelled() || self.shared.closed.is_cancelled()
+    }
+
+    /// Leases a process. For an exclusive script, also waits until no other call runs.
+    async fn in_turn(
+        &self,
+        entry: &Arc<Entry>,
+        caller: Option<&Arc<dyn LogSink>>,
+    ) -> Result<(entry::Lease, Option<Lock>), ScriptErrorKind> {
+        loop {
+            // Waiting with a lease would make the pool start more processes.
+            let turn = entry.turn().await?;
+            let lease = self.admitted(entry, caller).await?;
+            entry.set_exclusive(lease.process().exclusive);
+            if turn.is_some() || !lease.process().exclusive {
+                return Ok((lease, turn));
+            }
+        }
     }
 
     /// Leases a live process, replacing any that exited. A new process always accepts its first call.

@@ -2,6 +2,7 @@
 
 mod activity;
 mod decode;
+mod locking;
 mod served;
 mod shared;
 
@@ -27,6 +28,7 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
+use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use activity::{Activity, Phase};
@@ -86,6 +88,8 @@ pub(crate) struct Launch {
 pub(crate) struct Capabilities {
     /// Whether the script accepts concurrent calls.
     concurrent: bool,
+    /// Whether calls must not overlap, even in different processes.
+    exclusive: bool,
     /// Whether the script requests the provider configuration.
     configure: bool,
     /// Whether the script requests cancellation notifications.
@@ -95,7 +99,13 @@ pub(crate) struct Capabilities {
 impl Capabilities {
     fn read(answer: &Value) -> Self {
         let says = |member| answer.get(member) == Some(&Value::Bool(true));
-        Self { concurrent: says("concurrent"), configure: says("configure"), cancel: says("cancel") }
+        let exclusive = says("exclusive");
+        Self {
+            concurrent: says("concurrent") && !exclusive,
+            exclusive,
+            configure: says("configure"),
+            cancel: says("cancel"),
+        }
     }
 }
 
@@ -117,6 +127,8 @@ pub(crate) struct Process {
     pub(crate) start_time: Duration,
     /// Whether the script accepts concurrent calls.
     pub(crate) concurrent: bool,
+    /// Whether calls must not overlap, even in different processes.
+    pub(crate) exclusive: bool,
     /// Whether the script requested the provider's configuration.
     pub(crate) configured: bool,
     /// The number of calls, excluding `health` and `shutdown`.
@@ -139,9 +151,9 @@ impl Process {
         announced: Capabilities,
         start_time: Duration,
     ) -> Self {
-        let (concurrent, configured) = (announced.concurrent, announced.configure);
+        let Capabilities { concurrent, exclusive, configure: configured, .. } = announced;
         let activity = Arc::clone(&launch.activity);
-        Self { shared, channel, activity, start_time, concurrent, configured, calls: AtomicU32::new(0) }
+        Self { shared, channel, activity, start_time, concurrent, exclusive, configured, calls: AtomicU32::new(0) }
     }
 
     /// Starts Deno and waits for the `health` response.
@@ -158,6 +170,7 @@ impl Process {
         match process.ready(&launch.configuration, limits.start).await {
             Ok(announced) => {
                 process.concurrent = announced.concurrent;
+                process.exclusive = announced.exclusive;
                 process.configured = announced.configure;
                 process.shared.supports_cancel.store(announced.cancel, Ordering::SeqCst);
                 process.start_time = began.elapsed();
@@ -234,15 +247,16 @@ impl Process {
     ) -> Result<Value, ScriptErrorKind> {
         let short_secrets = self.shared.log.begin_call(&options.secrets);
         let mark = self.shared.stderr.mark();
+        let (locks, requests) = mpsc::unbounded_channel();
         let outcome = match &self.channel {
             Channel::Stdio => {
-                let pending = Pending { progress: options.progress.clone(), reported_id };
+                let pending = Pending { progress: options.progress.clone(), reported_id, locks: Some(locks) };
                 let mut call = self.shared.send(method, params, pending)?;
-                self.wait(Some(call.id), call.response(), method, options, default_limit).await
+                self.wait(Some(call.id), call.response(), requests, method, options, default_limit).await
             }
             Channel::Http { endpoint, longest } => {
                 let answer = self.request(endpoint, *longest, method, params, options);
-                self.wait(None, answer, method, options, default_limit).await
+                self.wait(None, answer, requests, method, options, default_limit).await
             }
         };
         match outcome {
@@ -263,6 +277,7 @@ impl Process {
         &self,
         id: Option<u64>,
         answer: impl Future<Output = Result<Value, ScriptErrorKind>>,
+        requests: mpsc::UnboundedReceiver<locking::LockRequest>,
         method: &str,
         options: &CallOptions,
         default_limit: Option<Duration>,
@@ -273,11 +288,13 @@ impl Process {
             call.notify_cancelled();
             options.given_up(&self.shared.log, method).await;
         };
+        let limit = options.time_limit.or(default_limit);
+        let timeout = locking::serve_until_timeout(&self.shared, requests, &options.cancel, limit);
         let outcome = tokio::select! {
             biased;
             answer = answer => answer,
             () = given_up => return Err(ScriptErrorKind::Cancelled { grace: options.grace }),
-            limit = expiry(options.time_limit.or(default_limit)) => {
+            limit = timeout => {
                 let of_call = Some(limit) != default_limit;
                 return Err(self.shared.timed_out(limit, of_call, options.cancel.is_cancelled()));
             }

@@ -12,6 +12,9 @@ import {
   hasError,
   isRecord,
 } from "./diagnostics.ts";
+import { jsonSchema } from "./json_schema.ts";
+import { storedId } from "./object_id.ts";
+import { SchemaCursor } from "./schema_cursor.ts";
 import { parseLeniently, parseOutput, toInput } from "./lenient.ts";
 import type { ResourceProviderMethods } from "./resource.ts";
 import {
@@ -44,12 +47,52 @@ export function checkedResource(
     props && parseLeniently(propsSchema, props);
   const storedState = (state: unknown) =>
     stateSchema && state ? parseOutput(stateSchema, state) : state;
+  let cursor: SchemaCursor | undefined;
+  const outputs = (): SchemaCursor =>
+    cursor ??= SchemaCursor.of(
+      stateSchema && jsonSchema(stateSchema, "output"),
+    );
   const observedState = async (state: unknown, context: CallContext) => {
     const { value, issues } = await parseState(stateSchema, state);
     for (const { summary, detail, propPath } of issues) {
+      if (isUnreadable(outputs(), state, propPath?.slice(1) ?? [])) continue;
       context.warn(summary, detail, propPath);
     }
     return value;
+  };
+  /** Handles an `id` from `update` that is not an output. */
+  const checkId = async (
+    id: string,
+    state: unknown,
+    props: unknown,
+    context: CallContext,
+  ): Promise<void> => {
+    const returned = storedId(childOf(state, "id")) ?? id;
+    if (returned === id || outputs().fields.includes("id")) return;
+    const isOutput = childOf(
+      (await parseState(stateSchema, state)).value,
+      "id",
+    );
+    if (stateSchema && isOutput !== undefined) return;
+    const found = await methods.read(id, props, { ...context, state });
+    const problem =
+      `"update" returned the ID "${returned}", but the ID "${id}" cannot change.`;
+    if (childOf(found, "exists") !== false) {
+      const hint =
+        "hint: do not return `id`, or declare it in the state schema";
+      return context.warn(
+        "The returned ID was not stored",
+        `${problem}\n\n${hint}`,
+      );
+    }
+    throw new DiagnosticsError([{
+      severity: "error",
+      summary: "The object's ID has changed",
+      detail:
+        `${problem} The state now refers to an object that does not exist.\n\n` +
+        `hint: remove the resource from the state and import it with the ID "${returned}". ` +
+        `Mark the props that form the ID "x-replaces"`,
+    }]);
   };
   return {
     async create(props, context) {
@@ -91,6 +134,9 @@ export function checkedResource(
         context,
       );
       const { value, diagnostics } = takeValue(returned, "state");
+      if (!hasError(diagnostics)) {
+        await checkId(id, value, parsed.value, context);
+      }
       if (diagnostics.length === 0) return observedState(value, context);
       if (value === undefined) return returned;
       return { state: await observedState(value, context), diagnostics };
@@ -151,6 +197,21 @@ async function parseState(
   const sensitive = childOf(lenient, "sensitive") ??
     childOf(value, "sensitive");
   return { value: joinSensitive(lenient, sensitive), issues };
+}
+
+/** Whether `read` cannot return the value at `path`, or any that it lacks. */
+function isUnreadable(
+  cursor: SchemaCursor,
+  value: unknown,
+  [key, ...rest]: (string | number)[],
+): boolean {
+  if (cursor.is("x-unreadable")) return true;
+  if (key !== undefined) {
+    return isUnreadable(cursor.child(key), childOf(value, key), rest);
+  }
+  const required = cursor.fields.filter((field) => cursor.requires(field));
+  return value == null && required.length > 0 &&
+    required.every((field) => isUnreadable(cursor.child(field), undefined, []));
 }
 
 /** The issues that are certain without unknown values and write-only props. */

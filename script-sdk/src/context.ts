@@ -24,6 +24,11 @@ export interface CallContext {
   readonly config: ProviderConfig;
   /** Shows a progress message to the user. */
   progress(message: string): Promise<void>;
+  /**
+   * Waits until no other call holds `key`, and holds it until the method ends.
+   * Keys apply across scripts and processes. A call can hold one key.
+   */
+  lock(key: string): Promise<void>;
   /** Reports a warning, even if the method later throws. */
   warn(summary: string, detail?: string, propPath?: (string | number)[]): void;
 }
@@ -59,6 +64,7 @@ export interface Caller {
   signal: AbortSignal;
   progress(message: string): Promise<void>;
   reportId?(id: string): void | Promise<void>;
+  lock?(key: string): Promise<unknown>;
 }
 
 /** Creates a context and the array that collects its warnings. */
@@ -78,6 +84,9 @@ export function createContext(
         throw new TypeError("reportId requires a non-empty string or a number");
       }
       await caller.reportId?.(stored);
+    },
+    async lock(key) {
+      await caller.lock?.(String(key));
     },
     warn(summary, detail = "", propPath) {
       warnings.push({ severity: "warning", summary, detail, propPath });

@@ -5,6 +5,7 @@
  */
 
 import { lines } from "./lines.ts";
+import { causesOf, messageOf, traceOf } from "./thrown.ts";
 
 /** A request ID, chosen by the sender. */
 export type RequestId = string | number;
@@ -58,12 +59,14 @@ export type Handler = (
 export interface ConnectionOptions {
   /** Integers that a `number` cannot hold are read as `bigint`. */
   exactIntegers?: boolean;
-  /** The timeout for outgoing requests in seconds. Defaults to 30. */
+  /** The timeout for outgoing requests in seconds, or `Infinity`. Defaults to 30. */
   responseTimeoutSec?: number;
   /** Logs each message without its payload, which may contain secrets. */
   log?: (line: string) => void;
   /** Receives each line before it is parsed. */
   onLine?: (line: string) => Promise<void>;
+  /** Sends the `data` of every error that has a code, not only of RPC errors. */
+  sendsErrorData?: boolean;
   /** The cancellation method. Defaults to {@linkcode CANCEL}. */
   cancelMethod?: string;
 }
@@ -74,7 +77,7 @@ export const CANCEL = "$/cancelRequest";
 interface Waiting {
   resolve(result: unknown): void;
   reject(error: unknown): void;
-  timer: ReturnType<typeof setTimeout>;
+  timer: ReturnType<typeof setTimeout> | undefined;
 }
 
 /** A connection that both handles and sends requests. */
@@ -137,7 +140,7 @@ export class Connection {
     const id = ++this.#lastId;
     const seconds = this.#options.responseTimeoutSec ?? 30;
     const answer = new Promise<unknown>((resolve, reject) => {
-      const timer = setTimeout(() => {
+      const timer = seconds === Infinity ? undefined : setTimeout(() => {
         this.#waiting.delete(id);
         reject(new Error(`"${method}" timed out after ${seconds}s`));
       }, seconds * 1000);
@@ -210,12 +213,16 @@ export class Connection {
     error: unknown,
     aborted: boolean,
   ): Promise<void> {
-    const { code: number, message, data } = errorObject(error, aborted);
+    const { code: number, message, data } =
+      protocolError(error, this.#options.sendsErrorData) ??
+        errorObject(error, aborted);
     if (id !== undefined) {
-      await this.#fail(id, number, message, data);
+      // The data may not be serializable.
+      await this.#fail(id, number, message, data)
+        .catch(() => this.#fail(id, number, message));
     } else if (number !== code.methodNotFound) {
       // Notifications have no response, so log the error instead.
-      console.error(`"${method}" failed:`, error);
+      console.error(`"${method}" failed: ${traceOf(error)}`);
     }
   }
 
@@ -252,38 +259,35 @@ export class Connection {
   }
 }
 
-/** The error object for anything that can be thrown. */
+/** The error object for a thrown value without a code. */
 function errorObject(
   error: unknown,
   aborted: boolean,
 ): { code: number; message: string; data?: unknown } {
-  // An aborted `fetch` throws a DOMException, whose legacy code is unrelated.
-  if (isErrorObject(error) && !(error instanceof DOMException)) return error;
   if (aborted) return { code: code.cancelled, message: "Cancelled" };
-  if (!(error instanceof Error)) {
-    return { code: code.internalError, message: String(error) };
-  }
-  // The host shows the message. The stack trace goes to its log.
-  console.error(error);
-  const causes: string[] = [];
-  let cause: unknown = error.cause;
-  for (; cause instanceof Error && causes.length < 8; cause = cause.cause) {
-    causes.push(`${cause.name}: ${cause.message}`);
-  }
-  const message = error.name === "Error"
-    ? error.message
-    : `${error.name}: ${error.message}`;
+  // The host shows the message, so the stack trace only goes to its debug log.
+  if (error instanceof Error) console.debug(traceOf(error));
+  const causes = causesOf(error);
   const data = causes.length > 0 ? { causes } : undefined;
-  return { code: code.internalError, message, data };
+  return { code: code.internalError, message: messageOf(error), data };
 }
 
-/** Any error with a numeric code and a message is sent unchanged. */
-function isErrorObject(
+/** Any error with an integer code and a message keeps both. */
+function protocolError(
   error: unknown,
-): error is { code: number; message: string; data?: unknown } {
-  return typeof error === "object" && error !== null &&
-    "code" in error && typeof error.code === "number" &&
-    "message" in error && typeof error.message === "string";
+  sendsData = false,
+): { code: number; message: string; data?: unknown } | undefined {
+  try {
+    const { code, message, data, name } = error as RpcError;
+    // An aborted `fetch` throws a DOMException, whose legacy code is unrelated.
+    if (error instanceof DOMException || !Number.isInteger(code)) return;
+    if (typeof message !== "string") return;
+    // With an HTTP or gRPC status as its code, the data belongs to a client.
+    const isRpc = sendsData || code < 0 || name === "RpcError";
+    return { code, message, data: isRpc ? data : undefined };
+  } catch {
+    return undefined;
+  }
 }
 
 // Since ES2025, but not yet among TypeScript's declarations everywhere.

@@ -97,6 +97,10 @@ export interface JsonSchemaKeywords {
   "x-computed"?: boolean;
   /** An update does not change this output or server-chosen value. */
   "x-stable"?: boolean;
+  /** `read` cannot return the value, so a refresh keeps the stored one. */
+  "x-unreadable"?: boolean;
+  /** On the props object: Pulumi creates a replacement before it deletes. */
+  "x-create-first"?: boolean;
   /** Differences that are neither drift nor a change. */
   "x-equality"?: Equality | readonly Equality[];
   /** In Pulumi, an omitted value is auto-generated from the resource name. */

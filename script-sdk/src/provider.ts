@@ -21,8 +21,8 @@ import { type Awaitable, joinSensitive } from "./wire.ts";
 /** Options common to all providers. */
 export interface ProviderOptions {
   /**
-   * Whether one process may handle concurrent calls. Defaults to `true`. Set it
-   * to `false` if the script keeps per-call data in global variables.
+   * Whether calls may overlap. Defaults to `true`. With `false`, the script
+   * receives one call at a time, across all its processes.
    */
   concurrent?: boolean;
   /**
@@ -108,7 +108,8 @@ export abstract class Provider {
   }
 }
 
-function withWarnings(answer: Members, warnings: Diagnostic[]): Members {
+/** Adds warnings to a response, before its own diagnostics. */
+export function withWarnings(answer: Members, warnings: Diagnostic[]): Members {
   if (warnings.length === 0) return answer;
   const own = (answer as Partial<Diagnostics>).diagnostics ?? [];
   return { ...answer, diagnostics: [...warnings, ...own] };

@@ -35,6 +35,17 @@ export type PlanType = "create" | "update" | "delete";
 export type WithState<TState> = [TState] extends [void] ? unknown
   : { state: TState };
 
+/** The return value of `create`. */
+export type CreateResult<TState, TID = string> =
+  | Diagnostics
+  | ({ id: TID | number | bigint } & WithState<TState> & Partial<Diagnostics>);
+
+/** The return value of `read`. */
+export type ReadResult<TProps, TState> =
+  | Diagnostics
+  | ({ props: TProps } & WithState<TState> & Partial<Diagnostics>)
+  | { exists: false };
+
 /** The return value of `modifyPlan`. */
 export interface PlanChanges<TProps, TState> extends Partial<Diagnostics> {
   /** Whether the change requires replacing the object. */
@@ -76,6 +87,13 @@ export type ListedObject<TProps, TState, TID> =
   }
   & Partial<Diagnostics>;
 
+/** An object returned by `list`, or only its ID. */
+export type ListItem<TProps, TState, TID> =
+  | ListedObject<TProps, TState, TID>
+  | string
+  | number
+  | bigint;
+
 /** One page of `list` results. */
 export interface ListPage<TProps, TState, TID> extends Partial<Diagnostics> {
   objects: ListedObject<TProps, TState, TID>[];
@@ -93,10 +111,7 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
   create(
     props: TProps,
     context: CreateContext,
-  ): Awaitable<
-    | Diagnostics
-    | ({ id: TID | number | bigint } & WithState<TState> & Partial<Diagnostics>)
-  >;
+  ): Awaitable<CreateResult<TState, TID>>;
   /**
    * Refreshes the object, or returns `{ exists: false }` if it was deleted.
    * `props` are the stored props, or `null` after an import without props.
@@ -105,11 +120,7 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
     id: TID,
     props: TProps | null,
     context: ReadContext<TState>,
-  ): Awaitable<
-    | Diagnostics
-    | ({ props: TProps } & WithState<TState> & Partial<Diagnostics>)
-    | { exists: false }
-  >;
+  ): Awaitable<ReadResult<TProps, TState>>;
   /** Updates the object in place and returns its new state. */
   update(
     id: TID,
@@ -154,7 +165,8 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
   ): Awaitable<Record<string, unknown>>;
   /**
    * Lists existing objects. `props` holds search criteria in a format that the
-   * script defines. Returns all matches, or one page.
+   * script defines. Returns all matches, or one page. If the query includes
+   * objects, `read` is called for each one that has only an ID.
    */
   list?(
     // deno-lint-ignore no-explicit-any
@@ -163,8 +175,10 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
     context: CallContext,
   ): Awaitable<
     | Diagnostics
-    | ListedObject<TProps, TState, TID>[]
-    | ListPage<TProps, TState, TID>
+    | ListItem<TProps, TState, TID>[]
+    | (Omit<ListPage<TProps, TState, TID>, "objects"> & {
+      objects: ListItem<TProps, TState, TID>[];
+    })
   >;
 }
 
@@ -305,25 +319,35 @@ function resourceMethods(script: AnyResource): Methods {
         limit: (limit ?? null) as number | null,
         cursor: cursor ?? null,
       };
-      return listed(await script.list(props ?? {}, query, context));
+      const read = async (id: unknown): Promise<Members> =>
+        answerWithState(
+          await script.read(String(id), null, { ...context, state: null }),
+        );
+      const returned = await script.list(props ?? {}, query, context);
+      return await listed(returned, query.includeObject ? read : undefined);
     },
   };
 }
 
-function listed(returned: unknown): Members {
+/** Converts a page. `read` completes the objects that have only an ID. */
+async function listed(
+  returned: unknown,
+  read?: (id: unknown) => Promise<Members>,
+): Promise<Members> {
   const page = Array.isArray(returned) ? { objects: returned } : returned;
   const { rest, diagnostics } = takeDiagnostics(page);
   if (!isRecord(rest)) return withDiagnostics({}, diagnostics);
-  const { objects, cursor } = rest as unknown as ListPage<
-    unknown,
-    unknown,
-    unknown
-  >;
-  const found = objects.map(({ state, ...object }) => ({
-    ...object,
-    ...stateMembers(state),
-  }));
-  return withDiagnostics(defined({ objects: found, cursor }), diagnostics);
+  const objects: Members[] = [];
+  for (const item of rest.objects as unknown[]) {
+    const { state, ...object }: Members = isRecord(item) ? item : { id: item };
+    const isBare = object.props == null && state == null && object.id != null;
+    const found = isBare && read ? await read(object.id) : stateMembers(state);
+    objects.push({ ...found.exists !== false && found, ...defined(object) });
+  }
+  return withDiagnostics(
+    defined({ objects, cursor: rest.cursor }),
+    diagnostics,
+  );
 }
 
 function answerWithState(returned: unknown): Members {

@@ -7,7 +7,14 @@
 import { markLevels } from "./console.ts";
 import type { Caller } from "./context.ts";
 import { Connection, type Incoming, RpcError } from "./json_rpc.ts";
-import { dispatch, type Provider, type ProviderOptions } from "./provider.ts";
+import {
+  dispatch,
+  type Members,
+  type Provider,
+  type ProviderOptions,
+  withWarnings,
+} from "./provider.ts";
+import { containUncaughtErrors, takeUncaughtErrors } from "./uncaught.ts";
 
 /** Set by the testing helpers to disable the stdio server. */
 const TESTING = Symbol.for("denobridge.testing");
@@ -17,6 +24,9 @@ const TESTING = Symbol.for("denobridge.testing");
  * dispatch function. It disables the stdio server.
  */
 const COLLECTING = Symbol.for("denobridge.collecting");
+
+/** The methods whose responses cannot have diagnostics. */
+const PLAIN_METHODS = ["configure", "evaluate", "migrateState", "schema"];
 
 let concurrentByDefault = true;
 let isServing = false;
@@ -49,9 +59,10 @@ export function onceLoaded(serve: () => Promise<void>): void {
   setTimeout(() => {
     if (Object.hasOwn(globalThis, TESTING)) return;
     if (isServing) {
-      throw new Error(
+      console.error(
         "A script can define only one provider or integration, because each reads stdin.\nhint: move the others to separate files",
       );
+      Deno.exit(1);
     }
     isServing = true;
     serve();
@@ -80,24 +91,32 @@ async function serve(
         return {
           ok: true,
           concurrent: options.concurrent ?? concurrentByDefault,
+          exclusive: options.concurrent === false || undefined,
           configure: true,
           cancel: true,
         };
       case "shutdown":
         shutDown(connection);
         return {};
-      default:
-        return await provider[dispatch](
+      default: {
+        const result = await provider[dispatch](
           method,
           params,
           caller(connection, incoming),
         );
+        return PLAIN_METHODS.includes(method)
+          ? result
+          : withWarnings(result as Members, takeUncaughtErrors());
+      }
     }
   };
   const { exactIntegers } = options;
   const connection = new Connection(Deno.stdout.writable, handler, {
     exactIntegers,
+    // The only request to the host waits for a lock.
+    responseTimeoutSec: Infinity,
   });
+  containUncaughtErrors();
   await connection.run(Deno.stdin.readable);
 }
 
@@ -118,6 +137,7 @@ function nobody(): Caller {
 function caller(connection: Connection, incoming: Incoming): Caller {
   return {
     signal: incoming.signal,
+    lock: (key) => connection.request("lock", { key, requestId: incoming.id }),
     reportId: (id) =>
       connection.notify("reportId", { id, requestId: incoming.id }),
     progress: (message) => {

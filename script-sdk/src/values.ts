@@ -28,6 +28,12 @@ export function isContainer(value: unknown): value is object {
     isRecord(value) && Object.getPrototypeOf(value) === Object.prototype;
 }
 
+/** Whether a value is absent, `""`, `[]` or `{}`. */
+export function isEmpty(value: unknown): boolean {
+  return value == null || value === "" ||
+    isContainer(value) && Object.keys(value).length === 0;
+}
+
 /** A field or element of a value, if it has one. */
 export function childOf(value: unknown, key: string | number): unknown {
   return typeof value === "object" && value !== null &&

@@ -43,34 +43,37 @@ export interface ZodResourceOptions extends Omit<ResourceOptions, "schema"> {
   schema?: Pick<ResourceSchemas, "list">;
 }
 
+/** The state of a resource with the schema `TState`, if it has one. */
+export type StateOf<TState> = TState extends Schema ? Infer<TState>
+  : TState extends { create: unknown } ? void
+  : TState;
+
 /** A resource with schemas for its props and, if it has one, its state. */
 export class ZodResourceProvider<
   TProps extends Schema,
   TState = void,
   TID = string,
-> extends ResourceProvider<
-  Infer<TProps>,
-  TState extends Schema ? Infer<TState> : TState,
-  TID
-> {
-  /** Defines a resource without state. */
+> extends ResourceProvider<Infer<TProps>, StateOf<TState>, TID> {
+  // With overloads, a type error would list every signature.
+  /**
+   * Takes `(props, state, methods, options?)`, or `(props, methods, options?)`
+   * for a resource without state.
+   */
   constructor(
     propsSchema: TProps,
-    methods: ResourceProviderMethods<Infer<TProps>, void, TID>,
-    options?: ZodResourceOptions,
-  );
-  /** Defines a resource with state. */
-  constructor(
-    propsSchema: TProps,
-    stateSchema: TState,
-    methods: ResourceProviderMethods<
-      Infer<TProps>,
-      TState extends Schema ? Infer<TState> : TState,
-      TID
-    >,
-    options?: ZodResourceOptions,
-  );
-  constructor(propsSchema: TProps, ...rest: unknown[]) {
+    stateSchemaOrMethods:
+      | (TState & Schema)
+      | ResourceProviderMethods<Infer<TProps>, void, TID>,
+    methodsOrOptions?:
+      | ResourceProviderMethods<Infer<TProps>, NoInfer<StateOf<TState>>, TID>
+      | ZodResourceOptions,
+    lastOptions?: ZodResourceOptions,
+  ) {
+    const rest: unknown[] = [
+      stateSchemaOrMethods,
+      methodsOrOptions,
+      lastOptions,
+    ];
     const state = isSchema(rest[0]) ? rest.shift() as Schema : undefined;
     const [methods, options] = rest as [AnyResource, ZodResourceOptions?];
     super(checkedResource(propsSchema, state, methods), {

@@ -12,12 +12,14 @@ use super::stamp::Stamp;
 use super::{PoolOptions, ScriptSpec};
 use crate::command::{ConfigurationFile, Location};
 use crate::error::ScriptErrorKind;
+use crate::lock::Lock;
 use crate::log::{LogLevel, LogSink};
 use crate::process::{Phase, Process};
 use crate::release::Prepared;
 use std::collections::VecDeque;
 use std::io;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::{OnceCell, Semaphore, oneshot};
@@ -58,6 +60,8 @@ pub(super) struct Entry {
     served: Mutex<Option<Stamp>>,
     /// The cached stamp and the time it was read.
     seen: Mutex<Option<(Instant, Stamp)>>,
+    /// Whether the latest process requested one call at a time.
+    exclusive: AtomicBool,
     /// Each [`Pinned`] holds a reference.
     pins: Arc<()>,
     state: Mutex<State>,
@@ -162,6 +166,7 @@ impl Entry {
             fresh: Semaphore::new(pool.options.limits.processes.max(1)),
             served: Mutex::default(),
             seen: Mutex::default(),
+            exclusive: AtomicBool::new(false),
             pins: Arc::default(),
             state: Mutex::new(State {
                 slots: Vec::new(),
@@ -211,6 +216,20 @@ impl Entry {
     #[cfg(test)]
     pub(super) fn usable_count(&self) -> usize {
         self.state().slots.iter().filter(|slot| slot.process.is_usable()).count()
+    }
+
+    pub(super) fn set_exclusive(&self, exclusive: bool) {
+        self.exclusive.store(exclusive, Ordering::Relaxed);
+    }
+
+    /// If the script is known to be exclusive, waits until no process runs a call of it.
+    pub(super) async fn turn(&self) -> Result<Option<Lock>, ScriptErrorKind> {
+        if !self.exclusive.load(Ordering::Relaxed) {
+            return Ok(None);
+        }
+        let lock = Lock::acquire(&format!("script {:?}", self.location)).await;
+        let failed = |error| ScriptErrorKind::UnusablePath { reason: format!("failed to create a lock file: {error}") };
+        lock.map(Some).map_err(failed)
     }
 
     /// Waits for a free process, starting another if that is faster.

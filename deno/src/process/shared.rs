@@ -1,6 +1,7 @@
 //! The lenient JSON-RPC protocol of scripts: stray output is logged, and a call fails only if its response is lost.
 
 use super::ProgressSink;
+use super::locking::LockRequest;
 use crate::error::{Begun, Exit, Output, ScriptErrorKind};
 use crate::log::LogLevel;
 use crate::message::{self, Message, RpcError};
@@ -13,6 +14,7 @@ use std::process::ExitStatus;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+use tokio::sync::mpsc::UnboundedSender;
 
 /// The state that callers share with the background tasks of one script process.
 pub(super) struct Shared {
@@ -36,6 +38,7 @@ pub(super) struct Shared {
 pub(super) struct Pending {
     pub(super) progress: Option<ProgressSink>,
     pub(super) reported_id: Option<ReportedId>,
+    pub(super) locks: Option<UnboundedSender<LockRequest>>,
 }
 
 /// The cancellation notification, named as in the Language Server Protocol.
@@ -202,9 +205,10 @@ impl Shared {
     /// Handles a notification from the script, and responds if it was sent as a request.
     fn called(&self, id: Option<&Value>, method: &str, params: &Value) {
         let mut unknown = None;
-        match method {
-            "invokeProgress" => self.progress(params),
-            "reportId" => self.report_id(params),
+        match (method, id) {
+            ("invokeProgress", _) => self.progress(params),
+            ("reportId", _) => self.report_id(params),
+            ("lock", Some(id)) => return self.lock(id, params),
             _ => {
                 self.log.write(LogLevel::Debug, &format!("ignoring call to unknown method `{method}`"));
                 unknown = Some(method);
@@ -212,6 +216,17 @@ impl Shared {
         }
         if let Some(id) = id {
             self.session.outbox.send(message::response(id, unknown));
+        }
+    }
+
+    /// Passes the request to its call, which responds once it holds the lock.
+    fn lock(&self, id: &Value, params: &Value) {
+        let call = params.get("requestId").and_then(message::read_id);
+        let locks = call.and_then(|call| self.session.calls().get(call)?.locks.clone());
+        let request = params["key"].as_str().map(|key| LockRequest { id: id.clone(), key: key.to_owned() });
+        if locks.zip(request).is_none_or(|(locks, request)| locks.send(request).is_err()) {
+            let reason = "`lock` requires a string `key` and the `requestId` of a running call";
+            self.session.outbox.send(message::failure(id, reason));
         }
     }
 

@@ -15,6 +15,9 @@ import { jsonValue, RpcError } from "../json_rpc.ts";
 import { storedId } from "../object_id.ts";
 import { dispatch, type Members, type Provider } from "../provider.ts";
 
+/** For each key of `context.lock`, the end of the last call that wants it. */
+const locks = new Map<string, Promise<unknown>>();
+
 /** Options for a test call. */
 export interface CallOptions {
   /** Cancels the call. */
@@ -61,7 +64,16 @@ export async function call(
   params: Members,
   options: CallOptions = {},
 ): Promise<Members> {
+  const ended = Promise.withResolvers<void>();
+  let held: string | undefined;
   const caller = {
+    async lock(key: string): Promise<void> {
+      if (held === key) return;
+      if (held !== undefined) throw new Error("a call can hold only one lock");
+      const previous = locks.get(held = key);
+      locks.set(key, Promise.all([previous, ended.promise]));
+      await previous;
+    },
     signal: options.signal ?? new AbortController().signal,
     reportId: options.reportId,
     progress: (message: string) => {
@@ -69,7 +81,8 @@ export async function call(
       return Promise.resolve();
     },
   };
-  const answer = await provider[dispatch](method, transmitted(params), caller);
+  const answer = await provider[dispatch](method, transmitted(params), caller)
+    .finally(ended.resolve);
   const received = transmitted(withExactIds(answer)) as Members;
   if (isDiagnostics(received) && hasError(received.diagnostics)) {
     throw new OperationFailed(method, received);

@@ -30,6 +30,8 @@ export interface Plan {
   warnings: Diagnostic[];
 }
 
+const OUTPUTS = ["state", "sensitiveState"] as const;
+
 interface Known {
   id: unknown;
   props: unknown;
@@ -118,7 +120,7 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
       : props;
     let action: Plan["action"] = planType;
     if (known && next !== null) {
-      const rules = Rules.ofProps(await this.#schema());
+      const rules = Rules.of(await this.#schema(), "props");
       const [wanted, stored] = [withoutWriteOnly(filled), known.props].map(
         transmitted,
       );
@@ -146,8 +148,10 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
       await this.apply(props);
       return plan;
     }
-    if (plan.action === "update") await this.#update(filled ?? props);
-    if (plan.action === "create") await this.#create(filled ?? props);
+    const applied = Rules.of(await this.#schema(), "props")
+      .withUnreadableDefaults(filled ?? props, this.#known?.props) as TProps;
+    if (plan.action === "update") await this.#update(applied);
+    if (plan.action === "create") await this.#create(applied);
     const { plannedState } = plan;
     const state = this.#known?.state;
     if (!sameOnWire(withDefaults(plannedState, state), state)) {
@@ -228,7 +232,8 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
   }
 
   async #update(props: TProps): Promise<void> {
-    const { id } = this.#object();
+    const before = this.#object();
+    const { id } = before;
     const next = withoutWriteOnly(props);
     const answer = await this.#call("update", {
       id,
@@ -236,16 +241,29 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
       ...named("nextWriteOnlyProps", writeOnlyOf(props)),
       ...this.#current(),
     });
-    const { state = null, sensitiveState = null } = answer;
-    this.#known = { id, props: next, state, sensitiveState };
+    const schema = await this.#schema();
+    const after = this.#known = { ...before, props: next };
+    for (const part of OUTPUTS) {
+      after[part] = Rules.of(schema, part).updated(before[part], answer[part]);
+    }
+    if (
+      OUTPUTS.some((it) =>
+        Rules.of(schema, it).destabilized(before[it], after[it])
+      )
+    ) {
+      throw new Error('"update" changed an output that is marked x-stable');
+    }
   }
 
   async #read(): Promise<Known | undefined> {
     const known = this.#object();
     const answer = await this.#call("read", { ...known });
     if (answer.exists === false) return undefined;
-    const { props = null, state = null, sensitiveState = null } = answer;
-    return { id: known.id, props, state, sensitiveState };
+    const [schema, found] = [await this.#schema(), { ...known }];
+    for (const part of ["props", ...OUTPUTS] as const) {
+      found[part] = Rules.of(schema, part).refreshed(known[part], answer[part]);
+    }
+    return found;
   }
 
   async #checkRead(): Promise<void> {
@@ -253,10 +271,8 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
     const found = await this.#read();
     if (!found) throw new Error('"read" did not find the object after apply');
     const schema = await this.#schema();
-    for (const part of ["props", "state", "sensitiveState"] as const) {
-      const rules = part === "props"
-        ? Rules.ofProps(schema)
-        : new Rules(schema[part]);
+    for (const part of ["props", ...OUTPUTS] as const) {
+      const rules = Rules.of(schema, part);
       if (rules.drifted(transmitted(known[part]), found[part])) {
         throw new Error(
           `"read" returned unexpected ${part} after apply: got ${
@@ -265,6 +281,12 @@ export class ResourceUnderTest<TProps, TState = void, TID = string>
         );
       }
     }
+    // A host stores the values that the server chose.
+    const chosen = Rules.of(schema, "props").withChosen(
+      known.props,
+      found.props,
+    );
+    this.#known = { ...found, props: chosen };
   }
 
   async #call(

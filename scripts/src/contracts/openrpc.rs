@@ -46,6 +46,7 @@ pub fn document(contract: Contract) -> Value {
         "bridge to script",
     );
     methods.notification::<ProgressParams>("invokeProgress", "Reports the progress of a request.", "script to bridge");
+    methods.request::<LockParams>("lock", "Waits until no other call holds the key.");
     methods.call::<Nothing, Ignored>("shutdown", "Requests that the process exit. Always the last call.");
     let title = format!("Script contract: {}", name(contract));
     json!({
@@ -109,6 +110,14 @@ impl Methods {
         self.call::<P, R>(name, &format!("{summary} This method is optional."));
         if let Some(Value::Object(method)) = self.methods.last_mut() {
             method.insert("errors".to_owned(), json!([{ "code": -32601, "message": "Method not found" }]));
+        }
+    }
+
+    /// Adds a method that the script calls.
+    fn request<P: JsonSchema>(&mut self, name: &str, summary: &str) {
+        self.call::<P, Ignored>(name, summary);
+        if let Some(Value::Object(method)) = self.methods.last_mut() {
+            method.insert("x-direction".to_owned(), json!("script to bridge"));
         }
     }
 

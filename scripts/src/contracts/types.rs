@@ -98,6 +98,8 @@ pub struct Health {
     pub ok: bool,
     /// Whether the script handles concurrent requests.
     pub concurrent: Option<bool>,
+    /// Whether to run one call at a time across all processes. Overrides `concurrent`.
+    pub exclusive: Option<bool>,
     /// Whether to call `configure`.
     pub configure: Option<bool>,
     /// Whether to send cancellation notifications.
@@ -140,6 +142,16 @@ pub struct ReportIdParams {
     pub id: String,
     /// The ID of the `create` request. Required if the script serves concurrent calls.
     pub request_id: Option<u64>,
+}
+
+/// A request to exclude other calls.
+#[derive(JsonSchema)]
+#[schemars(rename_all = "camelCase")]
+pub struct LockParams {
+    /// Calls with the same key run one at a time, in any script.
+    pub key: String,
+    /// The ID of the request that holds the lock until it ends.
+    pub request_id: u64,
 }
 
 /// The result of creating an object.

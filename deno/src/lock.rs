@@ -1,0 +1,109 @@
+//! Locks that make script calls run one at a time, across all provider processes of a user.
+
+use std::collections::HashMap;
+use std::fs::{self, File, TryLockError};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, LazyLock, Weak};
+use std::time::Duration;
+
+use sha2::{Digest as _, Sha256};
+use tokio::sync::{Mutex, OwnedMutexGuard};
+
+use crate::install::cache_folder;
+
+/// How often to check whether another process has released a lock. A blocking wait could not be cancelled.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Queues the calls of this process in the order of their arrival.
+static QUEUES: LazyLock<Mutex<HashMap<String, Weak<Mutex<()>>>>> = LazyLock::new(Mutex::default);
+
+/// A held lock. Dropping it, or the end of the process, releases it.
+pub(crate) struct Lock {
+    _file: LockFile,
+    _turn: OwnedMutexGuard<()>,
+}
+
+impl Lock {
+    /// Waits until no other call holds `key`.
+    pub(crate) async fn acquire(key: &str) -> io::Result<Self> {
+        let name = format!("denobridge-lock-{}", hex::encode(Sha256::digest(key)));
+        let turn = queue(&name).await.lock_owned().await;
+        let folder =
+            cache_folder().map(|cache| cache.join("locks")).filter(|folder| fs::create_dir_all(folder).is_ok());
+        if let Some(folder) = folder
+            && let Ok(file) = LockFile::acquire(folder.join(&name)).await
+        {
+            return Ok(Self { _file: file, _turn: turn });
+        }
+        // The cache may be read-only.
+        Ok(Self { _file: LockFile::acquire(std::env::temp_dir().join(name)).await?, _turn: turn })
+    }
+}
+
+async fn queue(name: &str) -> Arc<Mutex<()>> {
+    let mut queues = QUEUES.lock().await;
+    queues.retain(|_, queue| queue.strong_count() > 0);
+    queues.get(name).and_then(Weak::upgrade).unwrap_or_else(|| {
+        let queue = Arc::default();
+        queues.insert(name.to_owned(), Arc::downgrade(&queue));
+        queue
+    })
+}
+
+struct LockFile {
+    path: PathBuf,
+    _file: File,
+}
+
+impl LockFile {
+    async fn acquire(path: PathBuf) -> io::Result<Self> {
+        loop {
+            let file = File::options().append(true).read(true).create(true).open(&path)?;
+            match file.try_lock() {
+                Ok(()) if is_at(&file, &path)? => return Ok(Self { path, _file: file }),
+                Ok(()) | Err(TryLockError::WouldBlock) => tokio::time::sleep(POLL_INTERVAL).await,
+                Err(TryLockError::Error(error)) => return Err(error),
+            }
+        }
+    }
+}
+
+impl Drop for LockFile {
+    fn drop(&mut self) {
+        if cfg!(unix) {
+            // A leftover file only takes up a directory entry.
+            let _ = fs::remove_file(&self.path);
+        }
+    }
+}
+
+/// Whether `path` still names `file`. The previous holder removes the file before it releases the lock.
+#[cfg(unix)]
+fn is_at(file: &File, path: &Path) -> io::Result<bool> {
+    use std::os::unix::fs::MetadataExt as _;
+    let opened = file.metadata()?;
+    Ok(fs::metadata(path).is_ok_and(|named| (named.dev(), named.ino()) == (opened.dev(), opened.ino())))
+}
+
+#[cfg(not(unix))]
+fn is_at(_: &File, path: &Path) -> io::Result<bool> {
+    path.try_exists()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn file_lock_excludes_other_handles() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("lock");
+        let first = LockFile::acquire(path.clone()).await.unwrap();
+        let mut second = std::pin::pin!(LockFile::acquire(path.clone()));
+        assert!(tokio::time::timeout(POLL_INTERVAL * 3, &mut second).await.is_err());
+        drop(first);
+        drop(second.await.unwrap());
+        assert_eq!(path.exists(), cfg!(not(unix)));
+    }
+}

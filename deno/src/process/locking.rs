@@ -1,0 +1,53 @@
+//! Serves the `lock` requests that a script sends during a call.
+
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+use tokio::sync::mpsc::UnboundedReceiver;
+use tokio_util::sync::CancellationToken;
+
+use super::expiry;
+use super::shared::Shared;
+use crate::lock::Lock;
+use crate::message;
+
+pub(super) struct LockRequest {
+    /// The ID of the script's request.
+    pub(super) id: Value,
+    pub(super) key: String,
+}
+
+/// Grants one lock and holds it until the future is dropped. Completes when the call has run for `limit`, which excludes
+/// the wait for the lock. With one lock for each call, that wait cannot deadlock.
+pub(super) async fn serve_until_timeout(
+    shared: &Shared,
+    mut requests: UnboundedReceiver<LockRequest>,
+    cancel: &CancellationToken,
+    limit: Option<Duration>,
+) -> Duration {
+    let (mut left, mut held) = (limit, None::<(String, Lock)>);
+    loop {
+        let began = Instant::now();
+        let LockRequest { id, key } = tokio::select! {
+            Some(request) = requests.recv() => request,
+            _ = expiry(left) => return limit.unwrap_or_default(),
+        };
+        left = left.map(|left| left.saturating_sub(began.elapsed()));
+        let outcome = match &held {
+            Some((own, _)) if *own == key => Ok(()),
+            Some(_) => Err("a call can hold only one lock".to_owned()),
+            None => match cancel.run_until_cancelled(Lock::acquire(&format!("key {key}"))).await {
+                Some(Ok(lock)) => {
+                    held = Some((key, lock));
+                    Ok(())
+                }
+                Some(Err(error)) => Err(format!("failed to create the lock file: {error}")),
+                None => Err("cancelled while waiting for a lock".to_owned()),
+            },
+        };
+        shared.session.outbox.send(match outcome {
+            Ok(()) => message::response(&id, None),
+            Err(reason) => message::failure(&id, &reason),
+        });
+    }
+}

@@ -15,14 +15,15 @@ use denobridge_sdk_gen::native::{self, Level};
 use super::bundled_deno::BundledDeno;
 use super::component::PackageData;
 use super::error::SchemaFault;
-use super::hints::Adviser;
+use super::fallback::{self, Access};
+use super::hints::{Adviser, with_package_settings};
 use super::names::camel_case;
-use super::permissions::{Grant, granted};
+use super::permissions::{Grant, granted, includes};
 use super::schema::{
-    Place, Property, Role, attribute, markdown, object_with_defaults, only_given, read_object, script_object,
+    Place, Property, Role, Shape, attribute, markdown, object_with_defaults, only_given, read_object, script_object,
 };
 use super::validation::{self, Checker};
-use super::{ScriptPackage, TypedError};
+use super::{ScriptPackage, TypedError, setting_hosts};
 use crate::scripted::{Runtime, Settings, permissions_schema, provider_schema};
 use denobridge_deno::Permissions;
 
@@ -69,6 +70,13 @@ impl Configuration {
                 return Err(place.inside(&property.script).fault(SchemaFault::SameName { other, name }));
             }
         }
+        let requested = package.scripts.iter().flat_map(|script| setting_hosts::settings_in(&script.asks));
+        for name in requested {
+            if !properties.iter().any(|property| *property.script == name && property.shape == Shape::Text) {
+                let reason = format!("the permission \"net={{{name}}}\" requires a string setting of that name");
+                return Err(place.fault(SchemaFault::Invalid(reason)));
+            }
+        }
         let schema = schema(package, &properties);
         Ok(Self {
             package: package.clone(),
@@ -86,7 +94,7 @@ impl Configuration {
 
     /// Validates the known parts of a configuration.
     pub fn validate(&self, config: &Value) -> Diagnostics {
-        let mut diagnostics = self.checked(&self.filled(config)).1;
+        let mut diagnostics = self.checked(&self.filled(&fallback::with_unknowns(&self.properties, config))).1;
         diagnostics.extend(self.invalid_permission(config.attribute(PERMISSIONS)));
         diagnostics
     }
@@ -116,25 +124,35 @@ impl Configuration {
 
     /// Creates the script pool for a configuration.
     pub fn configure(&self, runtime: &Runtime, context: &ConfigureContext) -> Configured {
-        let config = self.filled(&context.config);
+        self.try_configure(runtime, context).unwrap_or_else(|diagnostics| Configured { data: None, diagnostics })
+    }
+
+    fn try_configure(&self, runtime: &Runtime, context: &ConfigureContext) -> Result<Configured, Diagnostics> {
+        let grants = context.config.attribute(PERMISSIONS);
+        let is_known = grants.is_none_or(Value::is_wholly_known);
+        let config = self.filled(&match is_known {
+            true => self.with_variables(&context.config)?,
+            false => fallback::with_unknowns(&self.properties, &context.config),
+        });
         let (settings, mut diagnostics) = self.checked(&config);
-        let Some(mut settings) = settings.filter(|_| !diagnostics.has_errors()) else {
-            return Configured { data: None, diagnostics };
-        };
+        let Some(mut settings) = settings.filter(|_| !diagnostics.has_errors()) else { return Err(diagnostics) };
         let warnings = super::schema_warnings(&self.package).into_iter();
         diagnostics.extend(warnings.map(|warning| Diagnostic::warning("Ignored schema keyword", warning)));
-        let grants = config.attribute(PERMISSIONS);
-        let is_known = grants.is_none_or(Value::is_wholly_known);
         // Running a script with incomplete permissions would cause spurious failures.
-        settings.is_unknown |= !is_known;
-        let grant = grant(grants);
-        let deny = list(grants, "deny");
-        let adviser = Adviser::new(&self.package, &self.provider, grant.clone()).with_denials(deny.clone());
-        let permissions = self.package.scripts.iter().map(|script| {
+        settings.is_unknown |= !is_known || self.has_unknown_host(&config);
+        let with_hosts = |entries: &[String]| setting_hosts::resolved(entries, &self.properties, &config);
+        let mut package = self.package.clone();
+        for script in &mut package.scripts {
+            script.asks = with_hosts(&script.asks)?;
+        }
+        let grant = Grant { allow: with_hosts(&list(grants, "allow"))?, ..grant(grants) };
+        let deny = with_hosts(&list(grants, "deny"))?;
+        let permissions = package.scripts.iter().map(|script| {
             let allow = granted(&script.asks, &grant);
             (script.file.clone(), Permissions { all: false, allow, deny: deny.clone() })
         });
         let permissions = permissions.collect();
+        let adviser = Adviser::new(&package, &self.provider, grant).with_denials(deny);
         let mut scripts = runtime.scripts(settings, context.call.log_sink());
         // `try` and `check` supply their own hints, which name command-line flags.
         if scripts.owner.is_none() {
@@ -142,7 +160,25 @@ impl Configuration {
             scripts.owner = Some(Arc::new(adviser));
         }
         let data = PackageData { scripts: Arc::new(scripts), permissions };
-        Configured { data: Some(Arc::new(data)), diagnostics }
+        Ok(Configured { data: Some(Arc::new(data)), diagnostics })
+    }
+
+    fn with_variables(&self, config: &Value) -> Result<Value, Diagnostics> {
+        let grants = config.attribute(PERMISSIONS);
+        let requests: Vec<_> = self.package.scripts.iter().flat_map(|script| &script.asks).cloned().collect();
+        let (allow, deny) = (granted(&requests, &grant(grants)), list(grants, "deny"));
+        let access = |request: &str| match (includes(&deny, request), includes(&allow, request)) {
+            (true, _) => Access::Denied,
+            (false, true) => Access::Granted,
+            (false, false) => Access::Missing,
+        };
+        fallback::with_variables(&self.properties, config, |name| std::env::var(name).ok(), access)
+    }
+
+    fn has_unknown_host(&self, config: &Value) -> bool {
+        let mut names = self.package.scripts.iter().flat_map(|script| setting_hosts::settings_in(&script.asks));
+        let is_unknown = |property: &Property| config.attribute(&property.terraform).is_some_and(|it| !it.is_known());
+        names.any(|name| self.properties.iter().any(|property| *property.script == name && is_unknown(property)))
     }
 
     /// The configuration that the generic provider would have.
@@ -210,16 +246,26 @@ fn schema(package: &ScriptPackage, properties: &[Property]) -> Schema {
         optional(Attribute::nested(PERMISSIONS, Nesting::Single, permissions.collect()), &text),
         optional(Attribute::nested(DENO, Nesting::Single, deno.collect()), "Settings for the Deno runtime."),
     ];
-    let attributes = properties.iter().map(|property| only_given(attribute(property, Role::Given)));
+    let attributes = properties.iter().map(setting);
     let description = markdown(package.description.as_deref());
     Schema { version: 0, block: Block { attributes: attributes.chain(own).collect(), description, ..Block::default() } }
 }
 
-/// Moves the path of a generic provider setting under `deno`.
+fn setting(property: &Property) -> Attribute {
+    let mut setting = only_given(attribute(property, Role::Given));
+    if let Some(variable) = &property.facts.variable {
+        (setting.required, setting.optional) = (false, true);
+        let text = format!("{} Defaults to the environment variable `{variable}`.", setting.description.text);
+        setting.description = markdown(Some(text.trim_start()));
+    }
+    setting
+}
+
+/// Moves a generic provider setting under `deno`.
 fn in_deno(diagnostic: Diagnostic) -> Diagnostic {
     let inside = Path::root().attribute(DENO);
     let attribute = diagnostic.attribute.steps().iter().cloned().fold(inside, Path::then);
-    Diagnostic { attribute, ..diagnostic }
+    Diagnostic { attribute, detail: with_package_settings(&diagnostic.detail), ..diagnostic }
 }
 
 fn grant(permissions: Option<&Value>) -> Grant {

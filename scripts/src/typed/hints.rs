@@ -2,11 +2,12 @@
 //! package requests, or contact its author.
 
 use denobridge_core::Diagnostic;
+use denobridge_core::schema::Attribute;
 
-use super::ScriptPackage;
 use super::package::PackageScript;
 use super::permissions::{Grant, includes, overlooked};
-use crate::scripted::Owner;
+use super::{ScriptPackage, fallback};
+use crate::scripted::{Owner, provider_schema};
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 
 /// Builds the hints for one package.
@@ -19,6 +20,8 @@ pub(super) struct Adviser {
     scripts: Vec<(String, String, Vec<String>)>,
     grant: Grant,
     deny: Vec<String>,
+    /// The requests for variables that supply settings. They are only needed if a setting is omitted.
+    optional: Vec<String>,
     /// Whether the hints are for functions, which never have permissions.
     of_functions: bool,
 }
@@ -32,6 +35,7 @@ impl Adviser {
             scripts: package.scripts.iter().map(script).collect(),
             grant,
             deny: Vec::new(),
+            optional: fallback::requests(package.config.as_ref()),
             of_functions: false,
         }
     }
@@ -48,10 +52,11 @@ impl Adviser {
 
     /// Warns about overlooked requests. A narrower grant or a denial is deliberate, and causes no warning.
     pub fn refused(&self) -> Option<Diagnostic> {
+        let ignored = [self.deny.as_slice(), &self.optional].concat();
         let refused: Vec<(&str, Vec<String>)> = self
             .scripts
             .iter()
-            .map(|(_, file, asks)| (file.as_str(), overlooked(asks, &self.grant, &self.deny)))
+            .map(|(_, file, asks)| (file.as_str(), overlooked(asks, &self.grant, &ignored)))
             .filter(|(_, refused)| !refused.is_empty())
             .collect();
         if refused.is_empty() {
@@ -120,9 +125,19 @@ impl Owner for Adviser {
                  hint: reinstall the package or restore its directory",
                 self.package
             )),
-            _ => None,
+            _ => error.advice().map(|advice| format!("hint: {}", with_package_settings(&advice))),
         }
     }
+}
+
+/// Rewrites the names of the generic provider's settings in a message. A package has them under `deno`.
+pub(super) fn with_package_settings(message: &str) -> String {
+    let message = message.replace("`config` and `sensitive_config`", "settings").replace("on the resource or in", "in");
+    provider_schema().block.attributes.iter().fold(message, |message, Attribute { name, .. }| {
+        message
+            .replace(&format!("`{name}`"), &format!("`deno.{name}`"))
+            .replace(&format!("`{name}."), &format!("`deno.{name}."))
+    })
 }
 
 #[cfg(test)]
@@ -141,8 +156,23 @@ mod tests {
             scripts,
             grant: Grant { all: false, allow },
             deny: Vec::new(),
+            optional: Vec::new(),
             of_functions: false,
         }
+    }
+
+    #[test]
+    fn hints_name_the_package_settings() {
+        let kind = ScriptErrorKind::Cancelled { grace: std::time::Duration::from_secs(1) };
+        let hint = adviser(&[]).advice(&ScriptError { script: String::new(), method: None, kind }).unwrap();
+        assert_eq!(
+            hint,
+            "hint: If the script needs more time to stop, increase `stop_timeout` in the provider's `deno.limits`."
+        );
+        assert_eq!(
+            with_package_settings("`remote.url`, `deno_version`, `deno serve`"),
+            "`deno.remote.url`, `deno.deno_version`, `deno serve`"
+        );
     }
 
     #[test]

@@ -15,6 +15,7 @@ pub mod config_type;
 mod configuration;
 mod description;
 mod error;
+mod fallback;
 pub mod folder;
 mod hints;
 pub mod location;
@@ -28,6 +29,7 @@ mod rules;
 mod schema;
 #[doc(hidden)]
 pub mod sdk;
+mod setting_hosts;
 #[cfg(test)]
 mod tests;
 #[doc(hidden)]

@@ -5,6 +5,8 @@
 // SDK providers register themselves. Scripts that implement JSON-RPC directly
 // get simulated standard streams.
 
+import process from "node:process";
+
 /** The result of requesting a script's schema. */
 type Outcome =
   | { described: unknown }
@@ -63,6 +65,7 @@ async function collectAll(
     while (rest.length > 0) rest = rest.subarray(print(rest));
   };
   Error.stackTraceLimit = 200;
+  emptyNodeEnvironment();
   for (const { address } of scripts) listed.add(normal(address));
   (globalThis as Record<symbol, unknown>)[Symbol.for("denobridge.collecting")] =
     takeProvider;
@@ -81,6 +84,14 @@ async function collectAll(
   report("done");
   // Exit even if scripts left timers or sockets open.
   exit(0);
+}
+
+/**
+ * Many npm packages read `process.env` as they load. `Deno.env` still fails, so
+ * that a script's own schema cannot silently depend on a variable.
+ */
+function emptyNodeEnvironment(): void {
+  process.env = {};
 }
 
 async function describe(script: Script, limit: number): Promise<Outcome> {

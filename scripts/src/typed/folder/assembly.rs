@@ -7,7 +7,7 @@ use denobridge_core::call::LogLevel;
 
 use super::{FolderError, Manifest, Opened, Wishes, check_name, name_of};
 use crate::typed::collect::{Collected, Outcome};
-use crate::typed::{Description, Kind, PackageScript, ScriptPackage};
+use crate::typed::{Description, Kind, PackageScript, ScriptPackage, fallback};
 
 /// The module name in log lines.
 const MODULE: &str = "package";
@@ -107,8 +107,11 @@ impl Assembly<'_> {
         // Functions run without any permission.
         if description.kind != Kind::Function {
             asks = self.manifest.asks(&file);
-            let more = allow.iter().filter(|entry| !asks.contains(entry)).cloned().collect::<Vec<_>>();
-            asks.extend(more);
+            for entry in fallback::requests(self.manifest.config.as_ref()).into_iter().chain(allow.iter().cloned()) {
+                if !asks.contains(&entry) {
+                    asks.push(entry);
+                }
+            }
         }
         let location = self.locations.get(&file).cloned().unwrap_or_default();
         PackageScript { location, description, asks, file }

@@ -101,3 +101,20 @@ async fn while_the_grants_are_not_known_no_script_is_asked() {
     stage.good_plan(&stage.config(&json!({ "name": "a" })), None).await;
     assert!(stage.calls().is_empty());
 }
+
+#[tokio::test]
+async fn network_request_follows_a_setting() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut package = Stage::package(&folder, &["net={endPoint}".to_owned()], description());
+    package.config = Some(config());
+    let stage = Stage::unconfigured(folder, &package).await;
+    let configure = async |allow: &str| {
+        let given = json!({ "end_point": "https://a.example/api", "permissions": { "allow": [allow] } });
+        stage.text(&stage.configure(&given).await)
+    };
+    assert!(configure("read").await.contains("bucket.ts: net=a.example:443\n"));
+    assert_eq!(configure("net={endPoint}").await, "");
+    assert!(configure("net={other}").await.contains("does not declare"));
+    package.config = None;
+    assert!(super::served(&package).err().unwrap().to_string().contains("requires a string setting"));
+}

@@ -13,11 +13,12 @@ pub struct Export {
 }
 
 /// The `exports` of `deno.json`.
-pub static EXPORTS: [Export; 5] = [
+pub static EXPORTS: [Export; 6] = [
     Export { subpath: "", file: "mod.ts", source: include_bytes!("mod.ts") },
     Export { subpath: "/compat", file: "compat.ts", source: include_bytes!("compat.ts") },
     Export { subpath: "/integration", file: "integration.ts", source: include_bytes!("integration.ts") },
     Export { subpath: "/jsocket", file: "jsocket.ts", source: include_bytes!("jsocket.ts") },
+    Export { subpath: "/rest", file: "rest.ts", source: include_bytes!("rest.ts") },
     Export { subpath: "/testing", file: "testing.ts", source: include_bytes!("testing.ts") },
 ];
 

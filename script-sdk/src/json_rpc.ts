@@ -300,7 +300,8 @@ export function jsonValue(_: string, value: unknown): unknown {
   return typeof value === "bigint" ? rawJSON(value.toString()) : value;
 }
 
-function exactInteger(
+/** Reads an integer that a `number` cannot hold as a `bigint`. */
+export function exactInteger(
   this: unknown,
   _: string,
   value: unknown,

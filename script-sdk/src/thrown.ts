@@ -72,7 +72,8 @@ function objectMessage(thrown: Record<string, unknown>): string {
   return `The script threw an object without a message (fields: ${fields})`;
 }
 
-function explanation(thrown: Record<string, unknown>): string {
+/** The fields of an object that explain an error. */
+export function explanation(thrown: Record<string, unknown>): string {
   return EXPLANATIONS.flatMap((field) => {
     const values = [thrown[field]].flat()
       .map((value) => isObject(value) ? value.message : value)

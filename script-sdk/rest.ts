@@ -1,0 +1,33 @@
+/**
+ * A client for JSON APIs, and resources that are declared by their paths.
+ *
+ * ```ts
+ * import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
+ * import { z } from "@zod/zod";
+ *
+ * const api = defineApi(() => ({ baseUrl: "https://api.example.org" }));
+ *
+ * export default new RestResource(api, {
+ *   path: "/projects/{project}/labels/{id}",
+ *   props: z.object({ project: z.string(), name: z.string() }),
+ * });
+ * ```
+ *
+ * @module
+ */
+
+// Imported first, so that later imports cannot write to stdout.
+import "./src/console.ts";
+
+export type {
+  Auth,
+  BasicAuth,
+  OAuth2Auth,
+  TokenAuth,
+} from "./src/rest/auth.ts";
+export { type Api, defineApi, RestClient } from "./src/rest/client.ts";
+export type * from "./src/rest/definition.ts";
+export { RestError } from "./src/rest/error.ts";
+export type * from "./src/rest/options.ts";
+export { RestResource } from "./src/rest/resource.ts";
+export { path } from "./src/rest/template.ts";

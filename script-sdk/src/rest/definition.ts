@@ -1,0 +1,111 @@
+/**
+ * The declaration of a REST resource.
+ *
+ * @module
+ */
+
+import type { CallContext } from "../context.ts";
+import type { Infer, Schema } from "../schema.ts";
+import type { ZodResourceOptions } from "../zod.ts";
+import type { RestClient } from "./client.ts";
+import type { Json, Paging } from "./options.ts";
+
+/** Describes how an API stores one kind of object. */
+export interface RestDefinition<TProps extends Schema, TState>
+  extends Omit<ZodResourceOptions, "schema"> {
+  /** The object's path. A placeholder such as `{id}` names a prop or a response field. */
+  path: string;
+  /** The path to create and list at. Defaults to `path` without its last segment. */
+  collection?: string;
+  /** The format of the ID. Defaults to all placeholders, joined by slashes. */
+  id?: string;
+  /** The inputs. Those in a path cannot be updated in place. */
+  props: TProps;
+  /** The outputs, which are taken from responses. */
+  state?: TState;
+  /** The API's name or format for top-level props, outputs and placeholders. */
+  fields?: Record<string, string | FieldMapping>;
+  /** Overrides the API's `unwrap`. */
+  unwrap?: string;
+  /** Overrides the API's `paging`. */
+  paging?: Paging;
+  /** Defaults to POST to the collection. PUT defaults to the object's path. */
+  create?: Step<Infer<TProps>>;
+  /** Defaults to GET. `"collection"` searches the collection. A function returns `null` for a missing object. */
+  read?: Step<Infer<TProps> | null>;
+  /** Defaults to PATCH. With `false`, every change replaces the object. */
+  update?: Step<Infer<TProps>> | false;
+  /** Defaults to DELETE. */
+  delete?: Step<Infer<TProps>>;
+  /** The path to list at, if it is not the collection, or a function that returns the items. */
+  list?:
+    | string
+    | false
+    | ((request: ListRequest) => Promise<Json[]> | AsyncIterable<Json>);
+  /** Also sends the update after a create, for fields that a create ignores. */
+  updateAfterCreate?: boolean;
+  /** Whether a create may overwrite an existing object at the same path. */
+  overwrite?: boolean;
+  /** A key such as `"{team}"`. Changes with the same key run one at a time. */
+  lock?: string;
+  /** Whether the object has finished changing. Changes wait for it. Throw if it has failed. */
+  ready?: (object: Json) => boolean;
+}
+
+/** How the API represents a field. Dots in a name select a nested field. */
+export interface FieldMapping {
+  /** The name in requests and responses. */
+  name?: string;
+  /** The name in responses, if it differs. */
+  read?: string;
+  /** The name in requests, if it differs. With `false`, the prop is not sent. */
+  write?: string | false;
+  /** Converts a value for a request. */
+  encode?: (value: Json) => unknown;
+  /** Converts a value from a response. */
+  decode?: (value: Json) => unknown;
+}
+
+/** A method, a path or both, such as `"PUT /users/{name}"`, or options, or a function that returns the API's object. */
+export type Step<TProps> =
+  | string
+  | StepOptions<TProps>
+  | ((request: StepRequest<TProps>) => unknown);
+
+/** The request of one step. */
+export interface StepOptions<TProps> {
+  /** The HTTP method. */
+  method?: string;
+  /** A path template, which may have a query. */
+  path?: string;
+  /** Returns the body to send. `request.body` is the usual one. */
+  body?: (request: StepRequest<TProps>) => unknown;
+  /** For an update: reads the object, and sends it back with the changes. */
+  merge?: boolean;
+  /** For an update: sends a JSON Merge Patch, which sets removed map keys to null. */
+  mergePatch?: boolean;
+}
+
+/** The arguments of a `list` function. */
+export interface ListRequest {
+  /** The client for this call. */
+  api: RestClient;
+  /** The context of the call. */
+  context: CallContext;
+  /** The values of the placeholders that are known. */
+  parameters: Record<string, string>;
+  /** The collection's path. */
+  collection: string;
+}
+
+/** The arguments of a step's function. */
+export interface StepRequest<TProps> extends ListRequest {
+  /** The object's path. During a create, it may not be known yet. */
+  path: string;
+  /** The new props for a create or an update, and otherwise the stored ones. */
+  props: TProps;
+  /** For an update, the stored props. */
+  currentProps?: TProps;
+  /** For a create or an update, the props in the API's format. */
+  body: Json;
+}

@@ -1,0 +1,107 @@
+/**
+ * The options and results of the REST client.
+ *
+ * @module
+ */
+
+import type { Auth } from "./auth.ts";
+import type { RestError } from "./error.ts";
+
+/** A JSON value whose type the API defines. */
+// deno-lint-ignore no-explicit-any
+export type Json = any;
+
+/** Query parameters. An array repeats its name, and `undefined` is omitted. */
+export type Query = Record<string, QueryValue | QueryValue[] | undefined>;
+
+/** The value of a query parameter. */
+export type QueryValue = string | number | bigint | boolean;
+
+/** How to reach an API, and its conventions. */
+export interface RestOptions {
+  /** The URL that paths are appended to. Only its origin receives credentials. */
+  baseUrl: string;
+  /** The credentials. An empty one is an error. */
+  auth?: Auth;
+  /** Headers for every request to the API's origin. */
+  headers?: Record<string, string>;
+  /** A private authority's or a self-signed certificate, in PEM format. */
+  caCertificate?: string;
+  /** When and how often to repeat a request. */
+  retry?: RetryOptions;
+  /** How collections are split into pages. Defaults to `Link` headers. */
+  paging?: Paging;
+  /** Whether an error means that the object is missing. Defaults to 404 and 410. */
+  isNotFound?: (error: RestError) => boolean;
+  /**
+   * A path that only succeeds with valid credentials, such as `/user`. It is
+   * requested before an object counts as missing.
+   */
+  verifyPath?: string;
+  /** How a `RestResource` spells field names. By default, they are unchanged. */
+  naming?: "snake_case" | "kebab-case" | "PascalCase";
+  /** The field in which responses wrap an object, such as `data`. */
+  unwrap?: string;
+}
+
+/** Limits for retries. Times are in milliseconds. */
+export interface RetryOptions {
+  /** The maximum number of attempts. Defaults to 5. */
+  attempts?: number;
+  /** The first delay, which doubles up to 30 seconds. Defaults to 500. */
+  delay?: number;
+  /** A longer `Retry-After` fails the request. Defaults to five minutes. */
+  maxRetryAfter?: number;
+  /** The statuses to retry. Defaults to 408, 429, 502, 503 and 504. */
+  statuses?: number[];
+}
+
+/** How to request the pages of a collection. */
+export interface Paging {
+  /** `link` follows a URL. The other styles set a query parameter. */
+  style: "link" | "page" | "offset" | "cursor";
+  /** The query parameter. Defaults to the name of the style. */
+  parameter?: string;
+  /** The number of the first page. Defaults to 1. */
+  first?: number;
+  /** The field with the next cursor or URL, such as `meta.next`. */
+  next?: string;
+  /** The field with the items, or a function that returns them. */
+  items?: string | ((body: Json) => unknown[]);
+  /** More parameters, such as the page size. */
+  query?: Query;
+}
+
+/** Options for one request. */
+export interface RequestOptions {
+  /** Parameters to add to the URL. */
+  query?: Query;
+  /** Headers to add or override. */
+  headers?: Record<string, string>;
+  /** Sent as JSON, unless it is `URLSearchParams` or a `Uint8Array`. */
+  body?: unknown;
+  /** Whether repeating the request is harmless. Defaults to `false` for POST and PATCH. */
+  idempotent?: boolean;
+  /** With `false`, cancellation waits for the response to a request in progress. */
+  abortable?: boolean;
+}
+
+/** Options for `poll`. Times are in milliseconds. */
+export interface PollOptions {
+  /** The first pause, which doubles up to 10 seconds. Defaults to 250. */
+  interval?: number;
+  /** How long to poll. Defaults to 20 minutes. */
+  timeout?: number;
+}
+
+/** A response with a 2xx status. */
+export interface RestResponse<T = Json> {
+  /** The HTTP status. */
+  status: number;
+  /** The response headers. */
+  headers: Headers;
+  /** The JSON or text, if any. Integers above 2^53 are `bigint` values. */
+  body: T;
+  /** The URL after redirects. */
+  url: URL;
+}

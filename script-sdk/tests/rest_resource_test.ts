@@ -1,0 +1,246 @@
+// Declarative REST resources against servers on loopback.
+import { deepEqual, equal, match, rejects } from "node:assert/strict";
+import { z } from "@zod/zod";
+import {
+  type Api,
+  defineApi,
+  type RestOptions,
+  RestResource,
+} from "../rest.ts";
+import { call, resource } from "../testing.ts";
+import { type FakeApi, fakeApi } from "./fake_api.ts";
+
+function apiOf({ url }: FakeApi, options?: Partial<RestOptions>): Api {
+  return defineApi(() => ({ baseUrl: url, naming: "snake_case", ...options }));
+}
+
+/** Stores objects by path. A POST gives the object an ID and a token. */
+function store(objects: Record<string, Record<string, unknown>> = {}): FakeApi {
+  return fakeApi(({ method, path, text }) => {
+    const body = JSON.parse(text || "{}");
+    if (method === "POST") {
+      return { ...objects[`${path}/7`] = { id: 7, ...body }, token: "once" };
+    }
+    if (method === "PUT") return (objects[path] = body, 204);
+    if (!objects[path]) return 404;
+    if (method === "DELETE") return (delete objects[path], 204);
+    return { ...Object.assign(objects[path], body), token: "" };
+  });
+}
+
+const unreadable = { "x-unreadable": true };
+
+Deno.test("paths, names and removed values map to requests", async () => {
+  await using server = store();
+  const provider = new RestResource(apiOf(server), {
+    path: "/zones/{zone}/rules/{id}",
+    fields: { url: "config.url", keep: { write: false } },
+    props: z.object({
+      zone: z.string(),
+      kind: z.string().meta({ "x-replaces": true }),
+      url: z.string().optional(),
+      note: z.string().optional().meta({ "x-equality": "empty-is-absent" }),
+      retryPolicy: z.object({
+        maxTries: z.number(),
+        extraTags: z.record(z.string(), z.string()),
+      }).optional(),
+      keep: z.boolean().optional().meta(unreadable),
+    }),
+    state: z.object({
+      id: z.string(),
+      sensitive: z.object({ token: z.string().meta(unreadable) }),
+    }),
+  });
+  const rule = resource(provider);
+  const key = { zone: "a/b%", kind: "k", keep: true };
+  const retryPolicy = { maxTries: 1, extraTags: { myKey: "v" } };
+  await rule.apply({ ...key, url: "u", note: "n", retryPolicy });
+  await rule.apply(key);
+  deepEqual([rule.id, rule.state, rule.warnings], ["a%2Fb%25/7", {
+    id: "7",
+    sensitive: { token: "once" },
+  }, []]);
+  equal((await rule.plan({ ...key, zone: "c" })).action, "replace");
+  await rule.destroy();
+  deepEqual(server.take().filter((it) => !it.startsWith("GET")), [
+    'POST /zones/a%2Fb%25/rules {"kind":"k","config":{"url":"u"},"note":"n","retry_policy":{"max_tries":1,"extra_tags":{"myKey":"v"}}}',
+    'PATCH /zones/a%2Fb%25/rules/7 {"config":{"url":null},"note":"","retry_policy":null}',
+    "DELETE /zones/a%2Fb%25/rules/7",
+  ]);
+  await rejects(rule.import("7"), /format \{zone\}\/\{id\}/);
+  await rejects(rule.import("a/.."), /cannot be "\.\."/);
+});
+
+Deno.test("a merge keeps unmanaged fields and drops placeholders", async () => {
+  const objects = {
+    "/users/a": {
+      name: "a",
+      tags: { x: "1", y: "2" },
+      other: 1,
+      secret: "***",
+    },
+  };
+  await using server = store(objects);
+  const user = resource(
+    new RestResource(apiOf(server), {
+      path: "/users/{name}",
+      create: "PUT",
+      update: { merge: true },
+      props: z.object({
+        name: z.string(),
+        tags: z.record(z.string(), z.string()),
+        secret: z.string().optional().meta(unreadable),
+      }),
+    }),
+  );
+  await rejects(
+    user.apply({ name: "a", tags: {} }),
+    /already exists\nhint: import it with the ID "a"/,
+  );
+  await user.import("a");
+  await user.apply({ name: "a", tags: { y: "3" } });
+  deepEqual(objects["/users/a"], {
+    name: "a",
+    tags: { y: "3" },
+    other: 1,
+    token: "",
+  });
+});
+
+Deno.test("a create waits, and keeps the ID of a failed object", async () => {
+  for (const final of ["ready", "failed"]) {
+    const statuses = [undefined, "pending", final];
+    await using server = fakeApi(({ method }, index) =>
+      method === "POST"
+        ? new Response(null, {
+          status: 202,
+          headers: { location: "/disks/9007199254740993" },
+        })
+        : index === 1
+        ? 404
+        : { data: { status: statuses[Math.min(index - 1, 2)] } }
+    );
+    const disk = resource(
+      new RestResource(apiOf(server, { unwrap: "data" }), {
+        path: "/disks/{id}",
+        props: z.object({}),
+        state: z.object({ status: z.string() }),
+        ready({ status }) {
+          if (status === "failed") throw new Error("the disk failed");
+          return status === "ready";
+        },
+      }),
+    );
+    if (final === "failed") await rejects(disk.apply({}), /disk failed/);
+    else deepEqual((await disk.apply({}), disk.state), { status: "ready" });
+    equal(disk.id, "9007199254740993");
+  }
+});
+
+Deno.test("objects are listed and found in their collection", async () => {
+  await using server = fakeApi(({ path }) =>
+    new Response(
+      path.endsWith("=1")
+        ? '[{"id":9007199254740993,"name":"a"}]'
+        : path.endsWith("=2")
+        ? '[{"id":2,"name":"b"}]'
+        : "[]",
+    )
+  );
+  const provider = new RestResource(
+    apiOf(server, { paging: { style: "page" } }),
+    {
+      path: "/users/{user}/keys/{id}",
+      read: "collection",
+      update: false,
+      props: z.object({ user: z.string(), name: z.string() }),
+    },
+  );
+  deepEqual(
+    (await call(provider, "list", {
+      props: { user: "u" },
+      includeObject: true,
+    })).objects,
+    [
+      {
+        id: "u/9007199254740993",
+        displayName: "a",
+        props: { user: "u", name: "a" },
+      },
+      { id: "u/2", displayName: "b", props: { user: "u", name: "b" } },
+    ],
+  );
+  const key = resource(provider);
+  await rejects(key.import("u/3"), /non-existent/);
+  await key.import("u/2");
+  equal((await key.plan({ user: "u", name: "c" })).action, "replace");
+  const change = {
+    id: "u/2",
+    currentProps: key.props,
+    nextProps: { user: "u", name: "c" },
+  };
+  await rejects(call(provider, "update", change), /cannot be updated in place/);
+});
+
+Deno.test("only null from a read function means a deleted object", async () => {
+  await using server = fakeApi(({ path }) =>
+    path === "/login" ? new Response("<html>") : 404
+  );
+  const read = (
+    step: string | ((request: { api: ReturnType<Api> }) => unknown),
+  ) =>
+    call(
+      new RestResource(apiOf(server), {
+        path: "/a/{id}",
+        props: z.object({}),
+        read: step,
+      }),
+      "read",
+      { id: "1" },
+    );
+  deepEqual(await read(({ api }) => api.find("/a/1")), { exists: false });
+  await rejects(read(({ api }) => api.get("/other")), /status 404/);
+  await rejects(read(() => undefined), /not an object/);
+  await rejects(read("/login"), /not an object/);
+});
+
+Deno.test("changes with the same lock do not overlap", async () => {
+  let [running, most] = [0, 0];
+  await using server = fakeApi(async (_, id) => {
+    most = Math.max(most, ++running);
+    await new Promise((resolve) => setTimeout(resolve, 10));
+    running--;
+    return { id };
+  });
+  const props = z.object({ team: z.string() });
+  const provider = new RestResource(apiOf(server), {
+    path: "/teams/{team}/members/{id}",
+    lock: "{team}",
+    props,
+  });
+  await Promise.all(
+    [1, 2, 3].map(() => call(provider, "create", { props: { team: "t" } })),
+  );
+  equal(most, 1);
+});
+
+Deno.test("mistakes in a definition fail the schema", async () => {
+  const api = defineApi(() => ({ baseUrl: "" }));
+  for (
+    const [options, expected] of [
+      [{ path: "/a/{owner}/b/{id}" }, /\{owner\} must be a prop/],
+      [{ fields: { nmae: "n" } }, /fields.nmae/],
+      [{ update: "merge" }, /Invalid `update`/],
+    ] as const
+  ) {
+    const provider = new RestResource(api, {
+      path: "/a/{id}",
+      props: z.object({ name: z.string() }),
+      ...options,
+    });
+    match(
+      await call(provider, "schema", {}).catch((it) => it.message),
+      expected,
+    );
+  }
+});

@@ -84,6 +84,7 @@ impl<'a, 'p> Lifecycle<'a, 'p> {
             self.reporter.fail("`read` reports that the object does not exist", hint);
             return None;
         };
+        self.reporter.expect_no_loss(config, &state, &refreshed);
         let plan = self.plan(config, Some(&refreshed)).await?;
         let before = self.observed.replace(refreshed.clone()).filter(|_| applied.action == Action::Update);
         self.reporter.expect_empty(&plan, Stage::Refresh { before_update: before.as_ref() });

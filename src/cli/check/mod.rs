@@ -1,11 +1,12 @@
 //! `denobridge check`: takes the resources of a typed package through their lifecycle against the real service.
 //!
-//! [`subject`] selects the resources and validates their examples, [`lifecycle`] runs them, [`difference`] finds out
-//! why a plan is not empty, and [`report`] prints the findings.
+//! [`subject`] selects the resources and validates their examples, [`parents`] creates the objects that they
+//! need, [`lifecycle`] runs them, [`difference`] finds out why a plan is not empty, and [`report`] prints the findings.
 
 mod arguments;
 mod difference;
 mod lifecycle;
+mod parents;
 mod report;
 mod subject;
 
@@ -25,6 +26,7 @@ use super::local::printer::{Printer, Verbosity};
 use super::local::style::Style;
 use super::local::{self, Failure};
 use lifecycle::Lifecycle;
+use parents::Parents;
 use subject::Subject;
 
 pub(super) use arguments::Arguments;
@@ -61,9 +63,18 @@ async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime)
 
     let mut findings = Findings::new(printer);
     let mut ready = Vec::new();
-    for subject in &subjects {
-        match subject.configurations(&host, printer).await {
-            Ok(configurations) => ready.push((subject, configurations)),
+    let selected: Vec<_> = subjects.iter().filter(|subject| subject.is_selected).collect();
+    for &subject in &selected {
+        let validated = async {
+            let parents = parents::required(subject, &subjects, &host)?;
+            // Where possible, an invalid example is found before anything is created.
+            if parents.is_empty() {
+                subject.configurations(&subject.examples, &host, printer).await?;
+            }
+            Ok::<_, String>(parents)
+        };
+        match validated.await {
+            Ok(parents) => ready.push((subject, parents)),
             Err(reason) => findings.fail(&subject.type_name, &reason),
         }
     }
@@ -77,13 +88,26 @@ async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime)
 
     let _listener = interrupts.listen(printer);
     let mut leftovers = Vec::new();
-    for (subject, configurations) in ready.iter().take_while(|_| !interrupts.stop.is_cancelled()) {
+    for (subject, required) in ready.iter().take_while(|_| !interrupts.stop.is_cancelled()) {
         printer.heading(&format!("{} ({})", subject.type_name, subject.script.file));
-        let (resource, cleanup) = (subject.resource(&host)?, subject.resource(&cleanup)?);
-        let reporter = report::Reporter::new(subject, &resource, &mut findings);
-        let mut lifecycle = Lifecycle::new(&resource, reporter, &interrupts.stop);
-        lifecycle.exercise(configurations, !arguments.skip_import).await;
-        leftovers.extend(lifecycle.clean_up(&cleanup).await);
+        let (resource, resource_cleanup) = (subject.resource(&host)?, subject.resource(&cleanup)?);
+        let mut parents = Parents::default();
+        let prepared = async {
+            for parent in required {
+                (!interrupts.stop.is_cancelled()).then_some(())?;
+                parents.create(parent, &host, &mut findings).await?;
+            }
+            let examples: Vec<_> = subject.examples.iter().map(|example| parents.resolved(example, &host)).collect();
+            let configurations = subject.configurations(&examples, &host, printer).await;
+            configurations.inspect_err(|reason| findings.fail(&subject.type_name, reason)).ok()
+        };
+        if let Some(configurations) = prepared.await {
+            let reporter = report::Reporter::new(subject, &resource, &mut findings);
+            let mut lifecycle = Lifecycle::new(&resource, reporter, &interrupts.stop);
+            lifecycle.exercise(&configurations, !arguments.skip_import).await;
+            leftovers.extend(lifecycle.clean_up(&resource_cleanup).await);
+        }
+        leftovers.extend(parents.clean_up(&cleanup, &mut findings).await);
     }
     if interrupts.stop.is_cancelled() {
         findings.fail("interrupted", "the check was interrupted");
@@ -93,12 +117,13 @@ async fn check(arguments: &Arguments, printer: &Arc<Printer>, runtime: &Runtime)
         findings.fail("cleanup", "these objects may still exist; delete them manually:");
         leftovers.iter().for_each(|object| printer.note(object));
     }
-    Ok(findings.verdict(&format!("{} of {} resources passed", ready.len(), subjects.len())))
+    Ok(findings.verdict(&format!("{} of {} resources passed", ready.len(), selected.len())))
 }
 
 /// Fails early if the scripts request permissions and the command line grants none.
 fn require_grant(subjects: &[Subject], permissions: &PermissionFlags) -> Result<(), String> {
-    let requested: BTreeSet<_> = subjects.iter().flat_map(|subject| &subject.script.asks).map(String::as_str).collect();
+    let requested: BTreeSet<_> =
+        subjects.iter().filter(|it| it.is_selected).flat_map(|it| &it.script.asks).map(String::as_str).collect();
     if requested.is_empty() || !permissions.grants_nothing() {
         return Ok(());
     }

@@ -136,6 +136,8 @@ impl<'a, 'p> Reporter<'a, 'p> {
             if plan.action == Action::Replace {
                 // A replacement is planned as a create, which ignores the declared equality of the other props.
                 changes.retain(|change| forces_replacement(plan, &change.path));
+            } else if changes.extract_if(.., |change| self.is_unreadable(change)).count() > 0 && changes.is_empty() {
+                return self.pass("plan after import only sets unreadable props");
             } else if changes.is_empty() && has_write_only {
                 return self.pass("plan after import only sets write-only props");
             }
@@ -153,6 +155,28 @@ impl<'a, 'p> Reporter<'a, 'p> {
         if self.reported.len() == known {
             self.findings.printer.note("see the differences above");
         }
+    }
+
+    /// Reports the server-chosen values that a refresh removes. A lost prop shows up in the next plan instead.
+    pub fn expect_no_loss(&mut self, config: &Value, applied: &ResourceState, refreshed: &ResourceState) {
+        let [applied, refreshed] = [applied, refreshed].map(|state| self.resource.marked(&state.value));
+        let is_configured = |path: &Path| path.find(config).is_some_and(|value| !value.is_null());
+        for Difference { path, planned, actual, cause } in differences(&applied, &refreshed) {
+            let is_lost = cause == Cause::NotReturned || (cause == Cause::Unexplained && actual.as_str() == Some(""));
+            if is_lost && !is_configured(&path) && self.reported.insert((path.clone(), Cause::NotReturned)) {
+                let (name, value) = (self.script_path(&path), self.findings.printer.value(&planned));
+                self.fail(
+                    &format!("a refresh loses `{name}`, which was {value}"),
+                    r#"return it from `read`, or add "x-unreadable": true if the server returns it only once"#,
+                );
+            }
+        }
+    }
+
+    /// Whether an imported object cannot have the value.
+    fn is_unreadable(&self, change: &Difference) -> bool {
+        change.actual.is_null()
+            && self.script_path(&change.path).first_attribute().is_some_and(|name| self.subject.is_unreadable(name))
     }
 
     fn explain(&mut self, plan: &Plan, change: &Difference, stage: Stage<'_>) {
@@ -177,6 +201,9 @@ impl<'a, 'p> Reporter<'a, 'p> {
         let (name, planned, actual) = (self.script_path(path), printer.value(planned), printer.value(actual));
         printer.note(&format!("{effect} at `{name}`: planned {planned}, found {actual}"));
         printer.note(&format!("  hint: {}", fix(cause)));
+        if cause == Cause::Unexplained && change.actual.as_str().is_some_and(|text| text.chars().all(|it| it == '*')) {
+            printer.note(r#"  hint: if the server hides this prop, add "x-unreadable": true"#);
+        }
     }
 
     /// The props that a plan changes.
@@ -200,7 +227,7 @@ fn fix(cause: Cause) -> String {
         Cause::Equality(equality) => return format!(r#"add "x-equality": "{equality}""#),
         Cause::ServerFilled => r#"the server sets this prop when it is omitted; add "x-computed": true to its schema"#,
         Cause::NotReturned => {
-            "return this prop from `read`, or move it under `writeOnly` if the server never returns it"
+            r#"return this prop from `read`; if the server never returns it, add "x-unreadable": true, or move it under `writeOnly`"#
         }
         Cause::NotUpdated => {
             r#"`update` did not change this prop; handle the prop in `update`, or add "x-replaces": true to its schema"#

@@ -13,18 +13,20 @@ use crate::cli::local::permissions::PermissionFlags;
 use crate::cli::local::printer::Printer;
 use crate::cli::local::{Failure, input, names};
 use crate::typed::folder::{self, MANIFEST, Wishes};
-use crate::typed::{self, Kind, PackageScript, ScriptPackage};
+use crate::typed::{self, Description, Kind, PackageScript, ScriptPackage};
 
-/// A resource to check.
+/// A resource of the package.
 pub(super) struct Subject {
     pub script: PackageScript,
     /// The Terraform resource type.
     pub type_name: String,
     /// The props to create, followed by each update.
-    examples: Vec<Json>,
+    pub examples: Vec<Json>,
+    /// Whether to check the resource. Any resource can be a parent.
+    pub is_selected: bool,
 }
 
-/// Opens the package and selects the resources that the arguments name.
+/// Opens the package, and selects the resources that the arguments name.
 pub(super) async fn load(
     arguments: &Arguments,
     settings: &Settings,
@@ -43,13 +45,12 @@ pub(super) async fn load(
     let opened = folder::open(&Call::new(), &root, &wishes, &settings.collector()?).await;
     let package = opened.map_err(|error| error.to_string())?.package;
 
-    let is_wanted = |script: &&PackageScript| {
-        script.description.kind == Kind::Resource
-            && (!is_script || Path::new(&script.location).canonicalize().is_ok_and(|file| file == resolved))
-    };
-    let subjects = package.scripts.iter().filter(is_wanted).map(|script| Subject::new(&package, script));
-    let subjects: Vec<_> = subjects.collect::<Result<_, _>>()?;
-    if subjects.is_empty() {
+    let resources = package.scripts.iter().filter(|script| script.description.kind == Kind::Resource);
+    let mut subjects: Vec<_> = resources.map(|script| Subject::new(&package, script)).collect::<Result<_, _>>()?;
+    for subject in subjects.iter_mut().filter(|_| is_script) {
+        subject.is_selected = Path::new(&subject.script.location).canonicalize().is_ok_and(|file| file == resolved);
+    }
+    if !subjects.iter().any(|subject| subject.is_selected) {
         return Err(format!(
             "{} has no resources to check\n  hint: run other scripts with `denobridge try`",
             path.display()
@@ -59,14 +60,18 @@ pub(super) async fn load(
 }
 
 fn select(mut subjects: Vec<Subject>, names: &[String], examples: Vec<Json>) -> Result<Vec<Subject>, String> {
-    let available: Vec<_> = subjects.iter().map(|subject| subject.type_name.as_str()).collect();
+    let mut selected: Vec<_> = subjects.iter_mut().filter(|subject| subject.is_selected).collect();
+    let available: Vec<_> = selected.iter().map(|subject| subject.type_name.as_str()).collect();
     let hint = format!("hint: pass --resource with one of: {}", available.join(", "));
-    if let Some(name) = names.iter().find(|name| !subjects.iter().any(|subject| subject.is_named(name))) {
+    if let Some(name) = names.iter().find(|name| !selected.iter().any(|subject| subject.is_named(name))) {
         return Err(format!("the package has no resource {name:?}\n  {hint}"));
     }
-    subjects.retain(|subject| names.is_empty() || names.iter().any(|name| subject.is_named(name)));
+    selected.retain_mut(|subject| {
+        subject.is_selected = names.is_empty() || names.iter().any(|name| subject.is_named(name));
+        subject.is_selected
+    });
     if !examples.is_empty() {
-        let [subject] = subjects.as_mut_slice() else {
+        let [subject] = selected.as_mut_slice() else {
             return Err(format!("--props requires exactly one resource to be selected\n  {hint}"));
         };
         subject.examples = examples;
@@ -80,10 +85,15 @@ impl Subject {
         let names = typed::component_names(&alone).map_err(|error| error.to_string())?;
         let type_name = names.into_keys().map(|(_, name)| name).next().unwrap_or_default();
         let examples = script.description.props.as_ref().and_then(|props| props["examples"].as_array());
-        Ok(Self { script: script.clone(), type_name, examples: examples.cloned().unwrap_or_default() })
+        Ok(Self {
+            script: script.clone(),
+            type_name,
+            examples: examples.cloned().unwrap_or_default(),
+            is_selected: true,
+        })
     }
 
-    fn is_named(&self, name: &str) -> bool {
+    pub fn is_named(&self, name: &str) -> bool {
         let stem = Path::new(&self.script.file).file_stem().unwrap_or_default();
         name == self.type_name || name == self.script.file || stem.eq_ignore_ascii_case(name)
     }
@@ -100,17 +110,31 @@ impl Subject {
         contains_key(schema.unwrap_or(props), keyword)
     }
 
-    /// Validates all examples, so that an invalid one is found before anything is created.
-    pub async fn configurations(&self, host: &Host, printer: &Printer) -> Result<Vec<Value>, String> {
+    /// Whether the schema marks a top-level prop or output `x-unreadable`, or a part of it.
+    pub fn is_unreadable(&self, name: &str) -> bool {
+        let Description { props, state, sensitive_state, .. } = &self.script.description;
+        [props, state, sensitive_state]
+            .into_iter()
+            .flatten()
+            .any(|it| contains_key(&it["properties"][name], "x-unreadable"))
+    }
+
+    /// Validates examples, whose references to parents must be resolved.
+    pub async fn configurations(
+        &self,
+        examples: &[Json],
+        host: &Host,
+        printer: &Printer,
+    ) -> Result<Vec<Value>, String> {
         let file = &self.script.file;
-        if self.examples.is_empty() {
+        if examples.is_empty() {
             return Err(format!(
                 "{file} has no example props and was not checked\n  \
                  hint: add `.meta({{ examples: [created, updated] }})` to its props schema, or pass --props JSON"
             ));
         }
         let mut configurations = Vec::new();
-        for (number, example) in (1..).zip(&self.examples) {
+        for (number, example) in (1..).zip(examples) {
             let configuration = self.configuration(host, example).await.inspect_err(|failure| failure.print(printer));
             configurations.push(configuration.map_err(|_| format!("example {number} of {file} is invalid"))?);
         }

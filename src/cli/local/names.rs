@@ -15,6 +15,13 @@ fn script_name(attribute: &Attribute) -> Option<&Arc<str>> {
     attribute.annotations.as_ref()?.script_name.as_ref()
 }
 
+/// The name of the top-level attribute that a script calls `name`. `id` is the object's ID.
+pub fn attribute_name<'b>(block: &'b Block, name: &str) -> Option<&'b str> {
+    let named = |is_match: &dyn Fn(&Attribute) -> bool| block.attributes.iter().find(|attribute| is_match(attribute));
+    let found = named(&|it| *it.name == *name).or_else(|| named(&|it| script_name(it).is_some_and(|it| **it == *name)));
+    found.map(|attribute| &*attribute.name)
+}
+
 /// The configuration for `props`. Write-only props may be inline or grouped under `writeOnly`.
 pub fn configuration(block: &Block, props: &Json) -> Json {
     let has_write_only = block.attributes.iter().any(|attribute| attribute.write_only);

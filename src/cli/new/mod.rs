@@ -38,6 +38,9 @@ enum Kind {
     Package {
         /// The name of the package and its folder.
         name: String,
+        /// Start from a resource of a REST API.
+        #[arg(long)]
+        rest: bool,
     },
     /// Create a resource script and its test.
     Resource(Script),
@@ -87,7 +90,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 
 fn create(Arguments { kind, dir, jsr }: &Arguments) -> Result<String, NewError> {
     let (starter, script) = match kind {
-        Kind::Package { name } => return package::create(name, dir),
+        Kind::Package { name, rest } => return package::create(name, dir, *rest),
         Kind::Sdk => return library::update(dir),
         Kind::Resource(script) => (script::RESOURCE, script),
         Kind::Datasource(script) => (script::DATA_SOURCE, script),

@@ -5,7 +5,8 @@ use std::path::Path;
 use super::{LIBRARY_FOLDER, NewError, check_absent, library, shell_word, write};
 use crate::typed::{ScriptPackage, type_prefix};
 
-/// Templates, in which NAME stands for the package and PREFIX for the prefix of its Terraform types.
+/// Templates, in which NAME stands for the package, PREFIX for the prefix of its Terraform types and VARIABLE for that of
+/// its environment variables.
 const FILES: [(&str, &str); 9] = [
     ("README.md", concat!(include_str!("starters/package/README.md.txt"), include_str!("starters/package/steps.txt"))),
     (".gitignore", include_str!("starters/package/gitignore.txt")),
@@ -18,20 +19,36 @@ const FILES: [(&str, &str); 9] = [
     ("examples/pulumi/Pulumi.yaml", include_str!("starters/package/Pulumi.yaml.txt")),
 ];
 const STEPS: &str = include_str!("starters/package/steps.txt");
+const REST_FILES: [(&str, &str); 10] = [
+    ("README.md", concat!(include_str!("starters/rest/README.md.txt"), include_str!("starters/rest/steps.txt"))),
+    (".gitignore", include_str!("starters/package/gitignore.txt")),
+    ("denobridge.json", include_str!("starters/rest/denobridge.json.txt")),
+    ("deno.json", include_str!("starters/package/deno.json.txt")),
+    ("_api.ts", include_str!("starters/rest/api.ts.txt")),
+    ("_mock.ts", include_str!("starters/rest/mock.ts.txt")),
+    ("project.ts", include_str!("starters/rest/project.ts.txt")),
+    ("project_test.ts", include_str!("starters/rest/project_test.ts.txt")),
+    ("examples/terraform/main.tf", include_str!("starters/rest/main.tf.txt")),
+    ("examples/pulumi/Pulumi.yaml", include_str!("starters/rest/Pulumi.yaml.txt")),
+];
+const REST_STEPS: &str = include_str!("starters/rest/steps.txt");
 const RESERVED_NAMES: [&str; 3] = ["denobridge", "pulumi", "terraform"];
 
 /// Creates the package in `parent/name`. Returns the report and the next steps.
-pub(super) fn create(name: &str, parent: &Path) -> Result<String, NewError> {
+pub(super) fn create(name: &str, parent: &Path, is_rest: bool) -> Result<String, NewError> {
     let prefix = prefix(name)?;
     let folder = parent.join(name);
-    check_absent(FILES.iter().map(|(file, _)| *file).chain([LIBRARY_FOLDER]).map(|file| folder.join(file)))?;
+    let (files, steps) = if is_rest { (&REST_FILES[..], REST_STEPS) } else { (&FILES[..], STEPS) };
+    let fill =
+        |text: &str| text.replace("NAME", name).replace("PREFIX", &prefix).replace("VARIABLE", &prefix.to_uppercase());
+    check_absent(files.iter().map(|(file, _)| *file).chain([LIBRARY_FOLDER]).map(|file| folder.join(file)))?;
     let mut report = String::new();
-    for (file, template) in FILES {
-        report += &write(&folder.join(file), &template.replace("NAME", name).replace("PREFIX", &prefix))?;
+    for (file, template) in files {
+        report += &write(&folder.join(file), &fill(template))?;
     }
     report += &library::provide(&folder)?;
     library::map_name(&folder)?;
-    Ok(format!("{report}\nGo to the package:\n\n    cd {}\n\n{STEPS}", shell_word(&folder)))
+    Ok(format!("{report}\nGo to the package:\n\n    cd {}\n\n{}", shell_word(&folder), fill(steps)))
 }
 
 /// Validates the name and returns the prefix of the package's Terraform types.

@@ -31,6 +31,9 @@ const SERVERS: CondaEnvironment = CondaEnvironment {
     ],
 };
 
+/// Gitea and the Git that it runs, which stays off PATH.
+const GITEA: CondaEnvironment = CondaEnvironment { folder: "gitea", packages: &["gitea==1.25.5"] };
+
 /// Pulumi's language host for Python. The environment also has an older CLI, so it stays off PATH.
 const PYTHON_HOST: CondaEnvironment =
     CondaEnvironment { folder: "python-host", packages: &["pulumi-sdk-python==3.125.0"] };
@@ -62,6 +65,8 @@ pub enum Tool {
     PulumiYaml,
     /// The `bin` directory of Pulumi's language host for Python programs.
     PulumiPython,
+    /// The `bin` directory of the Gitea server.
+    Gitea,
     /// The directory of the npm and PyPI packages that Pulumi programs import, and of their type checkers.
     LanguagePackages,
     /// Pulumi's SDK generators for several languages, in one executable.
@@ -142,7 +147,7 @@ impl Tool {
     /// The tools that `cargo xtask test` needs. Downloads come first, while the CPU is busy with other builds.
     pub fn for_all_suites() -> impl Iterator<Item = Self> {
         Self::real_infrastructure()
-            .chain([Self::Actionlint, Self::PulumiPython, Self::LanguagePackages])
+            .chain([Self::Actionlint, Self::PulumiPython, Self::Gitea, Self::LanguagePackages])
             .chain(Self::for_tests())
             .chain([Self::LanguageHosts, Self::GoBridge])
     }
@@ -159,6 +164,7 @@ impl Tool {
             Self::Pulumi => "pulumi",
             Self::PulumiYaml => "pulumi-language-yaml",
             Self::PulumiPython => "python-host-environment",
+            Self::Gitea => "gitea-environment",
             Self::LanguagePackages => "languages-environment",
             Self::LanguageHosts => "pulumi-language-hosts",
             Self::PulumiJava => "pulumi-language-java",
@@ -205,6 +211,7 @@ impl Tool {
             Self::CondaEnvironment => Source::CondaEnvironment(SERVERS),
             Self::CrossToolchain => Source::CondaEnvironment(CROSS_TOOLCHAIN),
             Self::PulumiPython => Source::CondaEnvironment(PYTHON_HOST),
+            Self::Gitea => Source::CondaEnvironment(GITEA),
             Self::LanguagePackages => Source::LanguagePackages,
             Self::Actionlint => conda("actionlint", "1.7.12", "actionlint", "bin"),
             Self::Python => Source::Python(python::TESTS),

@@ -1,0 +1,20 @@
+import { RestResource } from "@denobridge/script-sdk/rest";
+import { z } from "zod";
+import { api } from "./_api.ts";
+
+const owner = { $parent: "repository.owner" };
+const label = { owner, repository: { $parent: "repository.name" }, name: "a" };
+
+export default new RestResource(api, {
+  path: "/repos/{owner}/{repository}/labels/{id}",
+  props: z.object({
+    owner: z.string(),
+    repository: z.string(),
+    name: z.string(),
+    color: z.string().regex(/^[\da-fA-F]{6}$/)
+      .meta({ "x-equality": "case-insensitive" }),
+    description: z.string().default(""),
+  }).meta({
+    examples: [{ ...label, color: "FF00AA" }, { ...label, color: "00ff00" }],
+  }),
+});

@@ -1,0 +1,16 @@
+import { RestResource } from "@denobridge/script-sdk/rest";
+import { z } from "zod";
+import { api } from "./_api.ts";
+
+export default new RestResource(api, {
+  path: "/orgs/{name}",
+  fields: { name: { write: "username" } },
+  props: z.object({
+    name: z.string(),
+    fullName: z.string().default(""),
+    description: z.string().default(""),
+    visibility: z.enum(["public", "limited", "private"]).default("public"),
+  }).meta({
+    examples: [{ name: "check", description: "A" }, { name: "check" }],
+  }),
+});

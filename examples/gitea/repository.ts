@@ -1,0 +1,24 @@
+import { RestResource } from "@denobridge/script-sdk/rest";
+import { z } from "zod";
+import { api } from "./_api.ts";
+
+const key = { owner: { $parent: "organization.name" }, name: "check" };
+
+export default new RestResource(api, {
+  path: "/repos/{owner}/{name}",
+  collection: "/orgs/{owner}/repos",
+  // Only an update sets `has_wiki`.
+  updateAfterCreate: true,
+  props: z.object({
+    owner: z.string().describe("The organization."),
+    name: z.string(),
+    description: z.string().default(""),
+    private: z.boolean().default(true),
+    hasWiki: z.boolean().default(true),
+    autoInit: z.boolean().default(false)
+      .meta({ "x-unreadable": true, "x-replaces": true }),
+  }).meta({
+    examples: [{ ...key, hasWiki: false }, { ...key, description: "A" }],
+  }),
+  state: z.object({ cloneUrl: z.string().meta({ "x-stable": true }) }),
+});

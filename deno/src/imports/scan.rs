@@ -84,7 +84,11 @@ impl Scan {
 /// A module's source without comment lines, in which documentation often quotes imports.
 fn read_code(module: &Url) -> Option<String> {
     let source = std::fs::read(module.to_file_path().ok().filter(|path| path.is_file())?).ok()?;
-    let is_code = |line: &&str| !["//", "* "].iter().any(|marker| line.trim_start().starts_with(marker));
+    let is_block_comment =
+        |line: &str| line.starts_with("/*") && line.find("*/").is_some_and(|end| end + 2 == line.len());
+    let is_code = |line: &&str| {
+        !["//", "* "].iter().any(|marker| line.trim_start().starts_with(marker)) && !is_block_comment(line.trim())
+    };
     // Deno also accepts UTF-16, and replaces invalid UTF-8.
     let source = user_file::decode(source.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&source).into_owned());
     Some(source.split_inclusive('\n').filter(is_code).collect())

@@ -125,7 +125,11 @@ export class Rules {
   ): unknown {
     const merged = (key: string | number): unknown =>
       this.#child(key)[method](childOf(stored, key), childOf(value, key));
-    if (Array.isArray(value)) return value.map((_, index) => merged(index));
+    if (Array.isArray(value)) {
+      return value.map((item, index) =>
+        this.#child(index)[method](predecessor(stored, item, index), item)
+      );
+    }
     if (value != null && !isRecord(value)) return value;
     const entries = [...new Set([value, stored].flatMap(keysOf))]
       .map((key) => [key, merged(key)])
@@ -211,6 +215,16 @@ export function withDefaults(value: unknown, defaults: unknown): unknown {
   return Object.fromEntries(
     keys.map((key) => [key, withDefaults(value[key], defaults[key])]),
   );
+}
+
+/** The element of `stored` with the same `id` or `name`, or else the same position. */
+function predecessor(stored: unknown, item: unknown, index: number): unknown {
+  const elements = Array.isArray(stored) ? [stored[index], ...stored] : [];
+  const key = ["id", "name"].find((key) =>
+    childOf(item, key) != null &&
+    elements.some((it) => childOf(it, key) != null)
+  );
+  return elements.find((it) => !key || childOf(it, key) === childOf(item, key));
 }
 
 function keysOf(value: unknown): string[] {

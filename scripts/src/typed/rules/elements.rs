@@ -25,6 +25,15 @@ impl Comparer<'_> {
         }
     }
 
+    /// Whether a stored element and one that `read` returned have the same `id`, or else the same identifying field.
+    pub(super) fn is_same_object(self, element: &Node<'_>, stored: &Value, remote: &Value) -> bool {
+        let id = Key::Field("id".into());
+        match (id.of(stored), id.of(remote)) {
+            (left, right) if left.is_null() || right.is_null() => self.has_same_key(element, stored, remote),
+            (left, right) => self.equal(&element.child(&id, &[stored, remote]), left, right),
+        }
+    }
+
     /// Whether two elements agree in the field that identifies `wanted`, if it has one.
     pub(super) fn has_same_key(self, element: &Node<'_>, actual: &Value, wanted: &Value) -> bool {
         identifying_field(element, wanted)

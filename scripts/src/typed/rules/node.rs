@@ -180,9 +180,13 @@ impl<'s> Node<'s> {
     pub(super) fn distinguishing_fields(&self) -> impl Iterator<Item = (Key, bool)> {
         let required = self.input.items("required").filter_map(Json::as_str).map(|name| (name, true));
         let names = required.chain(self.input.field_names().map(|name| (name, false)));
+        let is_output = self.input.field_names().next().is_none();
+        let outputs = self.output.items("required").filter_map(Json::as_str).filter(move |_| is_output);
+        let names = names.chain(outputs.map(|name| (name, true)));
         names.map(|(name, is_required)| (Key::Field(name.into()), is_required)).filter(|(key, _)| {
             let field = self.child_with(key, &[]);
-            field.input.get("const").chain(field.input.get("enum")).next().is_none() && !field.is_unreadable()
+            let schema = if field.is_prop { &field.input } else { &field.output };
+            schema.get("const").chain(schema.get("enum")).next().is_none() && !field.is_unreadable()
         })
     }
 

@@ -39,22 +39,34 @@ pub(in crate::typed) fn refreshed(comparer: Comparer<'_>, node: &Node<'_>, prior
     let branch = node.for_value(remote);
     let merged = map_children(remote, branch.keys(&[remote]), |key, child| {
         let node = branch.child_with(key, &[counterpart(key), child]);
-        let is_omitted = counterpart(key).is_null() && node.is_plain_option();
+        let is_other = matches!(key, Key::Index(_))
+            && !branch.is_tuple()
+            && !comparer.is_same_object(&node, counterpart(key), child);
+        let before = if is_other { &readable_props(&node, counterpart(key)) } else { counterpart(key) };
+        let is_omitted = before.is_null() && node.is_plain_option();
         // Some APIs return a placeholder for an unreadable value.
-        let is_first_output = !node.is_prop && counterpart(key).is_null() && !is_empty(child);
+        let is_first_output = !node.is_prop && before.is_null() && !is_empty(child);
         match prior.is_null() {
             _ if node.is_unreadable() && !is_first_output => counterpart(key).clone(),
             true if child.is_null() => imported(&node),
             true if node.treats_as_absent(child) => child.clone(),
             // A value that cannot change cannot have drifted, so it is the server's default.
             false if is_omitted && comparer.replaces(&node, child, &ABSENT) => ABSENT.clone(),
-            _ => refreshed(comparer, &node, counterpart(key), child),
+            _ => refreshed(comparer, &node, before, child),
         }
     });
     // An attribute shows its default, so there null and the default are not interchangeable.
     let lacks_default = prior.is_null() && node.attribute.is_some() && node.default_value().is_some();
     let may_keep = (node.has_own_equality() || !node.has_nested_attributes()) && !lacks_default;
     if may_keep && comparer.equal(node, prior, &merged) { prior.clone() } else { merged }
+}
+
+/// A stored element without the values that must not pass to another element in its place.
+fn readable_props(node: &Node<'_>, value: &Value) -> Value {
+    if node.is_unreadable() || (node.is_output && !node.is_prop) {
+        return ABSENT.clone();
+    }
+    map_children(value, node.keys(&[value]), |key, child| readable_props(&node.child(key, &[value]), child))
 }
 
 /// The value for a field that `read` omitted or returned with the wrong type.

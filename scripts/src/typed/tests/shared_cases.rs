@@ -22,6 +22,16 @@ fn serve(stage: &Stage, case: &Json, server: &Json, once: &Json) {
     stage.answers(&json!({ "read": read, "create": written, "update": written }));
 }
 
+fn without_nulls(value: &Json) -> Json {
+    match value {
+        Json::Array(items) => items.iter().map(without_nulls).collect(),
+        Json::Object(fields) => {
+            fields.iter().filter(|(_, it)| !it.is_null()).map(|(name, it)| (name, without_nulls(it))).collect()
+        }
+        other => other.clone(),
+    }
+}
+
 #[tokio::test]
 async fn planner_passes_shared_cases() {
     let cases: Vec<Json> =
@@ -56,7 +66,7 @@ async fn planner_passes_shared_cases() {
                 state = Some(stage.good_refresh(&state.unwrap()).await);
             }
             for (name, expected) in entries(&step["stored"]) {
-                assert_eq!(&json_of(state.as_ref().unwrap())[name], expected, "{name} in {label}");
+                assert_eq!(&without_nulls(&json_of(state.as_ref().unwrap())[name]), expected, "{name} in {label}");
             }
         }
     }

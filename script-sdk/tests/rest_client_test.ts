@@ -320,3 +320,38 @@ Deno.test({
     }
   },
 });
+
+Deno.test("a sign-in page proves neither absence nor credentials", async () => {
+  const page = () => new Response("<!doctype html><form></form>");
+  await using server = fakeApi(({ path }) =>
+    ({
+      "/v1/redirected": reply(302, { location: "/signin" }),
+      "/v1/expired": reply(302, { location: "/unknown" }),
+      "/v1/slash": reply(301, { location: "/v1/slash/" }),
+      "/v1/page": page(),
+      "/signin": {},
+    })[path] ?? 404
+  );
+  for (const verifyPath of ["/redirected", "/page"]) {
+    await rejects(client(server, { verifyPath }).find("/a"), /may be wrong/);
+  }
+  await rejects(client(server).find("/expired"), /unknown.*404/);
+  equal(await client(server).find("/slash"), null);
+});
+
+Deno.test("link paging follows a next field by default", async () => {
+  await using server = fakeApi(({ path }) =>
+    path === "/v1/a"
+      ? { next: "/v1/b", results: [1] }
+      : { next: path === "/v1/b" ? null : "cursor", results: [2] }
+  );
+  const api = client(server, { paging: { style: "link", items: "results" } });
+  deepEqual(await Array.fromAsync(api.list("/a")), [1, 2]);
+  await rejects(Array.fromAsync(api.list("/c")), /more pages/);
+});
+
+Deno.test("an error omits a token that the query encodes", async () => {
+  await using server = fakeApi(({ path }) => reply(400, {}, { message: path }));
+  const api = client(server, { auth: { token: "a b+~", query: "k" } });
+  await rejects(api.get("/a"), /k=\(sensitive\)$/);
+});

@@ -244,3 +244,33 @@ Deno.test("mistakes in a definition fail the schema", async () => {
     );
   }
 });
+
+Deno.test("a merge removes every key of a map that becomes empty", async () => {
+  await using server = store();
+  const thing = resource(
+    new RestResource(apiOf(server), {
+      path: "/things/{id}",
+      update: { mergePatch: true },
+      props: z.object({
+        labels: z.record(z.string(), z.string()).optional()
+          .meta({ "x-equality": "empty-is-absent" }),
+      }),
+    }),
+  );
+  await thing.apply({ labels: { a: "1" } });
+  server.take();
+  await thing.apply({}).catch(() => {});
+  match(server.take().join(), /PATCH \S+ {"labels":{"a":null}}/);
+});
+
+Deno.test("a read fails if the response has no known field", async () => {
+  await using server = fakeApi(() => ({ ok: false, error: "invalid_auth" }));
+  const provider = new RestResource(apiOf(server), {
+    path: "/things/{id}",
+    props: z.object({ note: z.string().optional() }),
+  });
+  await rejects(
+    call(provider, "read", { id: "1", props: { note: "n" } }),
+    /invalid_auth/,
+  );
+});

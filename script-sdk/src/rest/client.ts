@@ -41,6 +41,21 @@ export function defineApi(
   };
 }
 
+/** Fails unless the API itself answers at `verifyPath`, if that is set. */
+export async function verifyCredentials(api: RestClient): Promise<void> {
+  const { verifyPath } = api.options;
+  if (verifyPath === undefined) return;
+  const { body, redirected, url } = await api.request("GET", verifyPath);
+  const isPage = typeof body === "string" && /^\s*</.test(body);
+  if (redirected || isPage) {
+    throw new Error(
+      `${requestName("GET", url)} ${
+        isPage ? "returned a web page" : "is the target of a redirect"
+      }`,
+    );
+  }
+}
+
 /** A client for a JSON API. A status other than 2xx throws a {@linkcode RestError}. */
 export class RestClient {
   /** The API's options. */
@@ -121,20 +136,17 @@ export class RestClient {
 
   /** Returns `null` if `request` fails because its object is missing. */
   async unlessMissing<T>(request: Promise<T>): Promise<T | null> {
-    const {
-      isNotFound = ({ status }) => status === 404 || status === 410,
-      verifyPath,
-    } = this.options;
+    const { isNotFound = ({ status }) => status === 404 || status === 410 } =
+      this.options;
     try {
       return await request;
     } catch (error) {
       // Another origin received no credentials.
       const isAuthenticated = error instanceof RestError &&
-        ![401, 403, 407].includes(error.status) &&
+        ![401, 403, 407].includes(error.status) && !error.redirected &&
         this.#session.isOwn(error.origin);
       if (!isAuthenticated || !isNotFound(error)) throw error;
-      if (verifyPath === undefined) return null;
-      await this.get(verifyPath).catch((cause) => {
+      await verifyCredentials(this).catch((cause) => {
         throw new Error(
           `${error.message}, but the credentials or the base URL may be wrong: ${cause.message}`,
         );

@@ -42,6 +42,11 @@ export class RestError extends Error {
     return this.#response.headers;
   }
 
+  /** Whether the response is about another object than the requested one. */
+  get redirected(): boolean {
+    return this.#response.redirected;
+  }
+
   /** The origin that sent the response. */
   get origin(): string {
     return this.#response.url.origin;
@@ -55,7 +60,11 @@ export function requestName(method: string, url: URL): string {
 
 /** Removes secrets, and the queries of URLs. */
 export function redacted(text: string, secrets: string[]): string {
-  return secrets.flatMap((secret) => [secret, encodeURIComponent(secret)])
+  return secrets.flatMap((secret) => [
+    secret,
+    encodeURIComponent(secret),
+    new URLSearchParams({ "": secret }).toString().slice(1),
+  ])
     .sort((left, right) => right.length - left.length)
     .reduce((text, secret) => text.replaceAll(secret, "(sensitive)"), text)
     .replace(/(https?:\/\/[^\s?]*)\?[^\s)]*/g, "$1");

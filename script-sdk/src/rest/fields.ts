@@ -127,7 +127,12 @@ export class Fields {
     schema: SchemaCursor,
     { value, previous, clearsKeys }: Change,
   ): unknown {
-    if (value === undefined) return cleared(schema, previous);
+    if (value === undefined) {
+      const empty = cleared(schema, previous);
+      // In a merge, an empty object changes nothing.
+      if (!clearsKeys || !isRecord(empty)) return empty;
+      value = empty;
+    }
     if (Array.isArray(value)) {
       return value.map((item, index) =>
         this.#encoded(schema.child(index), { value: item })

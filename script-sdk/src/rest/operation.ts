@@ -9,9 +9,10 @@ import { isRecord } from "../diagnostics.ts";
 import { storedId } from "../object_id.ts";
 import type { Members } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
+import { explanation } from "../thrown.ts";
 import { childOf, isEmpty, sameJson } from "../values.ts";
 import { defined } from "../wire.ts";
-import type { RestClient } from "./client.ts";
+import { type RestClient, verifyCredentials } from "./client.ts";
 import type { StepRequest } from "./definition.ts";
 import { converted, Fields, isUnset, patched } from "./fields.ts";
 import type { Layout, StepName } from "./layout.ts";
@@ -238,10 +239,22 @@ export class Operation {
       await (isListed
         ? this.#api.unlessMissing(this.#search())
         : this.#runUnlessMissing("read"));
+    if (isRecord(object) && this.#isFailure(object)) {
+      throw new Error(`The read failed: ${explanation(object)}`);
+    }
     if (object === null || isRecord(object)) return object;
     throw new Error(
       "The response to the read is not an object\nhint: check `path` and `unwrap`. A function must return `null` for a missing object",
     );
+  }
+
+  /** Some APIs report an error with status 200. */
+  #isFailure(object: Members): boolean {
+    const { id, propNames, state } = this.#layout;
+    return !isEmpty(object.error ?? object.errors) &&
+      [...id.names, ...propNames, ...state.fields].every((name) =>
+        this.#fields.read(object, name) === undefined
+      );
   }
 
   async #search(): Promise<unknown> {
@@ -259,12 +272,9 @@ export class Operation {
       }
     }
     // An anonymous user may see only part of the collection.
-    const { verifyPath } = this.#api.options;
-    if (verifyPath !== undefined) {
-      await this.#api.get(verifyPath).catch((cause) => {
-        throw new Error(`The credentials may be wrong: ${cause.message}`);
-      });
-    }
+    await verifyCredentials(this.#api).catch((cause) => {
+      throw new Error(`The credentials may be wrong: ${cause.message}`);
+    });
     return null;
   }
 

@@ -104,4 +104,6 @@ export interface RestResponse<T = Json> {
   body: T;
   /** The URL after redirects. */
   url: URL;
+  /** Whether a redirect changed the path's last segment, as one to a sign-in page does. */
+  redirected: boolean;
 }

@@ -4,9 +4,13 @@
  * @module
  */
 
+import { isRecord } from "../diagnostics.ts";
 import { canonicalJson, childOf } from "../values.ts";
 import { requestName, RestError } from "./error.ts";
 import type { Json, Paging, Query, RestResponse } from "./options.ts";
+
+const MORE_PAGES =
+  /^(@odata\.)?(next[_-]?(page)?[_-]?(cursor|link|token|url)?|has[_-]?(more|next[_-]?(page)?))$/i;
 
 /** Requests a page by its URL, or the collection with more parameters. */
 export type PageRequest = (page: URL | Query) => Promise<RestResponse>;
@@ -95,6 +99,23 @@ function nextIn(
     ? fieldAt(body, next)
     : links.find(([, , rest]) =>
       /;\s*rel\s*=\s*"?([^";,]*\s)?next\b/i.test(rest)
-    )?.[1];
+    )?.[1] ?? linkInBody(body, url);
   return link ? new URL(link, url) : undefined;
+}
+
+/** The URL in the field `next`. Fails at any other sign of a further page. */
+function linkInBody(body: Json, url: URL): string | undefined {
+  if (!isRecord(body)) return undefined;
+  if (typeof body.next === "string" && /^(https?:\/)?[/?]/.test(body.next)) {
+    return body.next;
+  }
+  const field = [body, ...Object.values(body).filter(isRecord)]
+    .flatMap((it) => Object.entries(it))
+    .find(([name, value]) => value && MORE_PAGES.test(name))?.[0];
+  if (field === undefined) return undefined;
+  throw new Error(
+    `${
+      requestName("GET", url)
+    } has more pages, according to its field "${field}"\nhint: set \`paging\` to the API's style`,
+  );
 }

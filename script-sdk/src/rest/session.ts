@@ -145,6 +145,7 @@ export class Session {
         headers,
         body: parsed(text),
         url: message.url,
+        redirected: lastSegment(message.url) !== lastSegment(first.url),
       };
       if (status >= 200 && status < 300) return response;
       const next = redirects < MAX_REDIRECTS &&
@@ -225,6 +226,10 @@ export class Session {
     }
     return await this.#authenticated(message, signal, false);
   }
+}
+
+function lastSegment({ pathname }: URL): string | undefined {
+  return pathname.toLowerCase().split("/").findLast((it) => it !== "");
 }
 
 function encoded(method: string, url: URL, options: RequestOptions): Message {

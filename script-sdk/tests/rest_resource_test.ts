@@ -274,3 +274,87 @@ Deno.test("a read fails if the response has no known field", async () => {
     /invalid_auth/,
   );
 });
+
+Deno.test("a PUT repeats the values that the server chose", async () => {
+  await using server = store();
+  const provider = new RestResource(apiOf(server), {
+    path: "/things/{id}",
+    update: "PUT",
+    props: z.object({
+      name: z.string(),
+      note: z.string().optional(),
+      tier: z.string().optional().meta({ "x-computed": true }),
+    }),
+  });
+  const currentProps = { name: "a", note: "n", tier: "gold" };
+  await call(provider, "update", {
+    id: "7",
+    nextProps: { name: "b" },
+    currentProps,
+    currentState: null,
+  });
+  deepEqual(server.take(), ['PUT /things/7 {"name":"b","tier":"gold"}']);
+});
+
+Deno.test("the name of an operation is not the object's ID", async () => {
+  await using server = fakeApi(({ method }) =>
+    method === "POST" ? { name: "operations/1", done: false } : { name: "a" }
+  );
+  const thing = resource(
+    new RestResource(apiOf(server), {
+      path: "/things/{name}",
+      props: z.object({ name: z.string() }),
+    }),
+  );
+  await thing.apply({ name: "a" });
+  equal(thing.id, "a");
+});
+
+Deno.test("an object that is marked as deleted is missing", async () => {
+  await using server = fakeApi(({ path }) =>
+    path === "/things/1" ? { id: "1", deleted: true } : { status: "gone" }
+  );
+  const read = (id: string, isDeleted?: (it: { status: string }) => boolean) =>
+    call(
+      new RestResource(apiOf(server), {
+        path: "/things/{id}",
+        props: z.object({ name: z.string() }),
+        isDeleted,
+      }),
+      "read",
+      { id, props: { name: "a" } },
+    );
+  deepEqual(await read("1"), { exists: false });
+  deepEqual(await read("2", (it) => it.status === "gone"), { exists: false });
+});
+
+Deno.test("a merge keeps unmanaged fields and refuses masks", async () => {
+  const users = [{ name: "a", uid: 1, note: "n" }, { name: "b", uid: 2 }];
+  await using server = store({
+    "/things/1": { users },
+    "/things/2": { users, db: { password: "****" } },
+  });
+  const provider = new RestResource(apiOf(server), {
+    path: "/things/{id}",
+    update: { merge: true },
+    props: z.object({
+      users: z.array(
+        z.object({ name: z.string(), note: z.string().optional() }),
+      ),
+    }),
+  });
+  const update = (id: string) =>
+    call(provider, "update", {
+      id,
+      nextProps: { users: [{ name: "c" }, { name: "a" }] },
+      currentProps: { users: [{ name: "a", note: "n" }, { name: "b" }] },
+      currentState: null,
+    });
+  await update("1");
+  deepEqual(JSON.parse(server.requests.at(-1)!.text).users, [
+    { name: "c" },
+    { name: "a", uid: 1 },
+  ]);
+  await rejects(update("2"), /"db.password" .* mask/);
+  equal(server.requests.at(-1)!.method, "GET");
+});

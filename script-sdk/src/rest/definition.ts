@@ -50,6 +50,8 @@ export interface RestDefinition<TProps extends Schema, TState>
   lock?: string;
   /** Whether the object has finished changing. Changes wait for it. Throw if it has failed. */
   ready?: (object: Json) => boolean;
+  /** Whether the API only keeps a record of a deleted object. Defaults to `deleted: true`. */
+  isDeleted?: (object: Json) => boolean;
 }
 
 /** How the API represents a field. Dots in a name select a nested field. */

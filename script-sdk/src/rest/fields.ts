@@ -5,9 +5,11 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
+import { jsonValue } from "../json_rpc.ts";
 import type { Members } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
 import { childOf, isContainer, isEmpty } from "../values.ts";
+import { defined } from "../wire.ts";
 import type { FieldMapping } from "./definition.ts";
 import type { RestOptions } from "./options.ts";
 import { fieldAt } from "./paging.ts";
@@ -75,9 +77,13 @@ export class Fields {
     change: Change,
   ): void {
     const { write, encode } = this.mapping(name);
-    const value = encode && change.value != null
-      ? encode(change.value)
-      : this.#encoded(schema, change);
+    const wanted = change.value ?? chosen(schema, change.stored);
+    const value = encode && wanted != null
+      ? encode(wanted)
+      : this.#encoded(schema, {
+        ...change,
+        remote: write ? fieldAt(change.remote, write) : undefined,
+      });
     if (write === false || value === undefined) return;
     const steps = write.split(".");
     const parent = steps.slice(0, -1).reduce(
@@ -125,8 +131,9 @@ export class Fields {
 
   #encoded(
     schema: SchemaCursor,
-    { value, previous, clearsKeys }: Change,
+    { value, previous, clearsKeys, stored, remote }: Change,
   ): unknown {
+    if (value === undefined) value = chosen(schema, stored);
     if (value === undefined) {
       const empty = cleared(schema, previous);
       // In a merge, an empty object changes nothing.
@@ -135,7 +142,11 @@ export class Fields {
     }
     if (Array.isArray(value)) {
       return value.map((item, index) =>
-        this.#encoded(schema.child(index), { value: item })
+        this.#encoded(schema.child(index), {
+          value: item,
+          stored: counterpart(stored, item, (name) => name),
+          remote: counterpart(remote, item, this.#rename),
+        })
       );
     }
     if (!isContainer(value)) return value;
@@ -143,16 +154,25 @@ export class Fields {
     const removed = Object.keys(previous ?? {}).filter((key) =>
       clearsKeys || declared.includes(key)
     );
-    return Object.fromEntries(
-      [...new Set([...Object.keys(value), ...removed])].map((key) => [
-        declared.includes(key) ? this.#rename(key) : key,
+    const managed = declared.map(this.#rename);
+    const unmanaged = Object.entries(isRecord(remote) ? remote : {}).filter((
+      [key, field],
+    ) => declared.length > 0 && !managed.includes(key) && field !== null);
+    const keys = new Set([...Object.keys(value), ...removed, ...declared]);
+    const fields = [...keys].map((key) => {
+      const name = declared.includes(key) ? this.#rename(key) : key;
+      return [
+        name,
         this.#encoded(schema.child(key), {
           value: childOf(value, key),
           previous: childOf(previous, key),
           clearsKeys,
+          stored: childOf(stored, key),
+          remote: childOf(remote, name),
         }),
-      ]),
-    );
+      ];
+    });
+    return defined(Object.fromEntries([...unmanaged, ...fields]));
   }
 }
 
@@ -162,6 +182,48 @@ export interface Change {
   previous?: unknown;
   /** Whether removed map keys are sent as null. */
   clearsKeys?: boolean;
+  /** The stored value, for a request that must repeat the server-chosen parts. */
+  stored?: unknown;
+  /** The API's object, for a request that must repeat its unmanaged fields. */
+  remote?: unknown;
+}
+
+function chosen(schema: SchemaCursor, stored: unknown): unknown {
+  return isChosenByServer(schema) ? stored ?? undefined : undefined;
+}
+
+/** The only element of `list` that has the identifying field of `item`. */
+function counterpart(
+  list: unknown,
+  item: unknown,
+  rename: (name: string) => string,
+): unknown {
+  if (!Array.isArray(list) || !isRecord(item)) return undefined;
+  const key = ["id", "name", ...Object.keys(item)].find((key) =>
+    ["string", "number"].includes(typeof item[key])
+  );
+  const found = list.filter((it) =>
+    key && String(childOf(it, rename(key))) === String(item[key])
+  );
+  return found.length === 1 ? found[0] : undefined;
+}
+
+/** The path of a value such as `****` in `body` that the props in `own` do not contain. */
+export function repeatedMask(
+  body: unknown,
+  own: unknown,
+  path: string[] = [],
+): string | undefined {
+  if (typeof body === "string") {
+    const isMask = /^([*•]{3,}|\W*(redacted|masked|hidden)\W+|REDACTED)$/
+      .test(body);
+    return isMask && !JSON.stringify(own, jsonValue).includes(body)
+      ? path.join(".")
+      : undefined;
+  }
+  return Object.entries(isContainer(body) ? body : {})
+    .map(([key, field]) => repeatedMask(field, own, [...path, key]))
+    .find((found) => found !== undefined);
 }
 
 /** Whether a field's value is only the API's way to write an unset optional prop. */

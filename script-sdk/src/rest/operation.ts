@@ -14,7 +14,7 @@ import { childOf, isEmpty, sameJson } from "../values.ts";
 import { defined } from "../wire.ts";
 import { type RestClient, verifyCredentials } from "./client.ts";
 import type { StepRequest } from "./definition.ts";
-import { converted, Fields, isUnset, patched } from "./fields.ts";
+import { converted, Fields, isUnset, patched, repeatedMask } from "./fields.ts";
 import type { Layout, StepName } from "./layout.ts";
 import type { Json, RestResponse } from "./options.ts";
 import { fieldAt } from "./paging.ts";
@@ -164,11 +164,12 @@ export class Operation {
   }
 
   async #items(): Promise<AsyncIterable<Json> | Json[]> {
-    const { list, paging } = this.#layout.definition;
+    const { list, unwrap, paging = this.#api.options.paging } =
+      this.#layout.definition;
     if (typeof list === "function") return await list(this.#request());
     return this.#api.list(
       expand(list || this.#layout.collection, this.#parameters),
-      { paging },
+      { paging: { style: "link", ...unwrap && { items: unwrap }, ...paging } },
     );
   }
 
@@ -242,10 +243,17 @@ export class Operation {
     if (isRecord(object) && this.#isFailure(object)) {
       throw new Error(`The read failed: ${explanation(object)}`);
     }
-    if (object === null || isRecord(object)) return object;
+    if (object === null) return null;
+    if (isRecord(object)) return this.#isDeleted(object) ? null : object;
     throw new Error(
       "The response to the read is not an object\nhint: check `path` and `unwrap`. A function must return `null` for a missing object",
     );
+  }
+
+  #isDeleted(object: Members): boolean {
+    const { definition, propNames, state } = this.#layout;
+    return definition.isDeleted?.(object) ?? (object.deleted === true &&
+      ![...propNames, ...state.fields].includes("deleted"));
   }
 
   /** Some APIs report an error with status 200. */
@@ -283,8 +291,11 @@ export class Operation {
     const { parents, id } = this.#layout;
     const parameters = { ...this.#parameters };
     for (const name of id.names.filter((name) => !parents.includes(name))) {
-      const value = storedId(this.#fields.read(object, name)) ??
-        (usesProps ? parameters[name] : undefined) ??
+      const given = usesProps ? parameters[name] : undefined;
+      const returned = storedId(this.#fields.read(object, name));
+      // Some APIs return the path of the object, or of an operation, as `name`.
+      const isPath = given?.includes("/") === false && returned?.includes("/");
+      const value = (isPath ? given : returned ?? given) ??
         (name === id.names.at(-1) ? last : undefined);
       if (value === undefined) {
         const field = this.#fields.mapping(name).read;
@@ -299,9 +310,10 @@ export class Operation {
   }
 
   async #update(current: Members | null): Promise<unknown> {
-    const { merge } = this.#layout.step("update");
-    const changes = this.#body("update", current);
-    if (!merge) return await this.#run("update", changes, current);
+    const { merge, body: edit } = this.#layout.step("update");
+    if (!merge) {
+      return await this.#run("update", this.#body("update", current), current);
+    }
     const object = await this.#find();
     if (!object) {
       throw new Error("The object no longer exists\nhint: refresh the state");
@@ -319,15 +331,24 @@ export class Operation {
           })
         );
     }
-    return await this.#run(
-      "update",
-      patched(patched(object, removals), changes),
-      current,
-    );
+    const changes = this.#body("update", current, object);
+    const body = patched(patched(object, removals), changes);
+    const masked = edit ? undefined : repeatedMask(body, this.#props);
+    if (masked !== undefined) {
+      throw new Error(
+        `The API returned the field "${masked}" as a mask, which the update would write back\n` +
+          "hint: declare it as a prop with `x-unreadable`, or set `update.body`",
+      );
+    }
+    return await this.#run("update", body, current);
   }
 
   /** The props in the API's format. */
-  #body(name: "create" | "update", current?: Members | null): Members {
+  #body(
+    name: "create" | "update",
+    current?: Members | null,
+    remote?: Members,
+  ): Members {
     const { props, state, parents, propNames } = this.#layout;
     const { method, path, merge, mergePatch } = this.#layout.step(name);
     const isPartial = name === "update" && method === "PATCH" && !merge;
@@ -344,6 +365,8 @@ export class Operation {
         value: this.#props?.[prop],
         previous,
         clearsKeys: merge || mergePatch,
+        stored: clears ? undefined : current?.[prop],
+        remote,
       };
       this.#fields.write(body, prop, props.child(prop), change);
     }

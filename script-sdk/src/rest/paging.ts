@@ -109,9 +109,15 @@ function linkInBody(body: Json, url: URL): string | undefined {
   if (typeof body.next === "string" && /^(https?:\/)?[/?]/.test(body.next)) {
     return body.next;
   }
-  const field = [body, ...Object.values(body).filter(isRecord)]
-    .flatMap((it) => Object.entries(it))
-    .find(([name, value]) => value && MORE_PAGES.test(name))?.[0];
+  const signs = (it: unknown): string[] =>
+    Object.entries(isRecord(it) ? it : {})
+      .filter(([name, value]) => value && MORE_PAGES.test(name))
+      .map(([name]) => name);
+  const [field] = signs(body).concat(
+    Object.keys(body).flatMap((key) =>
+      signs(body[key]).map((name) => `${key}.${name}`)
+    ),
+  );
   if (field === undefined) return undefined;
   throw new Error(
     `${

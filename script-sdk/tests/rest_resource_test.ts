@@ -276,7 +276,7 @@ Deno.test("a read fails if the response has no known field", async () => {
 });
 
 Deno.test("a PUT repeats the values that the server chose", async () => {
-  await using server = store();
+  await using server = store({ "/things/7": { tier: "gold", other: 1 } });
   const provider = new RestResource(apiOf(server), {
     path: "/things/{id}",
     update: "PUT",
@@ -286,14 +286,17 @@ Deno.test("a PUT repeats the values that the server chose", async () => {
       tier: z.string().optional().meta({ "x-computed": true }),
     }),
   });
-  const currentProps = { name: "a", note: "n", tier: "gold" };
+  const currentProps = { name: "a", note: "n" };
   await call(provider, "update", {
     id: "7",
     nextProps: { name: "b" },
     currentProps,
     currentState: null,
   });
-  deepEqual(server.take(), ['PUT /things/7 {"name":"b","tier":"gold"}']);
+  deepEqual(server.take(), [
+    "GET /things/7",
+    'PUT /things/7 {"name":"b","tier":"gold"}',
+  ]);
 });
 
 Deno.test("the name of an operation is not the object's ID", async () => {
@@ -357,4 +360,54 @@ Deno.test("a merge keeps unmanaged fields and refuses masks", async () => {
   ]);
   await rejects(update("2"), /"db.password" .* mask/);
   equal(server.requests.at(-1)!.method, "GET");
+});
+
+Deno.test("a merge matches each list element at most once", async () => {
+  const ports = [80, 443].map((port) => ({ via: "TCP", port, node: port + 1 }));
+  await using server = store({ "/things/1": { ports } });
+  const port = z.object({
+    via: z.string(),
+    port: z.number(),
+    node: z.number().optional().meta({ "x-computed": true }),
+  });
+  const provider = new RestResource(apiOf(server), {
+    path: "/things/{id}",
+    update: { merge: true },
+    props: z.object({ ports: z.array(port) }),
+  });
+  const wanted = [22, 443, 443].map((port) => ({ via: "TCP", port }));
+  await call(provider, "update", {
+    id: "1",
+    nextProps: { ports: wanted },
+    currentProps: { ports: [] },
+    currentState: null,
+  });
+  deepEqual(
+    JSON.parse(server.requests.at(-1)!.text).ports,
+    [wanted[0], ports[1], wanted[2]],
+  );
+});
+
+Deno.test("an update that changes the ID is undone", async () => {
+  await using server = fakeApi(({ text }) =>
+    text ? { slug: JSON.parse(text).name } : 404
+  );
+  const provider = new RestResource(apiOf(server), {
+    path: "/teams/{slug}",
+    props: z.object({ name: z.string() }),
+  });
+  await rejects(
+    call(provider, "update", {
+      id: "a",
+      nextProps: { name: "b" },
+      currentProps: { name: "a" },
+      currentState: null,
+    }),
+    /changed the ID to "b", so it was undone/,
+  );
+  deepEqual(server.take(), [
+    'PATCH /teams/a {"name":"b"}',
+    "GET /teams/a",
+    'PATCH /teams/b {"name":"a"}',
+  ]);
 });

@@ -77,9 +77,8 @@ export class Fields {
     change: Change,
   ): void {
     const { write, encode } = this.mapping(name);
-    const wanted = change.value ?? chosen(schema, change.stored);
-    const value = encode && wanted != null
-      ? encode(wanted)
+    const value = encode && change.value != null
+      ? encode(change.value)
       : this.#encoded(schema, {
         ...change,
         remote: write ? fieldAt(change.remote, write) : undefined,
@@ -131,9 +130,11 @@ export class Fields {
 
   #encoded(
     schema: SchemaCursor,
-    { value, previous, clearsKeys, stored, remote }: Change,
+    { value, previous, clearsKeys, remote }: Change,
   ): unknown {
-    if (value === undefined) value = chosen(schema, stored);
+    if (value === undefined && isChosenByServer(schema)) {
+      return remote ?? undefined;
+    }
     if (value === undefined) {
       const empty = cleared(schema, previous);
       // In a merge, an empty object changes nothing.
@@ -141,11 +142,12 @@ export class Fields {
       value = empty;
     }
     if (Array.isArray(value)) {
+      const matches = counterparts(value, remote, this.#rename);
       return value.map((item, index) =>
         this.#encoded(schema.child(index), {
           value: item,
-          stored: counterpart(stored, item, (name) => name),
-          remote: counterpart(remote, item, this.#rename),
+          clearsKeys,
+          remote: matches[index],
         })
       );
     }
@@ -157,7 +159,10 @@ export class Fields {
     const managed = declared.map(this.#rename);
     const unmanaged = Object.entries(isRecord(remote) ? remote : {}).filter((
       [key, field],
-    ) => declared.length > 0 && !managed.includes(key) && field !== null);
+    ) =>
+      clearsKeys && declared.length > 0 && !managed.includes(key) &&
+      field !== null
+    );
     const keys = new Set([...Object.keys(value), ...removed, ...declared]);
     const fields = [...keys].map((key) => {
       const name = declared.includes(key) ? this.#rename(key) : key;
@@ -167,7 +172,6 @@ export class Fields {
           value: childOf(value, key),
           previous: childOf(previous, key),
           clearsKeys,
-          stored: childOf(stored, key),
           remote: childOf(remote, name),
         }),
       ];
@@ -180,32 +184,49 @@ export class Fields {
 export interface Change {
   value: unknown;
   previous?: unknown;
-  /** Whether removed map keys are sent as null. */
+  /** Whether the value is merged: removed map keys are null, and unmanaged fields stay. */
   clearsKeys?: boolean;
-  /** The stored value, for a request that must repeat the server-chosen parts. */
-  stored?: unknown;
-  /** The API's object, for a request that must repeat its unmanaged fields. */
+  /** The API's object, for a request that replaces it. */
   remote?: unknown;
 }
 
-function chosen(schema: SchemaCursor, stored: unknown): unknown {
-  return isChosenByServer(schema) ? stored ?? undefined : undefined;
+/** Whether `value` leaves any field to the server. */
+export function omitsChosen(schema: SchemaCursor, value: unknown): boolean {
+  if (value === undefined) return isChosenByServer(schema);
+  const keys = Array.isArray(value)
+    ? [...value.keys()]
+    : isRecord(value)
+    ? [...schema.fields, ...Object.keys(value)]
+    : [];
+  return keys.some((key) =>
+    omitsChosen(schema.child(key), childOf(value, key))
+  );
 }
 
-/** The only element of `list` that has the identifying field of `item`. */
-function counterpart(
+/** For each item, a distinct element of `list` with equal scalar fields, or else the same `id` or `name`. */
+function counterparts(
+  items: unknown[],
   list: unknown,
-  item: unknown,
   rename: (name: string) => string,
-): unknown {
-  if (!Array.isArray(list) || !isRecord(item)) return undefined;
-  const key = ["id", "name", ...Object.keys(item)].find((key) =>
-    ["string", "number"].includes(typeof item[key])
+): unknown[] {
+  const all = Array.isArray(list) ? list : [];
+  const rest = [...all];
+  const take = (item: unknown, names?: string[]): unknown => {
+    const fields = Object.entries(isRecord(item) ? item : {})
+      .filter(([key, it]) => !isContainer(it) && (names?.includes(key) ?? true))
+      .filter(([key]) => all.some((it) => childOf(it, rename(key)) != null));
+    const index = rest.findIndex((other) =>
+      fields.every(([key, it]) =>
+        String(childOf(other, rename(key))) === String(it)
+      )
+    );
+    return index < 0 || fields.length === 0
+      ? undefined
+      : rest.splice(index, 1)[0];
+  };
+  return items.map((item) => take(item)).map((found, index) =>
+    found ?? take(items[index], ["id"]) ?? take(items[index], ["name"])
   );
-  const found = list.filter((it) =>
-    key && String(childOf(it, rename(key))) === String(item[key])
-  );
-  return found.length === 1 ? found[0] : undefined;
 }
 
 /** The path of a value such as `****` in `body` that the props in `own` do not contain. */

@@ -14,7 +14,14 @@ import { childOf, isEmpty, sameJson } from "../values.ts";
 import { defined } from "../wire.ts";
 import { type RestClient, verifyCredentials } from "./client.ts";
 import type { StepRequest } from "./definition.ts";
-import { converted, Fields, isUnset, patched, repeatedMask } from "./fields.ts";
+import {
+  converted,
+  Fields,
+  isUnset,
+  omitsChosen,
+  patched,
+  repeatedMask,
+} from "./fields.ts";
 import type { Layout, StepName } from "./layout.ts";
 import type { Json, RestResponse } from "./options.ts";
 import { fieldAt } from "./paging.ts";
@@ -133,7 +140,36 @@ export class Operation {
     }
     if (definition.update === false) return stored ?? undefined;
     await this.#lock();
-    return await this.#settle([await this.#update(current)], stored);
+    const updated = await this.#update(current);
+    await this.#undoChangedId(updated, current);
+    return await this.#settle([updated], stored);
+  }
+
+  /** An ID cannot change in the state, so the object would be lost. */
+  async #undoChangedId(updated: unknown, current: Members): Promise<void> {
+    const { id, propNames } = this.#layout;
+    const parameters = this.#parametersOf(updated);
+    const isChanged = (name: string): boolean =>
+      !propNames.includes(name) && parameters[name] !== this.#parameters[name];
+    // The response may describe a job instead.
+    if (!id.names.some(isChanged) || await this.#find()) return;
+    const moved = id.format(parameters);
+    const outcome = await new Operation(
+      this.#layout,
+      this.#api,
+      this.#context,
+      current,
+      moved,
+    )
+      .#update(this.#props).then(
+        () => "so it was undone",
+        (error) =>
+          `and undoing it failed: ${error.message}. Import the object with that ID`,
+      );
+    throw new Error(
+      `The update changed the ID to "${moved}", ${outcome}\n` +
+        "hint: use an ID that never changes, or mark the prop with `x-replaces`",
+    );
   }
 
   async delete(): Promise<void> {
@@ -310,17 +346,21 @@ export class Operation {
   }
 
   async #update(current: Members | null): Promise<unknown> {
-    const { merge, body: edit } = this.#layout.step("update");
-    if (!merge) {
+    const { props, definition } = this.#layout;
+    const { method, merge, body: edit } = this.#layout.step("update");
+    const resetsChosen = typeof definition.update !== "function" &&
+      method === "PUT" && omitsChosen(props, this.#props);
+    if (!merge && !resetsChosen) {
       return await this.#run("update", this.#body("update", current), current);
     }
     const object = await this.#find();
     if (!object) {
       throw new Error("The object no longer exists\nhint: refresh the state");
     }
+    const changes = this.#body("update", current, object);
+    if (!merge) return await this.#run("update", changes, current);
     // The API may have returned placeholders for unreadable fields.
     const removals: Members = {};
-    const { props } = this.#layout;
     for (const schema of [props, props.child("writeOnly")]) {
       schema.fields.filter((name) =>
         schema !== props || props.child(name).is("x-unreadable")
@@ -331,7 +371,6 @@ export class Operation {
           })
         );
     }
-    const changes = this.#body("update", current, object);
     const body = patched(patched(object, removals), changes);
     const masked = edit ? undefined : repeatedMask(body, this.#props);
     if (masked !== undefined) {
@@ -365,7 +404,6 @@ export class Operation {
         value: this.#props?.[prop],
         previous,
         clearsKeys: merge || mergePatch,
-        stored: clears ? undefined : current?.[prop],
         remote,
       };
       this.#fields.write(body, prop, props.child(prop), change);

@@ -72,7 +72,9 @@ def drifts(schema: Schema, value: Any) -> Iterator[Change]:
         if site.action == "update" or not isinstance(leaf.drifted, list):
             yield Change(site.stored_path, leaf.drifted, site.action)
         if site.action == "update" and leaf is site.field.schema and site.field.presence in ("required", "optional"):
-            yield Change(site.stored_path, None, "update")
+            # A refresh keeps a required prop that the server omits.
+            if site.field.presence == "optional":
+                yield Change(site.stored_path, None, "update")
             yield Change(site.stored_path, {"wrong": "type"}, "update")
 
 

@@ -32,7 +32,8 @@ pub fn under_terraform(bench: &Bench) -> Result<Table> {
         terraform::table(&format!("{count} resources under Terraform"), &cases.map(|case| case.0), &measured)?;
     let [ours, go, ..] = &measured;
     for phase in PHASES {
-        table.target(&format!("{phase}: CPU / time_static"), ours.ratio(go, &format!("{phase}/cpu_s"))?, 0.7);
+        let limit = if phase == "apply" { 0.35 } else { 0.7 };
+        table.target(&format!("{phase}: CPU / time_static"), ours.ratio(go, &format!("{phase}/cpu_s"))?, limit);
     }
     Ok(table)
 }

@@ -1,12 +1,13 @@
 //! The middleware that wraps every provider: integrations and recording.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
 use denobridge_core::provider::reencode::Reencode;
 use denobridge_core::recording::Recorder;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
+use denobridge_integrations::run::CommandFolder;
 use thiserror::Error;
 
 use crate::identity::PluginIdentity;
@@ -35,6 +36,8 @@ pub struct Layers {
     recorder: Option<Arc<Recorder>>,
     integrations: Option<Arc<Integrations>>,
     named: Option<Arc<NamedFiles>>,
+    /// The address of the provider that was wrapped last.
+    latest_address: Arc<Mutex<Option<String>>>,
 }
 
 impl Layers {
@@ -53,6 +56,7 @@ impl Layers {
             recorder,
             integrations: Integrations::of_process(kind),
             named: Some(Arc::new(NamedFiles::new(kind))),
+            latest_address: Arc::default(),
         })
     }
 
@@ -65,11 +69,24 @@ impl Layers {
     /// Wraps the provider with the source address `address` in all layers.
     #[must_use]
     pub fn around(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
+        self.announce(address);
         let provider = recorded(provider, self.recorder.as_ref());
         match &self.integrations {
             Some(integrations) => integrations.around(provider, address, self.recorder.as_ref()),
             None => provider,
         }
+    }
+
+    /// Tells `denobridge run` that the provider sends events.
+    pub(crate) fn announce(&self, address: &str) {
+        *self.latest_address.lock().unwrap_or_else(PoisonError::into_inner) = Some(address.to_owned());
+        if let Some(folder) = CommandFolder::of_process() {
+            folder.add_participant(address);
+        }
+    }
+
+    pub(crate) fn take_latest_address(&self) -> Option<String> {
+        self.latest_address.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
     /// Wraps the generic provider in all layers, including integrations specified in its configuration.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use denobridge_core::Provider;
 use denobridge_framework::BuildError;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
+use denobridge_integrations::run::CommandFolder;
 use denobridge_pulumi::{Ending, Invocation, Options, PackageSource};
 use denobridge_registry::Environment;
 use denobridge_scripts::scripted::{self, PROVIDER_NAME, Runtime, ScriptedOptions};
@@ -15,6 +16,7 @@ use thiserror::Error;
 
 use crate::bridged::{Bridge, PluginIdentity};
 use crate::generic_package::generic_resource;
+use crate::integrations::Recording;
 use crate::layers::{Layers, LayersError, layered};
 use crate::packages::{Packages, Unparameterized, VERSION};
 use crate::sidecar::SidecarError;
@@ -155,57 +157,77 @@ pub async fn serve_pulumi(name: String, arguments: Vec<String>) -> Result<(), Pl
     let layers = Layers::of_process(HostKind::Pulumi, Some(&plugin))?;
     let options = Options::new(&plugin.name, &plugin.version, engine_address);
     let options = Options { recorder: layers.recorder().cloned(), ..options };
-    match release {
-        Some(release) => serve_release(release, options, layers).await,
-        None => serve_any(plugin, options, layers).await,
+    let source = Source::new(plugin.clone(), release.clone(), &Environment::of_process(), &layers)?;
+    let mut packages = Arc::clone(&source.packages);
+    if let Some(folder) = CommandFolder::of_process() {
+        packages = Arc::new(Recording { inner: packages, folder, plugin, release, layers: layers.clone() });
     }
-}
-
-/// Serves bridged providers and, under the name `denobridge`, scripts and script packages.
-async fn serve_any(plugin: PluginIdentity, options: Options, layers: Layers) -> Result<(), PluginError> {
-    let runtime = Runtime::default();
-    let (unparameterized, scripts) = if plugin.name == PROVIDER_NAME {
-        let packages = ScriptPackages::new(plugin.clone(), Environment::of_process(), runtime.clone());
-        let (runtime, layers) = (runtime.clone(), layers.clone());
-        let packages = packages.within(layers.clone());
-        let unparameterized = Unparameterized::scripts_at(&plugin.version, move || {
-            Ok::<_, BuildError>(layers.around_embedded(embedded(runtime.clone())?, TERRAFORM_ADDRESS))
-        });
-        (unparameterized, Some(packages))
-    } else {
-        (Unparameterized::AnyProvider(plugin.clone()), None)
-    };
-    let bridge = Arc::new(Bridge::new(plugin, Environment::of_process()).within(layers.clone()));
-    let source = Arc::new(Packages::new(unparameterized, Arc::clone(&bridge), scripts));
     let shutdown = async {
         // Integrations shut down before the providers that they observe.
         layers.end(ShutdownReason::Complete).await;
-        futures::future::join(runtime.shutdown(), bridge.shutdown()).await;
+        source.shutdown().await;
     };
-    serve_source(options, source, shutdown).await
+    serve_source(options, packages, shutdown).await
 }
 
-/// Serves a package built by `denobridge build`.
-async fn serve_release(release: Release, options: Options, layers: Layers) -> Result<(), PluginError> {
-    let runtime = Runtime::default();
-    let scripts = runtime.clone();
-    let described = release.package_options()?;
-    note(&release, &layers);
-    let package = denobridge_pulumi::plugin(&release.package.name, &release.package.version)
-        .describe(|package| *package = described)
-        .takes_over(generic_resource().into_iter().collect());
-    let around = layers.clone();
-    let release = Arc::new(release);
-    let served = Arc::clone(&release);
-    let plugin = package.source_of_each(move || {
-        Ok::<_, TypedError>(around.around(released(&served, scripts.clone())?, &served.address))
-    });
-    let source = ReleaseSource { release, plugin };
-    let shutdown = async {
-        layers.end(ShutdownReason::Complete).await;
-        runtime.shutdown().await;
-    };
-    serve_source(options, Arc::new(source), shutdown).await
+/// The packages of a Pulumi plugin, and the processes that they start.
+pub(crate) struct Source {
+    pub packages: Arc<dyn PackageSource>,
+    runtime: Runtime,
+    bridge: Option<Arc<Bridge>>,
+}
+
+impl Source {
+    pub fn new(
+        plugin: PluginIdentity,
+        release: Option<Release>,
+        environment: &Environment,
+        layers: &Layers,
+    ) -> Result<Self, PluginError> {
+        release.map_or_else(|| Ok(Self::any(plugin, environment, layers)), |release| Self::release(release, layers))
+    }
+
+    /// Bridged providers and, under the name `denobridge`, scripts and script packages.
+    fn any(plugin: PluginIdentity, environment: &Environment, layers: &Layers) -> Self {
+        let runtime = Runtime::default();
+        let (unparameterized, scripts) = if plugin.name == PROVIDER_NAME {
+            let packages = ScriptPackages::new(plugin.clone(), environment.clone(), runtime.clone());
+            let (runtime, layers) = (runtime.clone(), layers.clone());
+            let packages = packages.within(layers.clone());
+            let unparameterized = Unparameterized::scripts_at(&plugin.version, move || {
+                Ok::<_, BuildError>(layers.around_embedded(embedded(runtime.clone())?, TERRAFORM_ADDRESS))
+            });
+            (unparameterized, Some(packages))
+        } else {
+            (Unparameterized::AnyProvider(plugin.clone()), None)
+        };
+        let bridge = Arc::new(Bridge::new(plugin, environment.clone()).within(layers.clone()));
+        let packages = Arc::new(Packages::new(unparameterized, Arc::clone(&bridge), scripts));
+        Self { packages, runtime, bridge: Some(bridge) }
+    }
+
+    /// A package built by `denobridge build`.
+    fn release(release: Release, layers: &Layers) -> Result<Self, PluginError> {
+        let runtime = Runtime::default();
+        let scripts = runtime.clone();
+        let described = release.package_options()?;
+        note(&release, layers);
+        let package = denobridge_pulumi::plugin(&release.package.name, &release.package.version)
+            .describe(|package| *package = described)
+            .takes_over(generic_resource().into_iter().collect());
+        let around = layers.clone();
+        let release = Arc::new(release);
+        let served = Arc::clone(&release);
+        let plugin = package.source_of_each(move || {
+            Ok::<_, TypedError>(around.around(released(&served, scripts.clone())?, &served.address))
+        });
+        Ok(Self { packages: Arc::new(ReleaseSource { release, plugin }), runtime, bridge: None })
+    }
+
+    pub async fn shutdown(&self) {
+        let bridges = futures::future::join_all(self.bridge.iter().map(|bridge| bridge.shutdown()));
+        futures::future::join(self.runtime.shutdown(), bridges).await;
+    }
 }
 
 /// Serves `source`, then runs `shutdown`.

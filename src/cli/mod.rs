@@ -84,6 +84,11 @@ enum Command {
 /// uses different codes for its own errors.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let arguments: Vec<OsString> = arguments.into_iter().collect();
+    if let Some((program, rest)) = arguments.split_first()
+        && let Some(shim) = run::Shim::of(program.as_ref())
+    {
+        return block_on(run::run_shim(shim, rest.to_vec()));
+    }
     let is_run = arguments.get(1).is_some_and(|command| command == "run");
     let command_line = match CommandLine::try_parse_from(arguments) {
         Ok(command_line) => command_line,

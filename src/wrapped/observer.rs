@@ -18,6 +18,7 @@ pub(super) struct Around {
 impl Around {
     /// Returns `None` if no layer is enabled, so that the proxy does not decode messages.
     pub(super) fn observer(layers: Layers, address: &str) -> Option<Arc<dyn Observer>> {
+        layers.announce(address);
         let around = Self { layers, address: address.to_owned() };
         (!around.layers.is_empty()).then(|| Arc::new(around) as _)
     }

@@ -14,6 +14,7 @@ CRITICAL = (
     "migrate/test_rehearsal.py",
     "migrate/test_round_trip.py::test_secrets",
     "migrate/test_safety.py",
+    "policies/",
     "programs/test_replacement.py",
     "regressions/",
 )

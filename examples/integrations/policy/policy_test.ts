@@ -43,6 +43,8 @@ Deno.test("types can be forbidden, or protected from deletion", async () => {
     proposed_state: null,
   };
   equal((await under.ask("prePlan", gone)).status, "fail");
+  const replaced = { resource: gone.resource, action: "replace" } as const;
+  equal((await under.ask("postPlan", replaced)).status, "fail");
   const server_gone = { prior_state: server, proposed_state: null };
   equal((await under.ask("prePlan", server_gone)).status, "pass");
 });

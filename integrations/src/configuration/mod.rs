@@ -30,6 +30,7 @@ use crate::Hook;
 pub use self::discovery::{Discovery, GATE, Search, SeveralFiles, VARIABLE};
 pub use self::duration::BadDuration;
 pub use self::error::{ConfigurationError, ConfigurationErrors, Fault};
+pub(crate) use self::scope::matches as names_provider;
 
 /// The default timeout for each hook call.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);

@@ -22,7 +22,8 @@ impl Integration {
     }
 }
 
-fn matches(entry: &str, provider: &str) -> bool {
+/// Whether `entry` names the provider.
+pub(crate) fn matches(entry: &str, provider: &str) -> bool {
     let (entry, provider) = (entry.to_lowercase(), provider.to_lowercase());
     let entry = Identity::parse(&entry);
     if !provider.contains('/') {

@@ -218,6 +218,14 @@ impl Engine {
         matches!(&self.asking, Asking::Own(own) if own.subscribes(name, hook))
     }
 
+    /// Warns about filters that cannot match. `types` are all types of one or more providers.
+    pub(crate) async fn check_filters(&self, types: Vec<Arc<str>>) -> Diagnostics {
+        match &self.asking {
+            Asking::Own(own) => own.check_filters(&types),
+            Asking::Wrapper(remote) => remote.check_filters(types).await,
+        }
+    }
+
     /// Sets the process-wide log, which defaults to the log of the first call.
     pub(crate) fn log_to(&self, log: &Arc<dyn LogSink>) {
         if let Asking::Own(own) = &self.asking {
@@ -260,7 +268,7 @@ impl Engine {
     pub(crate) async fn before_changes(&self, provider: &str) -> Outcome {
         let Asking::Wrapper(remote) = &self.asking else { return Outcome::default() };
         match remote.before_changes().await {
-            Ok(()) => Outcome::default(),
+            Ok(outcome) => outcome,
             Err(reason) => self.cannot_ask(Hook::PlanStageComplete, provider, "apply", &reason),
         }
     }

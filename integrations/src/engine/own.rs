@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use denobridge_core::call::{LogLevel, LogSink};
@@ -45,6 +46,10 @@ pub(super) struct Own {
     /// Integrations that have been reported as disabled.
     disabled: Mutex<BTreeSet<Arc<str>>>,
     interruption: CancellationToken,
+    /// The error that prevents saving a decision, if any.
+    reservation: OnceLock<Option<String>>,
+    /// Whether a decision is missing from the run directory.
+    has_unsaved: AtomicBool,
 }
 
 impl Own {
@@ -73,6 +78,8 @@ impl Own {
             remarked: Mutex::default(),
             disabled: Mutex::default(),
             interruption,
+            reservation: OnceLock::new(),
+            has_unsaved: AtomicBool::new(false),
         }
     }
 
@@ -135,6 +142,9 @@ impl Own {
             outcome.diagnostics.push(halted(&halt, question.label));
             return outcome;
         }
+        if let Some(error) = self.reserve(question) {
+            return Outcome { diagnostics: error.into(), denied: true };
+        }
         let awaited = self.await_verdict(question);
         let asked = self.choose(question, &subject, messages, awaited.as_ref(), &mut outcome).await;
         let calls = asked.iter().map(|(client, text)| async {
@@ -158,11 +168,27 @@ impl Own {
             self.remark(client, place, &mut outcome);
         }
         self.warn_about_report(place, &mut outcome);
-        // All denials are saved by now.
-        if let Some(awaited) = &awaited {
+        self.release(awaited.as_ref());
+        outcome
+    }
+
+    /// Fails the first operation in a hard integration's scope if a later denial could not be saved.
+    fn reserve(&self, question: &Question<'_>) -> Option<Diagnostic> {
+        let mut all = self.configuration.integrations.iter().filter(|_| Place::of(question.hook) == Place::Before);
+        let hard = all.find(|one| one.fail_mode == FailMode::Hard && question.is_in_scope(one))?;
+        let error =
+            self.reservation.get_or_init(|| self.run.reserve().err().map(|error| error.to_string())).as_ref()?;
+        Some(Diagnostic::error(
+            format!("[{}] cannot save policy decisions in {}: {error}", hard.name, self.run.path().display()),
+            "hint: free some space, or set TMPDIR to a writable directory",
+        ))
+    }
+
+    /// Removes the marker that blocks the apply, unless it has to stand in for a denial.
+    fn release(&self, awaited: Option<&Awaited>) {
+        if let Some(awaited) = awaited.filter(|_| !self.has_unsaved.load(Ordering::Acquire)) {
             awaited.answered();
         }
-        outcome
     }
 
     /// Selects the subscribers and their payloads. Adds the failures of unavailable integrations to `outcome`.
@@ -215,7 +241,7 @@ impl Own {
         if let Some(awaited) = awaited.filter(|awaited| awaited.is_open()) {
             outcome.denied = true;
             self.remember(&awaited.verdict, RunFolder::deny_apply);
-            awaited.answered();
+            self.release(Some(awaited));
         }
         let mut integrations = asked.iter().map(|(client, _)| client.integration());
         if Place::of(question.hook) == Place::Before && integrations.any(|one| one.fail_mode == FailMode::Hard) {
@@ -233,6 +259,16 @@ impl Own {
 
     pub(super) fn report_error(&self) -> Option<&Diagnostic> {
         self.report.as_ref()?.error()
+    }
+
+    /// Warns about the types in filters that look like a provider's, but that its schema lacks.
+    pub(super) fn check_filters(&self, types: &[Arc<str>]) -> Diagnostics {
+        let mut outcome = Outcome::default();
+        for client in self.clients.get().into_iter().flatten() {
+            client.check_filter(types);
+            Self::warn_about_hooks(client, Place::Before, &mut outcome);
+        }
+        outcome.diagnostics
     }
 
     pub(super) fn subscribes(&self, name: &str, hook: Hook) -> bool {
@@ -259,6 +295,7 @@ impl Own {
     fn remember<T>(&self, verdict: &Verdict, write: impl Fn(&RunFolder, &Verdict) -> io::Result<T>) -> Option<T> {
         let written = write(&self.run, verdict);
         if let Err(error) = &written {
+            self.has_unsaved.store(true, Ordering::Release);
             self.log.log(
                 LogLevel::Error,
                 &verdict.integration,

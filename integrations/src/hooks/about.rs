@@ -144,7 +144,7 @@ impl Hooks {
 }
 
 /// The type and the name in a URN: `urn:pulumi:STACK::PROJECT::PARENT$TYPE::NAME`.
-fn type_and_name(urn: &str) -> Option<(&str, &str)> {
+pub(crate) fn type_and_name(urn: &str) -> Option<(&str, &str)> {
     let mut parts = urn.splitn(4, "::").skip(2);
     let (types, name) = (parts.next()?, parts.next()?);
     Some((types.rsplit('$').next().unwrap_or(types), name))

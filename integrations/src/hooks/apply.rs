@@ -3,7 +3,7 @@
 use denobridge_core::cty::Value;
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
 use denobridge_core::schema::SchemaKind;
-use denobridge_core::{Call, CallError, Diagnostics};
+use denobridge_core::{Call, CallError, Diagnostic, Diagnostics};
 
 use super::{About, Hooks, Pending};
 use crate::Hook;
@@ -29,6 +29,7 @@ impl Hooks {
         call: &Call,
         request: &ApplyResourceChangeRequest,
     ) -> Result<Applying, Diagnostics> {
+        self.require_checked_command()?;
         let said = self.require_apply(call).await?;
         let name = &request.type_name;
         let Some(component) = self.component(SchemaKind::Resource, name) else {
@@ -56,6 +57,18 @@ impl Hooks {
         };
         let pending = self.admit(call, Hook::PreApply, about, Some(action), said, event).await?;
         Ok(Applying(Some(Asked { pending, prior, action })))
+    }
+
+    /// Fails if a script bypassed the plan check of `denobridge run`.
+    fn require_checked_command(&self) -> Result<(), Diagnostics> {
+        if !(self.engine.shares_secrets() && crate::run::is_unchecked()) {
+            return Ok(());
+        }
+        Err(Diagnostic::error(
+            "`denobridge run` did not check the plan of this command",
+            "hint: start the program by its name, through the PATH that `denobridge run` sets, or pass `--allow-unchecked`",
+        )
+        .into())
     }
 
     /// Runs after ApplyResourceChange. Returns additional warnings, never errors.

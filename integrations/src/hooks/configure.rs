@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderResponse};
+use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Severity};
 
 use super::{Hooks, failed};
@@ -62,6 +63,10 @@ impl Hooks {
         }
         let stage = if self.applies(request) { Stage::Apply } else { Stage::Plan };
         said.extend(self.begin_stage(call, stage).await.unwrap_or_else(|refused| refused));
+        if let Some(schema) = self.schema.get().filter(|_| stage == Stage::Plan) {
+            let types = SchemaKind::ALL.into_iter().flat_map(|kind| schema.names(kind)).cloned().collect();
+            said.extend(self.engine.check_filters(types).await);
+        }
         said
     }
 
@@ -201,7 +206,7 @@ impl Hooks {
     }
 }
 
-fn denied(verdict: &Verdict) -> Diagnostic {
+pub(crate) fn denied(verdict: &Verdict) -> Diagnostic {
     let summary = format!("[{}] apply: blocked because this integration rejected the plan", verdict.integration);
     Diagnostic::error(summary, verdict.message.clone())
 }

@@ -33,7 +33,9 @@ use crate::redaction::{self, ShortSecrets, View};
 use crate::run::{HostProcess, Place, operation_of};
 use crate::state_file::Addresses;
 
+pub(crate) use about::type_and_name;
 use about::{About, Components};
+pub(crate) use configure::denied;
 pub(crate) use plan::plan_of_deletion;
 use previews::Previews;
 use repeats::Repeats;

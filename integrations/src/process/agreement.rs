@@ -1,5 +1,8 @@
 //! Negotiates an integration's hooks from its `initialize` response.
 
+use std::collections::HashSet;
+use std::sync::Arc;
+
 use serde::Deserialize;
 use serde_json::Value as Json;
 
@@ -81,10 +84,32 @@ impl Agreement {
     pub(super) fn usable(&self) -> impl Iterator<Item = Hook> {
         let no_types = self.filter.types.as_ref().is_some_and(|types| types.iter().all(|name| name.contains('*')));
         let no_actions = self.filter.actions.as_ref().is_some_and(Vec::is_empty);
+        // A replacement is applied as a deletion and a creation.
+        let is_applied = |action: &Action| !matches!(action, Action::Replace | Action::NoOp);
+        let none_applied = self.filter.actions.as_ref().is_some_and(|actions| !actions.iter().any(is_applied));
         Hook::ALL.iter().copied().filter(|hook| self.hooks.contains(*hook)).filter(move |hook| match hook {
-            Hook::PostPlan | Hook::PreApply | Hook::PostApply => !no_types && !no_actions,
+            Hook::PostPlan => !no_types && !no_actions,
+            Hook::PreApply | Hook::PostApply => !no_types && !none_applied,
             _ => !no_types || hook.subject() == Subject::Stage,
         })
+    }
+
+    /// The warnings for the parts of the filter that can match nothing. `types` are all types of some providers.
+    pub(super) fn unmatchable(&self, types: &[Arc<str>]) -> Vec<String> {
+        let prefix = |name: &str| name.split(['_', ':']).next().unwrap_or(name).to_lowercase();
+        let prefixes: HashSet<_> = types.iter().map(|name| prefix(name)).collect();
+        let is_unknown = |name: &&String| {
+            name.contains('*') || (prefixes.contains(&prefix(name)) && !types.iter().any(|known| **known == **name))
+        };
+        let names = self.filter.types.iter().flatten().filter(is_unknown);
+        let hooks =
+            Hook::ALL.iter().filter(|hook| self.hooks.contains(**hook) && !self.usable().any(|it| it == **hook));
+        names
+            .map(|name| {
+                format!("the filter's type `{name}` matches nothing: no provider has a type with that exact name")
+            })
+            .chain(hooks.map(|hook| format!("the filter matches no event of the hook `{hook}`")))
+            .collect()
     }
 
     /// If no hook is usable, the cause and a fix.
@@ -142,6 +167,17 @@ mod tests {
     fn agreed(subscribed: &Json, possible: &[Hook]) -> Agreement {
         let answer = json!({"name": "x", "version": "1", "subscribed_hooks": subscribed});
         Agreement::of(Ok(answer), possible.iter().copied().collect(), &Known::default()).unwrap()
+    }
+
+    #[test]
+    fn filter_entries_that_cannot_match_are_reported() {
+        let filter = json!({"types": ["aws_db", "aws_dv", "aws:rds:Db", "gcp_db", "x*"], "actions": ["replace"]});
+        let hooks = ["post-plan", "pre-apply"];
+        let answer = json!({"name": "x", "version": "1", "subscribed_hooks": hooks, "filter": filter});
+        let agreement = Agreement::of(Ok(answer), Hook::ALL.iter().copied().collect(), &Known::default()).unwrap();
+        let warnings = agreement.unmatchable(&["aws_db".into()]);
+        let named: Vec<_> = warnings.iter().filter_map(|warning| warning.split('`').nth(1)).collect();
+        assert_eq!(named, ["aws_dv", "aws:rds:Db", "x*", &Hook::PreApply.to_string()]);
     }
 
     fn asked(agreement: &Agreement) -> Vec<Hook> {

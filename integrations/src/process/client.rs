@@ -161,6 +161,13 @@ impl Client {
         Some(HookResult { status: Status::Fail, messages: Some(messages), ..empty_pass() })
     }
 
+    /// Adds a warning for each part of the filter that can match nothing, unless the whole integration is unusable.
+    pub(crate) fn check_filter(&self, types: &[Arc<str>]) {
+        let mut lifecycle = self.lifecycle();
+        let agreement = lifecycle.agreement.clone().filter(|agreement| agreement.why_unusable().is_none());
+        agreement.iter().flat_map(|agreement| agreement.unmatchable(types)).for_each(|remark| lifecycle.remark(remark));
+    }
+
     /// Whether the integration has started and is called at this hook.
     pub(crate) fn subscribes(&self, hook: Hook) -> bool {
         self.lifecycle().usable_hooks().any(|usable| usable == hook)

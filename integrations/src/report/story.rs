@@ -1,6 +1,6 @@
 //! Reconstructs a run from its JSONL report.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::io::{self, BufRead};
 
 use serde_json::Value as Json;
@@ -21,6 +21,8 @@ pub(super) struct Story {
     /// The position of the latest request with each [`key`].
     positions: HashMap<(Step, String), usize>,
     pub(super) integrations: BTreeMap<String, Tally>,
+    /// The sequence numbers of the `pre-apply` events that belong to the check of a plan.
+    advance: HashSet<u64>,
 }
 
 /// A completed stage.
@@ -97,6 +99,10 @@ impl Story {
             return;
         }
         let Some(hook) = Hook::parse(&hook).filter(|_| params.get("resource").is_some()) else { return };
+        if hook == Hook::PreApply && params["run"]["stage"] == "plan" {
+            self.advance.extend(params["run"]["seq"].as_u64());
+            return;
+        }
         let key = key(Step::of(hook), line);
         let is_completed = self.positions.get(&key).is_some_and(|position| self.requests[*position].completed);
         if hook.moment() == Moment::Before || is_completed {
@@ -119,7 +125,11 @@ impl Story {
         tally.spoke += u64::from(answered.effect != "noted");
         tally.unanswered += u64::from(line["status"].is_null());
         tally.times.push(answered.milliseconds);
-        let step = Hook::parse(&answered.hook).map_or(Step::Stage, Step::of);
+        let is_advance = line["seq"].as_u64().is_some_and(|seq| self.advance.contains(&seq));
+        if is_advance && answered.effect == "noted" {
+            return;
+        }
+        let step = if is_advance { Step::Plan } else { Hook::parse(&answered.hook).map_or(Step::Stage, Step::of) };
         self.request(step, line).answers.push(answered);
     }
 

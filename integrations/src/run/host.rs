@@ -30,18 +30,6 @@ impl HostProcess {
         Self { id, started: start_time(id).unwrap_or(0), arguments: arguments(id) }
     }
 
-    /// The running process with this [`name`](Self::name).
-    #[cfg(target_os = "linux")]
-    pub(crate) fn named(name: &str) -> Option<Self> {
-        let id = name.split_once('-')?.0.parse().ok()?;
-        Some(Self { id, started: start_time(id)?, arguments: arguments(id) }).filter(|process| process.run_id() == name)
-    }
-
-    #[cfg(target_os = "linux")]
-    pub(crate) fn proc_directory(&self) -> std::path::PathBuf {
-        format!("/proc/{}", self.id).into()
-    }
-
     /// A unique name for the process, on platforms that expose parent processes.
     #[must_use]
     pub fn name(&self) -> Option<String> {

@@ -3,19 +3,23 @@
 //! Terraform starts a process per provider configuration and graph walk, and Pulumi one per deployment. They have the same
 //! parent, so a directory named after its ID and start time stores the run's halts, apply denials and completed walks.
 
+mod checked;
 mod command;
 mod host;
 mod place;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use checked::is_unchecked;
+#[doc(hidden)]
+pub use checked::{COMMAND_VARIABLE, CommandFolder, UNCHECKED};
 pub(crate) use command::{is_test, operation_of};
 pub use host::HostProcess;
 pub use place::Place;
@@ -31,6 +35,9 @@ pub struct Verdict {
     /// The reason, which may span several lines.
     pub message: String,
 }
+
+const HALT: &str = "halt.json";
+const DENIAL: &str = "verdict.json";
 
 /// The prefix of marker files that block the apply until an integration responds.
 const UNANSWERED: &str = "unanswered-";
@@ -55,6 +62,8 @@ pub struct RunFolder {
     id: Arc<str>,
     /// The host whose walks are counted, where a run may have several.
     host: Option<Arc<str>>,
+    /// This process's verdicts by file name, which hold even if their files are lost.
+    verdicts: Arc<Mutex<BTreeMap<&'static str, Verdict>>>,
 }
 
 impl RunFolder {
@@ -106,7 +115,7 @@ impl RunFolder {
     /// The directory cannot be created or belongs to another user.
     pub fn at(path: PathBuf, id: &str) -> io::Result<Self> {
         private(&path)?;
-        Ok(Self { path, id: id.into(), host: None })
+        Ok(Self { path, id: id.into(), host: None, verdicts: Arc::default() })
     }
 
     /// The run ID.
@@ -126,13 +135,13 @@ impl RunFolder {
     /// # Errors
     /// The verdict cannot be saved.
     pub fn halt(&self, verdict: &Verdict) -> io::Result<()> {
-        self.keep("halt.json", verdict)
+        self.decide(HALT, verdict)
     }
 
     /// The verdict that halted the run, if any.
     #[must_use]
     pub fn halted(&self) -> Option<Verdict> {
-        self.kept("halt.json")
+        self.decided(HALT)
     }
 
     /// Blocks the run's apply stage.
@@ -140,13 +149,16 @@ impl RunFolder {
     /// # Errors
     /// The verdict cannot be saved.
     pub fn deny_apply(&self, verdict: &Verdict) -> io::Result<()> {
-        self.keep("verdict.json", verdict)
+        self.decide(DENIAL, verdict)
     }
 
     /// The verdict that blocks the apply, if any.
     #[must_use]
     pub fn apply_denied(&self) -> Option<Verdict> {
-        self.kept("verdict.json").or_else(|| self.unanswered().into_iter().find_map(|name| self.kept(&name)))
+        self.decided(DENIAL).or_else(|| match self.unanswered() {
+            Ok(names) => names.into_iter().find_map(|name| self.kept(&name)),
+            Err(error) => Some(unreadable(&self.path, error)),
+        })
     }
 
     /// Blocks the apply with `without_answer` until the result is resolved, even if this process is killed.
@@ -164,7 +176,7 @@ impl RunFolder {
     /// Whether a running process has a pending verdict.
     #[must_use]
     pub fn awaits_verdict(&self) -> bool {
-        self.unanswered().iter().any(|name| {
+        self.unanswered().unwrap_or_default().iter().any(|name| {
             let process =
                 name.strip_prefix(UNANSWERED).and_then(|rest| rest.rsplit_once('.')).map(|(process, _)| process);
             process.is_some_and(|process| !HostProcess::is_over(process))
@@ -172,11 +184,13 @@ impl RunFolder {
     }
 
     /// The file names of pending verdicts.
-    fn unanswered(&self) -> Vec<String> {
-        let entries = fs::read_dir(&self.path).into_iter().flatten().flatten();
-        let names = entries.map(|entry| entry.file_name().to_string_lossy().into_owned());
+    fn unanswered(&self) -> io::Result<Vec<String>> {
+        let entries = fs::read_dir(&self.path)?.collect::<io::Result<Vec<_>>>()?;
+        let names = entries.iter().map(|entry| entry.file_name().to_string_lossy().into_owned());
         // Temporary files have an extra suffix.
-        names.filter(|name| name.strip_prefix(UNANSWERED).is_some_and(|rest| rest.matches('.').count() == 1)).collect()
+        Ok(names
+            .filter(|name| name.strip_prefix(UNANSWERED).is_some_and(|rest| rest.matches('.').count() == 1))
+            .collect())
     }
 
     /// The one-based number of the provider's next plan. `terraform destroy` plans twice, in separate processes.
@@ -206,7 +220,39 @@ impl RunFolder {
         self.path.join(format!("previewed-{host}{}", file_name(provider)))
     }
 
+    /// Writes a general denial that this process can later publish by renaming it, which needs no free space.
+    ///
+    /// # Errors
+    /// The directory cannot store a decision.
+    pub(crate) fn reserve(&self) -> io::Result<()> {
+        let message = format!("A policy's decision could not be saved in {}.", self.path.display());
+        fs::write(self.reserved(), serde_json::to_vec(&Verdict { integration: "denobridge".into(), message })?)
+    }
+
+    fn reserved(&self) -> PathBuf {
+        self.path.join(format!("reserved-{}", std::process::id()))
+    }
+
+    fn decide(&self, name: &'static str, verdict: &Verdict) -> io::Result<()> {
+        self.verdicts.lock().unwrap_or_else(PoisonError::into_inner).entry(name).or_insert_with(|| verdict.clone());
+        self.keep(name, verdict)
+    }
+
+    fn decided(&self, name: &str) -> Option<Verdict> {
+        self.kept(name).or_else(|| self.verdicts.lock().unwrap_or_else(PoisonError::into_inner).get(name).cloned())
+    }
+
     fn keep(&self, name: &str, verdict: &Verdict) -> io::Result<()> {
+        // A cleaner of temporary files may have removed the directory.
+        let published = self.publish(name, verdict).or_else(|_| {
+            self.path.parent().filter(|all| !all.exists()).map_or(Ok(()), private)?;
+            private(&self.path)?;
+            self.publish(name, verdict)
+        });
+        published.or_else(|error| fs::rename(self.reserved(), self.path.join(name)).map_err(|_| error))
+    }
+
+    fn publish(&self, name: &str, verdict: &Verdict) -> io::Result<()> {
         // A hard link publishes the file atomically without replacing an earlier verdict.
         let aside = self.path.join(format!("{name}.{}", std::process::id()));
         let mut file = File::create(&aside)?;
@@ -221,13 +267,18 @@ impl RunFolder {
     }
 
     fn kept(&self, name: &str) -> Option<Verdict> {
-        let text = fs::read(self.path.join(name)).ok()?;
-        // A corrupt file still counts as a denial.
-        Some(serde_json::from_slice(&text).unwrap_or_else(|error| Verdict {
-            integration: "denobridge".into(),
-            message: format!("failed to read {}: {error}", self.path.join(name).display()),
-        }))
+        let path = self.path.join(name);
+        match fs::read(&path) {
+            Ok(text) => Some(serde_json::from_slice(&text).unwrap_or_else(|error| unreadable(&path, error))),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+            Err(error) => Some(unreadable(&path, error)),
+        }
     }
+}
+
+/// A decision that cannot be read counts as a denial.
+fn unreadable(path: &Path, reason: impl std::fmt::Display) -> Verdict {
+    Verdict { integration: "denobridge".into(), message: format!("failed to read {}: {reason}", path.display()) }
 }
 
 /// An address as part of a file's name.
@@ -339,5 +390,28 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         std::os::unix::fs::symlink(folder.path(), folder.path().join("run")).unwrap();
         assert!(RunFolder::at(folder.path().join("run"), "run").is_err());
+    }
+
+    #[test]
+    fn denial_survives_a_failed_write() {
+        let folder = tempfile::tempdir().unwrap();
+        let open = || RunFolder::at(folder.path().join("run"), "run").unwrap();
+        let (run, verdict) = (open(), Verdict { integration: "policy".into(), message: "no".to_owned() });
+        run.reserve().unwrap();
+        for name in [DENIAL, HALT] {
+            fs::create_dir(run.path().join(format!("{name}.{}", std::process::id()))).unwrap();
+        }
+        run.deny_apply(&verdict).unwrap();
+        assert!(open().apply_denied().unwrap().message.contains("could not be saved"));
+        run.halt(&verdict).unwrap_err();
+        assert_eq!(run.halted(), Some(verdict));
+    }
+
+    #[test]
+    fn removed_directory_blocks_the_apply() {
+        let folder = tempfile::tempdir().unwrap();
+        let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
+        run.remove();
+        assert!(run.apply_denied().unwrap().message.contains("failed to read"));
     }
 }

@@ -1,4 +1,4 @@
-//! Finds the plan file in the arguments of `terraform` or `tofu`.
+//! Parses the arguments of `terraform` or `tofu`, and finds the plan file in them.
 
 /// Flags of `plan` and `apply` whose value may be the next argument.
 const VALUE_FLAGS: [&str; 17] = [
@@ -42,26 +42,74 @@ pub(super) struct Arguments {
 impl Arguments {
     /// Returns `None` if the command neither writes nor applies a plan file. `variable` reads the command's environment.
     pub(super) fn parse(arguments: &[String], variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
-        let (global, rest) = arguments.split_at(arguments.iter().position(|word| !word.starts_with('-'))?);
-        let (subcommand, rest) = rest.split_first()?;
-        let usage = match subcommand.as_str() {
-            "plan" => Usage::Writes,
-            "apply" => Usage::Applies,
+        let line = CommandLine::parse(arguments, variable)?;
+        let (usage, file) = match line.subcommand.as_str() {
+            "plan" => (Usage::Writes, line.value("out")?),
+            "apply" | "destroy" => (Usage::Applies, line.operand.as_deref()?),
             _ => return None,
         };
-        // Terraform inserts these after the subcommand, in this order. The last `-out` wins.
-        let inserted = [format!("TF_CLI_ARGS_{subcommand}"), "TF_CLI_ARGS".to_owned()];
-        let inserted = inserted.iter().filter_map(|name| shlex::split(&variable(name)?)).flatten();
-        let mut words = global.iter().cloned().chain(inserted).chain(rest.iter().cloned());
+        let variables = line.flags.iter().filter(|flag| flag.is_variable()).map(Flag::word).collect();
+        (!file.is_empty()).then(|| Self { usage, file: file.to_owned(), chdir: line.chdir.clone(), variables })
+    }
+}
 
-        let (mut out, mut operand, mut chdir, mut variables) = (None, None, None, Vec::new());
+/// A command line of Terraform or OpenTofu, including the arguments from `TF_CLI_ARGS` variables.
+#[derive(Debug)]
+pub struct CommandLine {
+    /// The value of `-chdir`.
+    pub chdir: Option<String>,
+    /// The subcommand, such as `apply`.
+    pub subcommand: String,
+    /// The subcommand's flags, in order.
+    pub flags: Vec<Flag>,
+    /// The last argument that is not a flag.
+    pub operand: Option<String>,
+}
+
+/// A flag of a [`CommandLine`].
+#[derive(Debug)]
+pub struct Flag {
+    /// The name, without hyphens.
+    pub name: String,
+    /// The value, if one is given.
+    pub value: Option<String>,
+}
+
+impl Flag {
+    /// The flag as one argument.
+    #[must_use]
+    pub fn word(&self) -> String {
+        self.value.as_ref().map_or_else(|| format!("-{}", self.name), |value| format!("-{}={value}", self.name))
+    }
+
+    /// Whether the flag sets input variables.
+    #[must_use]
+    pub fn is_variable(&self) -> bool {
+        matches!(self.name.as_str(), "var" | "var-file")
+    }
+}
+
+impl CommandLine {
+    /// Returns `None` if the command only prints help or the version. `variable` reads the command's environment.
+    pub fn parse(arguments: &[String], variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
+        let (global, rest) = arguments.split_at(arguments.iter().position(|word| !word.starts_with('-'))?);
+        let (subcommand, rest) = rest.split_first()?;
+        // Terraform inserts these after the subcommand, in this order. The last value of a flag wins.
+        let inserted = [format!("TF_CLI_ARGS_{subcommand}"), "TF_CLI_ARGS".to_owned()];
+        let mut words = global.to_vec();
+        for text in inserted.iter().filter_map(|name| variable(name)) {
+            // Text that cannot be split must not vanish. Terraform rejects it as a flag.
+            words.extend(shlex::split(&text).unwrap_or_else(|| vec![format!("-{text}")]));
+        }
+        let mut words = words.into_iter().chain(rest.iter().cloned());
+        let mut line = Self { chdir: None, subcommand: subcommand.clone(), flags: Vec::new(), operand: None };
         while let Some(word) = words.next() {
             if word == "--" {
-                operand = words.next().or(operand);
+                line.operand = words.next().or(line.operand);
                 break;
             }
             if word == "-" || !word.starts_with('-') {
-                operand = Some(word);
+                line.operand = Some(word);
                 continue;
             }
             let flag = word.trim_start_matches('-');
@@ -72,13 +120,23 @@ impl Arguments {
             };
             match name {
                 "h" | "help" | "v" | "version" => return None,
-                "chdir" => chdir = value,
-                "out" => out = value,
-                "var" | "var-file" => variables.extend(value.map(|value| format!("-{name}={value}"))),
-                _ => {}
+                "chdir" => line.chdir = value,
+                _ => line.flags.push(Flag { name: name.to_owned(), value }),
             }
         }
-        let file = if usage == Usage::Writes { out } else { operand };
-        Some(Self { usage, file: file.filter(|file| !file.is_empty())?, chdir, variables })
+        Some(line)
+    }
+
+    /// The last value of a flag.
+    #[must_use]
+    pub fn value(&self, name: &str) -> Option<&str> {
+        self.flags.iter().rfind(|flag| flag.name == name)?.value.as_deref()
+    }
+
+    /// Whether a boolean flag is true.
+    #[must_use]
+    pub fn is_set(&self, name: &str) -> bool {
+        let is_true = |value: &str| matches!(value, "1" | "t" | "T" | "true" | "TRUE" | "True");
+        self.flags.iter().rfind(|flag| flag.name == name).is_some_and(|flag| flag.value.as_deref().is_none_or(is_true))
     }
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
 use super::SavedPlan;
 use super::arguments::{Arguments, Usage};
@@ -13,7 +14,7 @@ use super::document::Document;
 use super::schemas::Schemas;
 use crate::configuration::VARIABLE;
 use crate::protocol::HostKind;
-use crate::run::{Place, RUN_VARIABLE};
+use crate::run::{COMMAND_VARIABLE, Place, RUN_VARIABLE};
 
 /// Prefixes of environment variables that apply to the user's command only.
 const NOT_INHERITED: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
@@ -28,39 +29,45 @@ pub(crate) struct PlanCommand {
     arguments: Arguments,
 }
 
-impl PlanCommand {
-    /// Describes a command that this process is about to start.
-    pub(crate) fn of_child(program: &Path, arguments: &[String]) -> Option<Self> {
-        let name = program.file_stem()?.to_str()?;
-        let unversioned = name.trim_end_matches(|c: char| c.is_ascii_digit() || "-_.v".contains(c));
-        if !matches!(unversioned, "terraform" | "tofu" | "opentofu") {
-            return None;
+/// A process that is about to start.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Invocation {
+    program: OsString,
+    arguments: Vec<String>,
+    directory: OsString,
+    environment: Vec<(OsString, OsString)>,
+}
+
+impl From<&std::process::Command> for Invocation {
+    fn from(command: &std::process::Command) -> Self {
+        let mut environment: Environment = std::env::vars_os().collect();
+        for (name, value) in command.get_envs() {
+            match value {
+                Some(value) => environment.insert(name.to_owned(), value.to_owned()),
+                None => environment.remove(name),
+            };
         }
-        Self::new(program.to_owned(), arguments, std::env::current_dir().ok()?, std::env::vars_os().collect())
+        Self {
+            program: command.get_program().to_owned(),
+            arguments: command.get_args().map(|word| word.to_string_lossy().into_owned()).collect(),
+            directory: std::env::current_dir().unwrap_or_else(|_| ".".into()).into(),
+            environment: environment.into_iter().collect(),
+        }
     }
+}
 
-    /// Describes the running host of a provider, which a script started. `host` is its [`name`](crate::run::HostProcess::name).
-    #[cfg(target_os = "linux")]
-    pub(crate) fn of_host(host: &str) -> Option<Self> {
-        use std::os::unix::ffi::OsStrExt as _;
+/// Whether a program is Terraform or OpenTofu, judging by its name. The name may end in a version.
+#[must_use]
+pub fn is_terraform(program: &Path) -> bool {
+    let name = program.file_stem().unwrap_or_default().to_string_lossy();
+    let unversioned = name.trim_end_matches(|c: char| c.is_ascii_digit() || "-_.v".contains(c));
+    matches!(unversioned, "terraform" | "tofu" | "opentofu")
+}
 
-        let host = crate::run::HostProcess::named(host)?;
-        let process = host.proc_directory();
-        let variable = |entry: &[u8]| {
-            let mut parts = entry.splitn(2, |byte| *byte == b'=').map(|part| OsStr::from_bytes(part).to_owned());
-            parts.next().zip(parts.next())
-        };
-        let environment = std::fs::read(process.join("environ")).ok()?;
-        let environment = environment.split(|byte| *byte == 0).filter_map(variable).collect();
-        // The process has already changed its directory.
-        let arguments: Vec<_> = host.arguments().iter().filter(|word| !word.starts_with("-chdir=")).cloned().collect();
-        let link = |name| process.join(name).read_link().ok();
-        Self::new(link("exe")?, &arguments, link("cwd")?, environment)
-    }
-
-    #[cfg(not(target_os = "linux"))]
-    pub(crate) fn of_host(_: &str) -> Option<Self> {
-        None
+impl PlanCommand {
+    /// Returns `None` if the command neither writes nor applies a plan file.
+    pub(crate) fn of(Invocation { program, arguments, directory, environment }: Invocation) -> Option<Self> {
+        Self::new(program.into(), &arguments, directory.into(), environment.into_iter().collect())
     }
 
     fn new(program: PathBuf, arguments: &[String], directory: PathBuf, environment: Environment) -> Option<Self> {
@@ -106,14 +113,19 @@ impl PlanCommand {
             self.query::<Document>(&["show"], Some(self.file())),
             self.query::<Schemas>(&["providers", "schema"], None),
         );
+        let (document, needed_variables) = document?;
         // A plan can be applied without the configuration, but `providers schema` needs it.
-        document?.decode(&schemas.unwrap_or_default())
+        let mut plan = document.decode(&schemas.unwrap_or_default().0)?;
+        plan.needs_variables |= needed_variables;
+        Ok(plan)
     }
 
-    async fn query<T: DeserializeOwned>(&self, subcommand: &[&str], file: Option<&str>) -> Result<T, String> {
+    /// Returns the parsed output, and whether the command needed the variable flags.
+    async fn query<T: DeserializeOwned>(&self, subcommand: &[&str], file: Option<&str>) -> Result<(T, bool), String> {
         let mut output = self.output(subcommand, &[], file).await;
         // OpenTofu may need variables to decrypt a plan. Other versions reject these flags.
-        if output.is_err() && !self.arguments.variables.is_empty() {
+        let needs_variables = output.is_err() && !self.arguments.variables.is_empty();
+        if needs_variables {
             output = self.output(subcommand, &self.arguments.variables, file).await.or(output);
         }
         let name = format!("`{} {} -json`", self.tool(), subcommand.join(" "));
@@ -122,12 +134,14 @@ impl PlanCommand {
         let json = output.split(|byte| *byte == b'\n').find(|line| line.starts_with(b"{")).unwrap_or_default();
         // The parser's message can quote a sensitive value.
         serde_json::from_slice(json)
+            .map(|parsed| (parsed, needs_variables))
             .map_err(|error| format!("{name} printed unexpected output at byte {}", error.column()))
     }
 
     async fn output(&self, subcommand: &[&str], flags: &[String], file: Option<&str>) -> Result<Vec<u8>, String> {
-        let is_inherited =
-            |name: &OsStr| !NOT_INHERITED.iter().any(|prefix| name.to_string_lossy().starts_with(prefix));
+        let is_inherited = |name: &OsStr| {
+            name == COMMAND_VARIABLE || !NOT_INHERITED.iter().any(|prefix| name.to_string_lossy().starts_with(prefix))
+        };
         let output = tokio::process::Command::new(&self.program)
             .args(self.arguments.chdir.iter().map(|directory| format!("-chdir={directory}")))
             .args(subcommand)

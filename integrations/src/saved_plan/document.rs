@@ -81,11 +81,15 @@ impl Document {
         changes.sort_by_key(|change| change.resource.deposed_key.is_none());
         let configurations = self.configuration["provider_config"].as_object().into_iter().flat_map(Map::values);
         let providers = configurations.filter_map(|provider| provider["full_name"].as_str().map(Arc::from));
+        let declared = self.configuration["root_module"]["variables"].as_object();
         Ok(SavedPlan {
             version: self.terraform_version.clone(),
             providers: providers.chain(changes.iter().map(|change| Arc::clone(&change.resource.provider))).collect(),
             changes,
             other_values: self.other_values(),
+            types: schemas.type_names(),
+            // A plan omits the values of ephemeral variables.
+            needs_variables: declared.into_iter().flatten().any(|(name, _)| !self.variables.contains_key(name)),
         })
     }
 

@@ -7,6 +7,7 @@ mod arguments;
 mod command;
 mod document;
 mod overlay;
+mod preview;
 mod schemas;
 mod summary;
 #[cfg(test)]
@@ -23,9 +24,12 @@ use crate::protocol::{Action, Resource};
 use crate::redaction::Known;
 
 pub(crate) use arguments::Usage;
+pub use arguments::{CommandLine, Flag};
 pub(crate) use command::PlanCommand;
+pub use command::{Invocation, is_terraform};
+pub use preview::{PreviewState, PreviewStep};
 
-/// The contents of a plan file.
+/// The contents of a plan file, or of a Pulumi preview.
 pub(crate) struct SavedPlan {
     /// The version of Terraform or OpenTofu that wrote it.
     pub(crate) version: Option<String>,
@@ -34,6 +38,10 @@ pub(crate) struct SavedPlan {
     pub(crate) changes: Vec<Arc<Change>>,
     /// Input variables and the prior state, with their sensitivity marks.
     pub(crate) other_values: Vec<Value>,
+    /// All types of its providers, if they are known.
+    pub(crate) types: Vec<Arc<str>>,
+    /// Whether the apply needs the variable flags again.
+    pub(crate) needs_variables: bool,
 }
 
 /// The planned change of one instance. Values carry Terraform's sensitivity marks.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use denobridge_core::cty::{Type, type_json};
 use denobridge_core::schema::{Attribute, Block, NestedBlock, Nesting};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::Value as Json;
 
 #[derive(Default, Deserialize)]
@@ -19,6 +20,8 @@ pub(super) struct Schemas {
 struct ProviderJson {
     resource_schemas: HashMap<String, SchemaJson>,
     data_source_schemas: HashMap<String, SchemaJson>,
+    ephemeral_resource_schemas: HashMap<String, IgnoredAny>,
+    action_schemas: HashMap<String, IgnoredAny>,
 }
 
 /// A schema or a nested block.
@@ -50,6 +53,14 @@ struct AttributeJson {
 }
 
 impl Schemas {
+    pub(super) fn type_names(&self) -> Vec<Arc<str>> {
+        let names = self.provider_schemas.values().flat_map(|provider| {
+            let others = provider.ephemeral_resource_schemas.keys().chain(provider.action_schemas.keys());
+            provider.resource_schemas.keys().chain(provider.data_source_schemas.keys()).chain(others)
+        });
+        names.map(|name| name.as_str().into()).collect()
+    }
+
     pub(super) fn block(&self, provider: &str, type_name: &str, is_data_source: bool) -> Option<Block> {
         let provider = self.provider_schemas.get(provider)?;
         let schemas = if is_data_source { &provider.data_source_schemas } else { &provider.resource_schemas };

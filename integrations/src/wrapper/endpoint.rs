@@ -31,6 +31,9 @@ pub struct Endpoint {
     place: Place,
     /// Proves that a client can read the endpoint file.
     pub(super) token: String,
+    /// Older versions reject the request that lists a provider's types.
+    #[serde(default)]
+    pub(super) checks_filters: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,7 +84,7 @@ impl Listener {
     /// Starts listening and writes the endpoint file. `token` must be unguessable.
     pub(super) async fn bind(run: &RunFolder, token: &str) -> io::Result<Self> {
         let (listener, place) = Self::somewhere(run).await?;
-        let endpoint = Endpoint { place, token: token.to_owned() };
+        let endpoint = Endpoint { place, token: token.to_owned(), checks_filters: true };
         write_atomically(&run.path().join(FILE), &serde_json::to_vec(&endpoint)?)?;
         Ok(listener)
     }

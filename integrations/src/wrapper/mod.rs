@@ -9,6 +9,8 @@
 //! the providers' stages, and adds addresses from Terraform's JSON output ([`Stream`]). The handshake verifies that both
 //! sides loaded the same configuration.
 
+mod command;
+mod delivery;
 mod endpoint;
 mod operation;
 mod remote;
@@ -17,6 +19,10 @@ mod server;
 mod stream;
 mod wire;
 
+#[doc(hidden)]
+pub use crate::saved_plan::{CommandLine, Flag, Invocation, PreviewState, PreviewStep, is_terraform};
+#[doc(hidden)]
+pub use command::{CheckedCommand, Decision, Subject};
 pub use endpoint::Endpoint;
 pub use remote::PATIENCE;
 pub(crate) use remote::Remote;

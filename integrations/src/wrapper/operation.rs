@@ -62,6 +62,8 @@ struct Hosts {
     by_process: BTreeMap<Arc<str>, OneHost>,
     /// Whether a hard integration has refused at the end of a stage.
     refused: bool,
+    /// The running commands whose plan stage is completed by a review.
+    reviewed: Names,
 }
 
 /// The progress of one host.
@@ -178,7 +180,7 @@ impl RunStages {
     pub(super) async fn stage(&self, peer: &Peer, stage: StageAsk, log: &Arc<dyn LogSink>) -> Outcome {
         let mut hosts = self.hosts.lock().await;
         self.finish_others(&mut hosts, peer).await;
-        let Hosts { by_process, refused } = &mut *hosts;
+        let Hosts { by_process, refused, reviewed } = &mut *hosts;
         let host = by_process
             .entry(Arc::clone(&peer.host))
             .or_insert_with(|| OneHost::new(stage.run.clone(), stage.host.clone()));
@@ -204,7 +206,9 @@ impl RunStages {
             }
             Hook::PlanStageStart => {
                 let asked_for = self.asked_for(&stage.run);
-                if host.plan.as_ref().is_some_and(|walk| walk.is_followed_by(asked_for, &stage)) {
+                if !reviewed.contains(&peer.host)
+                    && host.plan.as_ref().is_some_and(|walk| walk.is_followed_by(asked_for, &stage))
+                {
                     self.complete_plan(host, refused).await;
                     host.plan = Some(Walk::new(2));
                 }
@@ -216,27 +220,18 @@ impl RunStages {
                     (host.plan, host.apply) = (Some(Walk::new(pass)), None);
                 }
                 let mut walk = host.plan.take().unwrap_or_else(|| Walk::new(1));
-                let outcome = if walk.is_complete || walk.is_repeated_by(asked_for, &stage) {
-                    Outcome::default()
-                } else {
-                    walk.open.insert(key);
-                    self.start(&mut walk.started, host, &stage, walk.pass, log).await
-                };
+                let outcome =
+                    if walk.is_complete || (!reviewed.contains(&peer.host) && walk.is_repeated_by(asked_for, &stage)) {
+                        Outcome::default()
+                    } else {
+                        walk.open.insert(key);
+                        self.start(&mut walk.started, host, &stage, walk.pass, log).await
+                    };
                 host.plan = Some(walk);
                 outcome
             }
             Hook::ApplyStageStart => {
                 self.complete_plan(host, refused).await;
-                if cfg!(not(target_os = "linux"))
-                    && host.run.host == HostKind::Terraform
-                    && host.plan.is_none()
-                    && host.apply.is_none()
-                {
-                    (self.tell)(&Diagnostic::warning(
-                        "integrations did not check the saved plan that this command applies",
-                        "hint: run `denobridge run -- terraform apply FILE` directly, not through a script",
-                    ));
-                }
                 let mut walk = host.apply.take().unwrap_or_else(|| Walk::new(1));
                 walk.open.insert(key);
                 let outcome = self.start(&mut walk.started, host, &stage, 1, log).await;
@@ -295,7 +290,7 @@ impl RunStages {
     /// Completes the plan stage before the first change.
     pub(super) async fn before_changes(&self, peer: &Peer) {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused } = &mut *hosts;
+        let Hosts { by_process, refused, .. } = &mut *hosts;
         if let Some(host) = by_process.get_mut(&peer.host) {
             self.complete_plan(host, refused).await;
         }
@@ -304,36 +299,41 @@ impl RunStages {
     /// Completes the plan stage after Terraform prints its summary.
     pub(super) async fn plan_is_told(&self) {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused } = &mut *hosts;
+        let Hosts { by_process, refused, reviewed } = &mut *hosts;
         // The stream covers a single command.
-        if let Some(host) =
-            by_process.values_mut().find(|host| host.plan.as_ref().is_some_and(|plan| !plan.is_complete))
+        if reviewed.is_empty()
+            && let Some(host) =
+                by_process.values_mut().find(|host| host.plan.as_ref().is_some_and(|plan| !plan.is_complete))
         {
             self.complete_plan(host, refused).await;
         }
-    }
-
-    /// The pass of a host's current plan stage.
-    pub(super) async fn plan_pass(&self, host: &str) -> u32 {
-        let hosts = self.hosts.lock().await;
-        hosts.by_process.get(host).and_then(|host| host.plan.as_ref()).map_or(1, |walk| walk.pass)
     }
 
     /// Completes a host's plan stage with the contents of its plan file. Returns whether the run is still free of refusals.
     pub(super) async fn complete_saved_plan(&self, host: &str, plan: Arc<SavedPlan>) -> bool {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused } = &mut *hosts;
+        let Hosts { by_process, refused, .. } = &mut *hosts;
         if let Some(host) = by_process.get_mut(host)
             && let Some(walk) = &mut host.plan
         {
             walk.saved = Some(plan);
             // A plan policy also guards providers that are not wrapped.
-            let hooks = [Hook::PrePlan, Hook::PostPlan, Hook::PlanStageComplete];
+            let hooks = [Hook::PrePlan, Hook::PostPlan, Hook::PlanStageComplete, Hook::PreApply];
             let checks_plans = |name: &&Arc<str>| hooks.iter().any(|hook| self.engine.subscribes(name, *hook));
             host.met.extend(walk.started.told.iter().filter(checks_plans).cloned());
             self.complete_plan(host, refused).await;
         }
         !*refused
+    }
+
+    /// Leaves the completion of a command's plan stage to its review.
+    pub(super) async fn begin_command(&self, host: &Arc<str>) {
+        self.hosts.lock().await.reviewed.insert(Arc::clone(host));
+    }
+
+    /// Lets the next command, or the end of the run, complete the stages of `host`.
+    pub(super) async fn end_command(&self, host: &str) {
+        self.hosts.lock().await.reviewed.remove(host);
     }
 
     /// Makes the run fail, even if its command succeeds.
@@ -344,7 +344,7 @@ impl RunStages {
     /// Handles a provider's disconnection.
     pub(super) async fn closed(&self, peer: &Peer) {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused } = &mut *hosts;
+        let Hosts { by_process, refused, reviewed } = &mut *hosts;
         let Some(host) = by_process.get_mut(&peer.host) else { return };
         host.connections.remove(&peer.connection);
         for walk in [&mut host.plan, &mut host.apply].into_iter().flatten() {
@@ -356,7 +356,11 @@ impl RunStages {
             }
         }
         // Pulumi keeps all providers running until the preview ends.
-        if host.run.host == HostKind::Pulumi && host.connections.is_empty() && host.apply.is_none() {
+        if host.run.host == HostKind::Pulumi
+            && host.connections.is_empty()
+            && host.apply.is_none()
+            && !reviewed.contains(&peer.host)
+        {
             self.complete_plan(host, refused).await;
         }
     }
@@ -364,7 +368,7 @@ impl RunStages {
     /// Completes all stages after the command exits. Returns whether a hard integration rejected one.
     pub(super) async fn finish(&self) -> bool {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused } = &mut *hosts;
+        let Hosts { by_process, refused, .. } = &mut *hosts;
         for host in by_process.values_mut() {
             self.complete_stages(host, refused).await;
         }
@@ -383,18 +387,20 @@ impl RunStages {
             (self.tell)(&Diagnostic::warning(
                 format!("[{}] was not enforced: no provider in its scope connected during this run", absent.name),
                 "hint: check that the integration's `scope` is correct, that the providers are wrapped, and that the command \
-                 does not clear environment variables. To check unwrapped Terraform providers, use a saved plan.",
+                 does not clear environment variables",
             ));
         }
     }
 
     /// Completes the open stages of the command's earlier hosts.
     async fn finish_others(&self, hosts: &mut Hosts, peer: &Peer) {
-        let Hosts { by_process, refused } = hosts;
+        let Hosts { by_process, refused, reviewed } = hosts;
         if by_process.contains_key(&peer.host) {
             return;
         }
-        for host in by_process.values_mut().filter(|host| host.connections.is_empty()) {
+        for (_, host) in
+            by_process.iter_mut().filter(|(name, host)| host.connections.is_empty() && !reviewed.contains(*name))
+        {
             self.complete_stages(host, refused).await;
         }
     }

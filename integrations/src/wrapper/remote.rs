@@ -6,6 +6,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
+use denobridge_core::Diagnostics;
 use denobridge_core::call::LogSink;
 use denobridge_process::rpc::{Calls, Outbox};
 use serde::Serialize;
@@ -23,7 +24,7 @@ use crate::engine::{Outcome, Question, Who};
 use crate::process::{Framing, Piece};
 use crate::protocol::{Counts, HostKind};
 use crate::redaction::{Known, View};
-use crate::run::{HostProcess, is_test};
+use crate::run::{CommandFolder, HostProcess, is_test};
 
 /// The environment variable that sets the `denobridge run` connection and heartbeat timeout, in seconds.
 pub const PATIENCE: &str = "DENOBRIDGE_RUN_TIMEOUT";
@@ -155,8 +156,18 @@ impl Remote {
     }
 
     /// Waits until integrations have checked the whole plan.
-    pub(crate) async fn before_changes(&self) -> Result<(), String> {
-        self.request(None, |id| ToWrapper::Changes { id }).await?.outcome().map(drop)
+    pub(crate) async fn before_changes(&self) -> Result<Outcome, String> {
+        self.request(None, |id| ToWrapper::Changes { id }).await?.outcome()
+    }
+
+    /// Returns the warnings about filters that match none of `types`.
+    pub(crate) async fn check_filters(&self, types: Vec<Arc<str>>) -> Diagnostics {
+        if !self.endpoint.checks_filters {
+            return Diagnostics::new();
+        }
+        let answer = self.request(None, |id| ToWrapper::Types { id, types }).await;
+        // The next hook reports a connection failure.
+        answer.and_then(Answer::outcome).unwrap_or_default().diagnostics
     }
 
     /// Forwards an interrupt. Pulumi's stop requests are ignored, because it sends one after every deployment.
@@ -221,6 +232,7 @@ impl Remote {
             token: self.endpoint.token.clone(),
             process: self.process.clone(),
             terms: Terms::from(&*self.configuration),
+            command: Some(CommandFolder::of_process().map(|folder| folder.name()).unwrap_or_default()),
         };
         writer.write_all(&line(&ToWrapper::Hello(hello))).await.map_err(|error| error.to_string())?;
         let mut framing = Framing::new(LONGEST);

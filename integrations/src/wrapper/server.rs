@@ -4,30 +4,31 @@ use std::collections::{BTreeMap, HashMap};
 use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use denobridge_core::Diagnostic;
 use denobridge_core::call::{LogLevel, LogSink};
-use serde_json::Value as Json;
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinHandle, JoinSet};
 
+use super::command;
+use super::delivery::deliver;
 use super::endpoint::{Listener, Reader, Writer};
 use super::operation::{Peer, RunStages};
-use super::review::Reviews;
+use super::review::{DIRECT_HOST, Reviews};
 use super::stream::{Located, Stream};
 use super::wire::{
     Answer, Ask, BEAT, FORM, HELLO_LIMIT, Hello, LONGEST, StageAsk, Terms, ToProvider, ToWrapper, line, secret_batches,
 };
-use crate::configuration::{Configuration, ReportOptions};
-use crate::engine::{Engine, EngineOptions, Label, Outcome, Question, Who};
+use crate::configuration::ReportOptions;
+use crate::engine::{Engine, EngineOptions, Outcome};
+use crate::hooks::denied;
 use crate::process::{Framing, Piece};
-use crate::protocol::{Action, AddressSource, HostKind, Run, ShutdownReason};
-use crate::redaction::View;
-use crate::run::operation_of;
-use crate::saved_plan::PlanCommand;
+use crate::protocol::{Action, ShutdownReason};
+use crate::run::{CommandFolder, operation_of};
+use crate::saved_plan::{Invocation, PlanCommand, Usage, is_terraform};
 use crate::{Hook, Moment};
 
 /// How long to wait for providers to disconnect after the command exits.
@@ -58,13 +59,20 @@ pub struct Wrapper {
     shared: Arc<Shared>,
     tasks: Vec<JoinHandle<()>>,
     tell: Tell,
+    /// The command that was passed to [`Self::admit_command`].
+    direct: OnceLock<PlanCommand>,
+}
+
+/// The other end of a connection.
+enum Client {
+    Provider(Peer),
+    Command(CommandFolder),
 }
 
 struct Shared {
     engine: Arc<Engine>,
     operation: Arc<RunStages>,
     reviews: Reviews,
-    configuration: Configuration,
     terms: Terms,
     token: String,
     stream: Option<Source>,
@@ -107,7 +115,6 @@ impl Wrapper {
             operation,
             engine,
             terms: Terms::from(&configuration),
-            configuration,
             token,
             stream,
             next: AtomicU64::new(0),
@@ -123,14 +130,11 @@ impl Wrapper {
             tasks.push(tokio::spawn(async move {
                 loop {
                     stream.summarized().await;
-                    // The review of a plan file completes the stage instead.
-                    if shared.reviews.direct_host().is_none() {
-                        shared.operation.plan_is_told().await;
-                    }
+                    shared.operation.plan_is_told().await;
                 }
             }));
         }
-        Ok(Self { shared, tasks, tell })
+        Ok(Self { shared, tasks, tell, direct: OnceLock::new() })
     }
 
     /// Call before starting the command. If it applies a saved plan, integrations check that plan now. Returns whether the
@@ -138,15 +142,19 @@ impl Wrapper {
     ///
     /// If the command writes a saved plan, its plan events are deferred until [`Self::command_succeeded`].
     pub async fn admit_command(&self, program: &Path, arguments: &[String]) -> bool {
-        match PlanCommand::of_child(program, arguments) {
-            Some(command) => self.shared.reviews.before_command(command).await,
-            None => true,
-        }
+        let invocation = Invocation::from(&*std::process::Command::new(program).args(arguments));
+        let Some(command) = PlanCommand::of(invocation).filter(|_| is_terraform(program)) else { return true };
+        let (reviews, host) = (&self.shared.reviews, DIRECT_HOST.into());
+        let command = self.direct.get_or_init(|| command);
+        reviews.begin(&host).await;
+        command.usage() == Usage::Writes || reviews.check_file(&host, command, None).await.is_accepted
     }
 
     /// Checks the saved plan that the command has written, if any. [`Self::finish`] reports a refusal.
     pub async fn command_succeeded(&self) {
-        self.shared.reviews.after_command().await;
+        if let Some(command) = self.direct.get().filter(|command| command.usage() == Usage::Writes) {
+            self.shared.reviews.check_file(&DIRECT_HOST.into(), command, None).await;
+        }
     }
 
     /// Handles a user interrupt.
@@ -189,7 +197,10 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
     let mut framing = Framing::new(LONGEST);
     let welcomed = tokio::time::timeout(HELLO_LIMIT, shared.welcome(&mut framing, &mut reader)).await;
     let peer = match welcomed {
-        Ok(Ok(peer)) => peer,
+        Ok(Ok(Client::Provider(peer))) => peer,
+        Ok(Ok(Client::Command(folder))) => {
+            return command::serve(&shared.reviews, folder, framing, reader, writer).await;
+        }
         Ok(Err(reason)) => {
             let _ = writer.write_all(&line(&ToProvider::Refused(reason))).await;
             let _ = writer.shutdown().await;
@@ -215,7 +226,7 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
         let log_of = |id| -> Arc<dyn LogSink> { Arc::new(RequestLog { lines: lines.clone(), id: Some(id) }) };
         let answers = lines.clone();
         let (id, task) = match message {
-            ToWrapper::Hello(_) => break,
+            ToWrapper::Hello(_) | ToWrapper::Command(_) => break,
             ToWrapper::Secrets(secrets) => {
                 shared.engine.known().import_shared(secrets);
                 continue;
@@ -225,6 +236,14 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
                     let _ = lines.send(line(&ToProvider::Secrets(secrets)));
                 }
                 answer(&lines, id, Ok(Outcome::default()));
+                continue;
+            }
+            ToWrapper::Types { id, types } => {
+                answer(
+                    &lines,
+                    id,
+                    Ok(Outcome { diagnostics: shared.engine.check_filters(types).await, denied: false }),
+                );
                 continue;
             }
             ToWrapper::Interrupt => {
@@ -253,7 +272,9 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
                 lasting.spawn(async move {
                     shared.read_all().await;
                     shared.operation.before_changes(&peer).await;
-                    owed.pay(Ok(Outcome::default()));
+                    // The provider reads the same denial from the run directory, unless it could not be saved.
+                    let denial = shared.engine.run().apply_denied().map(|verdict| denied(&verdict));
+                    owed.pay(Ok(Outcome { denied: denial.is_some(), diagnostics: denial.into_iter().collect() }));
                 });
                 continue;
             }
@@ -329,14 +350,18 @@ async fn write(mut writer: Writer, mut lines: mpsc::UnboundedReceiver<Vec<u8>>) 
 
 impl Shared {
     /// Validates the handshake and identifies the client.
-    async fn welcome(&self, framing: &mut Framing, reader: &mut Reader) -> Result<Peer, String> {
+    async fn welcome(&self, framing: &mut Framing, reader: &mut Reader) -> Result<Client, String> {
         let Ok(Piece::Line(text)) = framing.next(reader).await else { return Err("no handshake received".to_owned()) };
-        let Ok(ToWrapper::Hello(hello)) = serde_json::from_slice(text) else {
-            return Err(
-                "invalid handshake\nhint: use the same denobridge version for the command and its providers".to_owned()
-            );
+        let Hello { form, token, process, terms, command } = match serde_json::from_slice(text) {
+            Ok(ToWrapper::Hello(hello)) => hello,
+            Ok(ToWrapper::Command(hello)) if hello.token == self.token => {
+                return Ok(Client::Command(CommandFolder::at(hello.folder.into())));
+            }
+            _ => {
+                let hint = "hint: use the same denobridge version for the command and its providers";
+                return Err(format!("invalid handshake\n{hint}"));
+            }
         };
-        let Hello { form, token, process, terms } = hello;
         if form != FORM {
             return Err(format!(
                 "expected connection protocol version {FORM}, but the provider uses version {form}\n\
@@ -352,67 +377,25 @@ impl Shared {
                 .to_owned());
         }
         let connection = self.next.fetch_add(1, Ordering::Relaxed) + 1;
-        Ok(Peer { connection, host: self.reviews.direct_host().unwrap_or_else(|| process.unwrap_or_default().into()) })
+        let host = self.reviews.host_of(command).unwrap_or_else(|| process.unwrap_or_default().into());
+        Ok(Client::Provider(Peer { connection, host }))
     }
 
-    /// Handles the start or end of a provider's stage, unless its host applies a refused plan.
+    /// Handles the start or end of a provider's stage.
     async fn stage(&self, peer: &Peer, stage: StageAsk, log: &Arc<dyn LogSink>) -> Outcome {
-        if stage.run.host == HostKind::Terraform
-            && let Err(refusal) = self.reviews.admit(&peer.host).await
-        {
-            return Outcome { diagnostics: refusal.into(), denied: true };
+        if stage.hook == Hook::PlanStageStart && self.reviews.is_applying(&peer.host) {
+            return Outcome::default();
         }
         self.operation.stage(peer, stage, log).await
     }
 
     /// Calls an instance hook.
-    async fn ask(&self, peer: &Peer, mut ask: Ask, log: &Arc<dyn LogSink>) -> Result<Outcome, String> {
-        if self.reviews.supersedes(&ask) {
-            return Ok(Outcome::default());
-        }
+    async fn ask(&self, peer: &Peer, ask: Ask, log: &Arc<dyn LogSink>) -> Result<Outcome, String> {
+        let Some(mut ask) = self.reviews.intercept(&peer.host, ask) else { return Ok(Outcome::default()) };
         let secrets = self.engine.known().with_scope(std::mem::take(&mut ask.secrets));
         let planned = self.reviews.amend(peer, &mut ask, &secrets);
         let located = self.locate(peer, &ask).await.or(planned);
-        self.operation.adopt(&mut ask.run);
-        for message in &mut ask.messages {
-            amend(message, &ask.run, located.as_ref());
-        }
-        let label = Label::address(located.as_ref().map_or(&ask.label, |located| &located.address));
-        let question = Question {
-            hook: ask.hook,
-            run: &ask.run,
-            host: &ask.host,
-            who: Who::Of(&ask.provider),
-            number: ask.number,
-            type_name: ask.type_name.as_deref(),
-            id: ask.resource_id.as_deref(),
-            action: ask.action,
-            label: &label,
-            secrets: Some(&secrets),
-            repeated: ask.repeated,
-            log: Some(log),
-        };
-        let views = self.views(&question, &ask)?;
-        let message = |view: &View<'_>| {
-            let found = views.iter().find(|(other, _)| other == view);
-            found.map(|(_, message)| *message)
-        };
-        Ok(self.engine.ask(&question, message).await)
-    }
-
-    /// Pairs each view with its payload. Fails if one is missing.
-    fn views<'a>(&'a self, question: &Question<'_>, ask: &'a Ask) -> Result<Vec<(View<'a>, &'a Json)>, String> {
-        let message =
-            |at: usize| ask.messages.get(at).ok_or_else(|| "the request is missing an event payload".to_owned());
-        let mut views = Vec::new();
-        if let Some(view) = self.engine.report_view(question) {
-            views.push((view, message(ask.report.unwrap_or(usize::MAX))?));
-        }
-        for integration in self.configuration.integrations.iter().filter(|one| question.may_concern(one)) {
-            let at = ask.views.iter().find(|(name, _)| *name == integration.name).map_or(usize::MAX, |(_, at)| *at);
-            views.push((View::from(&**integration), message(at)?));
-        }
-        Ok(views)
+        deliver(&self.engine, &self.operation, ask, &secrets, located.as_ref(), Some(log)).await
     }
 
     /// Looks up the resource's address in Terraform's JSON output.
@@ -453,25 +436,6 @@ impl Shared {
     fn taken(&self) -> MutexGuard<'_, Taken> {
         self.taken.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-/// Adds the run-wide fields and the resource's address to a payload.
-fn amend(message: &mut Json, run: &Run, located: Option<&Located>) {
-    if let Some(members) = message.get_mut("run").and_then(Json::as_object_mut) {
-        members.insert("id".into(), (*run.id).into());
-        members.insert("seq".into(), run.seq.into());
-        members.insert("operation".into(), serde_json::to_value(run.operation).unwrap_or_default());
-    }
-    let Some(located) = located else { return };
-    let Some(resource) = message.get_mut("resource").and_then(Json::as_object_mut) else { return };
-    if resource.get("urn").is_some_and(Json::is_string) {
-        return;
-    }
-    let text = |text: &Arc<str>| Json::from(&**text);
-    resource.insert("address".into(), text(&located.address));
-    resource.insert("name".into(), text(&located.name));
-    resource.insert("module_path".into(), located.module.as_ref().map(text).unwrap_or_default());
-    resource.insert("address_source".into(), serde_json::to_value(AddressSource::Stream).unwrap_or_default());
 }
 
 /// Forwards a request's log messages to its provider process.

@@ -38,6 +38,8 @@ pub(super) const BEAT: Duration = Duration::from_secs(1);
 #[serde(rename_all = "snake_case")]
 pub(super) enum ToWrapper {
     Hello(Hello),
+    /// The handshake of a process that runs a checked command. See [`super::command`].
+    Command(CommandHello),
     /// New secrets to redact.
     Secrets(Vec<Secret>),
     /// Requests the secrets of the other processes. They arrive before the response.
@@ -49,6 +51,11 @@ pub(super) enum ToWrapper {
     /// Completes the plan stage before the first change.
     Changes {
         id: u64,
+    },
+    /// Checks the integrations' filters against a provider's types.
+    Types {
+        id: u64,
+        types: Vec<Arc<str>>,
     },
     /// Cancels a request.
     Cancel {
@@ -87,6 +94,16 @@ pub(super) struct Hello {
     /// The unique name of the host process, on platforms that expose parent processes.
     pub(super) process: Option<String>,
     pub(super) terms: Terms,
+    /// The name of the checked command that started the provider, or an empty string. Older providers omit it.
+    #[serde(default)]
+    pub(super) command: Option<Arc<str>>,
+}
+
+/// The handshake of a checked command.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct CommandHello {
+    pub(super) token: String,
+    pub(super) folder: std::ffi::OsString,
 }
 
 /// A call to an instance hook.

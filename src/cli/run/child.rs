@@ -43,21 +43,16 @@ impl Ended {
 /// The command cannot be started.
 pub(super) async fn run(
     mut command: Command,
-    mut pipe: Option<Pipe>,
+    pipe: Option<&Pipe>,
     signals: &mut Signals,
     interrupted: impl Fn(),
 ) -> io::Result<Ended> {
-    if let Some(pipe) = &mut pipe {
-        pipe.given_to(&mut command);
+    if let Some(pipe) = pipe {
+        pipe.given_to(&mut command)?;
     }
     let is_alone = stand_alone(&mut command);
     let mut command = tokio::process::Command::from(command);
     let mut child = command.spawn()?;
-    // Close this process's write end of the pipe, so that the reader sees EOF when the child exits.
-    drop(command);
-    if let Some(pipe) = &pipe {
-        pipe.copy()?;
-    }
     let mut passed_on = None;
     let status = loop {
         tokio::select! {
@@ -71,6 +66,9 @@ pub(super) async fn run(
             }
         }
     };
+    if let Some(pipe) = pipe {
+        pipe.drain().await;
+    }
     Ok(Ended::of(status))
 }
 
@@ -134,6 +132,15 @@ pub(super) struct Signals {
 }
 
 impl Signals {
+    /// Awaits `work`, or drops it if a signal arrives.
+    pub(super) async fn unless<T>(&mut self, work: impl Future<Output = T>) -> Result<T, Ended> {
+        tokio::select! {
+            biased;
+            signal = self.next() => Err(Ended::By(signal.number)),
+            result = work => Ok(result),
+        }
+    }
+
     /// Awaits `work` while the command is not running. A signal calls `interrupt`, which must make `work` finish soon.
     ///
     /// # Errors
@@ -142,12 +149,12 @@ impl Signals {
         tokio::pin!(work);
         tokio::select! {
             biased;
-            result = &mut work => Ok(result),
             signal = self.next() => {
                 interrupt();
                 work.await;
                 Err(Ended::By(signal.number))
             }
+            result = &mut work => Ok(result),
         }
     }
 }

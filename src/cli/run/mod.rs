@@ -2,8 +2,12 @@
 //! inherits stdio, so prompts and output work as usual.
 
 mod child;
+mod guard;
 mod pipe;
+mod pulumi;
 mod search;
+mod shim;
+mod terraform;
 
 use std::ffi::OsString;
 use std::io::{ErrorKind, Write as _};
@@ -13,16 +17,18 @@ use std::sync::Arc;
 
 use clap::Args;
 use denobridge_core::{Diagnostic, Severity};
-use denobridge_integrations::configuration::{ConfigurationErrors, ConfigurationFile, VARIABLE};
-use denobridge_integrations::run::{HostProcess, RUN_VARIABLE, RunFolder};
+use denobridge_integrations::configuration::{ConfigurationErrors, ConfigurationFile, FailMode};
+use denobridge_integrations::run::{HostProcess, RunFolder};
 use denobridge_integrations::wrapper::{Wrapper, WrapperOptions};
 use rand::Rng as _;
 use thiserror::Error;
 
 use crate::integrations::engine_options;
 use child::{Ended, Signals};
+use guard::{Guard, Rules, Tool};
 use pipe::Pipe;
 use search::SearchError;
+pub use shim::Shim;
 
 /// The exit code for a setup error, as in `env` and `timeout`. It is distinct from a plan's exit codes.
 pub(super) const NOT_STARTED: u8 = 125;
@@ -42,6 +48,9 @@ pub struct Arguments {
     /// The integration configuration file. Defaults to DENOBRIDGE_INTEGRATIONS or the nearest discovered file.
     #[arg(long, value_name = "FILE")]
     integrations: Option<PathBuf>,
+    /// Run the command even if hard integrations cannot check its whole plan first.
+    #[arg(long)]
+    allow_unchecked: bool,
     /// The command to run, after `--`: terraform, tofu, pulumi, or a script that calls them.
     #[arg(required = true, last = true, value_name = "COMMAND")]
     command: Vec<OsString>,
@@ -58,6 +67,13 @@ enum RunError {
     Folder(std::io::Error),
     #[error("failed to capture the command's output: {0}")]
     Pipe(std::io::Error),
+    #[error(
+        "refusing to run the command, because integrations with fail_mode \"hard\" cannot check its plan: {0}\n\
+         hint: to run it without that check, pass `--allow-unchecked` to `denobridge run`"
+    )]
+    Unchecked(String),
+    #[error("failed to get a decision from the integrations: {0}")]
+    Decision(std::io::Error),
     #[error("failed to run {}: {reason}", program.to_string_lossy())]
     Program { program: OsString, reason: std::io::Error },
 }
@@ -65,7 +81,16 @@ enum RunError {
 /// Runs the command and returns its exit code. Returns 128 plus the signal number if it was killed, 1 if it succeeded but a
 /// hard integration rejected the result, and 125 if it was not started.
 pub async fn run(arguments: Arguments) -> ExitCode {
-    match wrapped(arguments).await {
+    exit_code(wrapped(arguments).await)
+}
+
+/// Runs a command that a script has started through a shim.
+pub async fn run_shim(shim: Shim, arguments: Vec<OsString>) -> ExitCode {
+    exit_code(shim.run(&arguments).await.map(Ended::code))
+}
+
+fn exit_code(outcome: Result<u8, RunError>) -> ExitCode {
+    match outcome {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
             show(&format!("error: {error}"));
@@ -79,12 +104,14 @@ pub async fn run(arguments: Arguments) -> ExitCode {
 }
 
 async fn wrapped(arguments: Arguments) -> Result<u8, RunError> {
-    let Arguments { integrations, command } = arguments;
+    let Arguments { integrations, allow_unchecked, command } = arguments;
     let words: Vec<String> = command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let file = search::find(integrations.as_deref(), &words)?;
     let configuration = ConfigurationFile::read(&file)?;
     let folder = RunFolder::begin(&HostProcess::this_process()).map_err(RunError::Folder)?;
-    let code = in_folder(&folder, configuration, &file, &command, &words).await;
+    let enforces = configuration.configuration.integrations.iter().any(|one| one.fail_mode == FailMode::Hard);
+    let rules = Rules { file, enforces, allows_unchecked: allow_unchecked };
+    let code = in_folder(&folder, configuration, &rules, &command, &words).await;
     folder.remove();
     code
 }
@@ -92,7 +119,7 @@ async fn wrapped(arguments: Arguments) -> Result<u8, RunError> {
 async fn in_folder(
     folder: &RunFolder,
     ConfigurationFile { configuration, report, .. }: ConfigurationFile,
-    file: &Path,
+    rules: &Rules,
     command: &[OsString],
     words: &[String],
 ) -> Result<u8, RunError> {
@@ -106,40 +133,19 @@ async fn in_folder(
         stream: pipe.as_ref().map(Pipe::source),
     };
     let wrapper = Wrapper::start_with_report(options, report).await.map_err(RunError::Folder)?;
-    let mut started = std::process::Command::new(program);
-    // Pass the file explicitly, so that providers do not depend on discovery.
-    started.args(arguments).env(RUN_VARIABLE, folder.path()).env(VARIABLE, file);
-    let ended = supervise(&wrapper, started, pipe).await;
-    let is_refused = wrapper.finish().await;
-    let Some(ended) = ended.map_err(|reason| RunError::Program { program: program.clone(), reason })? else {
-        show("denobridge run: the saved plan was not applied (see above)");
-        return Ok(1);
+    let ended = async {
+        // Installed before any child starts, so that a signal never leaves one behind.
+        let signals = Signals::new().map_err(|reason| RunError::Program { program: program.clone(), reason })?;
+        let (program, pipe, interrupt) = (Path::new(program), pipe.as_ref(), &|| wrapper.interrupt());
+        let guard = Guard { rules, run: folder, program, arguments, pipe, signals, interrupt };
+        match Tool::of(program) {
+            Some(tool) => guard.run_tool(tool).await,
+            None => guard.run_script().await,
+        }
     };
-    Ok(code(ended, is_refused))
-}
-
-/// Runs the command between the checks of its saved plan. Returns `None` if the plan was refused before the command started.
-async fn supervise(
-    wrapper: &Wrapper,
-    command: std::process::Command,
-    pipe: Option<Pipe>,
-) -> std::io::Result<Option<Ended>> {
-    let interrupt = || wrapper.interrupt();
-    // Installed before any child starts, so that a signal never leaves one behind.
-    let mut signals = Signals::new()?;
-    let arguments: Vec<String> = command.get_args().map(|word| word.to_string_lossy().into_owned()).collect();
-    match signals.during(wrapper.admit_command(Path::new(command.get_program()), &arguments), interrupt).await {
-        Ok(true) => {}
-        Ok(false) => return Ok(None),
-        Err(interrupted) => return Ok(Some(interrupted)),
-    }
-    let ended = child::run(command, pipe, &mut signals, interrupt).await?;
-    if matches!(ended, Ended::With(0 | HAS_CHANGES))
-        && let Err(interrupted) = signals.during(wrapper.command_succeeded(), interrupt).await
-    {
-        return Ok(Some(interrupted));
-    }
-    Ok(Some(ended))
+    let ended = ended.await;
+    let is_refused = wrapper.finish().await;
+    Ok(code(ended?, is_refused))
 }
 
 /// The final exit code.

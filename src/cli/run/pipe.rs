@@ -1,4 +1,4 @@
-//! Forwards a command's JSON output unchanged and parses it.
+//! Forwards a command's output and parses its JSON events.
 //!
 //! Terraform prints a start event before it calls a provider, so a hook can drain the pipe to find that event. This requires
 //! non-blocking reads and works only on Unix. Elsewhere, the command inherits stdout.
@@ -13,6 +13,9 @@ use denobridge_integrations::wrapper::Stream;
 
 #[cfg(unix)]
 pub(super) use unix::Pipe;
+
+/// Returns the text to forward in place of a line.
+pub(super) type Edit = Box<dyn Fn(&str) -> Option<String> + Send>;
 
 #[cfg(unix)]
 mod unix {
@@ -33,7 +36,7 @@ mod unix {
     /// The output of a command.
     pub(in super::super) struct Pipe {
         reader: Arc<PipeReader>,
-        writer: Option<PipeWriter>,
+        writer: PipeWriter,
         stream: Arc<Stream>,
         state: Arc<Mutex<State>>,
     }
@@ -48,6 +51,7 @@ mod unix {
         is_unheard: bool,
         /// Whether the pipe is closed.
         is_over: bool,
+        edit: Option<Edit>,
     }
 
     impl Pipe {
@@ -56,7 +60,9 @@ mod unix {
             let (reader, writer) = io::pipe()?;
             fcntl_setfl(&reader, fcntl_getfl(&reader)? | OFlags::NONBLOCK)?;
             let (stream, state) = (Arc::default(), Arc::default());
-            Ok(Some(Self { reader: Arc::new(reader), writer: Some(writer), stream, state }))
+            let pipe = Self { reader: Arc::new(reader), writer, stream, state };
+            pipe.copy()?;
+            Ok(Some(pipe))
         }
 
         /// The parsed output, and a callback that drains the pipe.
@@ -66,14 +72,24 @@ mod unix {
         }
 
         /// Connects the command's stdout to the pipe.
-        pub(in super::super) fn given_to(&mut self, command: &mut Command) {
-            if let Some(writer) = self.writer.take() {
-                command.stdout(writer);
-            }
+        pub(in super::super) fn given_to(&self, command: &mut Command) -> io::Result<()> {
+            command.stdout(self.writer.try_clone()?);
+            Ok(())
+        }
+
+        /// Forwards the output of a command that has exited.
+        pub(in super::super) async fn drain(&self) {
+            let (_, read) = self.source();
+            let _ = tokio::task::spawn_blocking(move || read()).await;
+        }
+
+        /// Passes all further lines through `edit`.
+        pub(in super::super) fn edit_lines(&self, edit: Edit) {
+            self.state.lock().unwrap_or_else(PoisonError::into_inner).edit = Some(edit);
         }
 
         /// Spawns a thread that forwards output until EOF.
-        pub(in super::super) fn copy(&self) -> io::Result<()> {
+        fn copy(&self) -> io::Result<()> {
             let (reader, state, (_, read)) = (Arc::clone(&self.reader), Arc::clone(&self.state), self.source());
             let copy = move || {
                 while !state.lock().unwrap_or_else(PoisonError::into_inner).is_over {
@@ -94,10 +110,9 @@ mod unix {
             match reader.read(&mut chunk) {
                 Ok(0) => state.is_over = true,
                 Ok(count) => {
-                    let bytes = &chunk[..count];
+                    let bytes = state.take(&chunk[..count], stream);
                     let mut out = io::stdout().lock();
-                    state.is_unheard = state.is_unheard || out.write_all(bytes).and_then(|()| out.flush()).is_err();
-                    state.take(bytes, stream);
+                    state.is_unheard = state.is_unheard || out.write_all(&bytes).and_then(|()| out.flush()).is_err();
                 }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return,
@@ -107,20 +122,26 @@ mod unix {
     }
 
     impl State {
-        fn take(&mut self, bytes: &[u8], stream: &Stream) {
+        /// Parses the complete lines, and returns the output to forward.
+        fn take(&mut self, bytes: &[u8], stream: &Stream) -> Vec<u8> {
+            let mut output = if self.edit.is_some() { Vec::new() } else { bytes.to_vec() };
             for part in bytes.split_inclusive(|byte| *byte == b'\n') {
                 if !self.is_lost {
                     self.line.extend_from_slice(part);
                 }
-                self.is_lost |= self.line.len() > LONGEST;
+                self.is_lost |= self.line.len() > LONGEST && self.edit.is_none();
                 if part.ends_with(b"\n") {
                     if !self.is_lost {
                         stream.take(&self.line);
+                    }
+                    if let Some(edit) = &self.edit {
+                        output.extend(edit(&String::from_utf8_lossy(&self.line)).unwrap_or_default().bytes());
                     }
                     self.line.clear();
                     self.is_lost = false;
                 }
             }
+            output
         }
     }
 }
@@ -143,11 +164,15 @@ impl Pipe {
     }
 
     /// Leaves stdout inherited.
-    pub(super) fn given_to(&mut self, _: &mut Command) {}
-
-    /// Nothing is copied.
     #[allow(clippy::unnecessary_wraps)]
-    pub(super) fn copy(&self) -> io::Result<()> {
+    pub(super) fn given_to(&self, _: &mut Command) -> io::Result<()> {
         Ok(())
     }
+
+    /// Nothing is captured.
+    #[allow(clippy::unused_async)]
+    pub(super) async fn drain(&self) {}
+
+    /// Nothing is captured.
+    pub(super) fn edit_lines(&self, _: Edit) {}
 }

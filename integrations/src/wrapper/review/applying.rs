@@ -38,6 +38,10 @@ impl Applying {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(Arc::clone(host), index);
     }
 
+    pub(super) fn end(&self, host: &str) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(host);
+    }
+
     pub(super) fn amend(
         &self,
         peer: &Peer,
@@ -71,7 +75,7 @@ impl Applying {
 }
 
 /// OpenTofu does not tell providers that it is applying, so they report its repeated plans as new ones.
-fn set_apply_phase(ask: &mut Ask) {
+pub(super) fn set_apply_phase(ask: &mut Ask) {
     ask.repeated |= matches!(ask.hook, Hook::PrePlan | Hook::PostPlan);
     (ask.run.stage, ask.run.phase) = (Stage::Apply, Phase::Apply);
     for params in &mut ask.messages {

@@ -1,19 +1,20 @@
-//! Evaluates integrations against saved plans.
+//! Evaluates integrations against saved plans and Pulumi previews.
 //!
-//! `plan -out` is reviewed after the command, in place of the providers' own plan events. `apply FILE` is reviewed before the
-//! command starts. No decision is stored between runs, so the origin of a plan file does not matter.
+//! `plan -out` is reviewed after the command, in place of the providers' own plan events. A plan that is about to be applied
+//! is reviewed before the command starts. No decision is stored between runs, so the origin of a plan file does not matter.
 
 mod applying;
+mod held;
 mod replay;
 mod written;
 
 use std::collections::HashMap;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use denobridge_core::{Diagnostic, Diagnostics};
-use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
+use super::command::Decision;
 use super::operation::{Peer, RunStages};
 use super::server::Tell;
 use super::stream::Located;
@@ -21,108 +22,86 @@ use super::wire::Ask;
 use crate::Hook;
 use crate::configuration::FailMode;
 use crate::engine::Engine;
+use crate::protocol::{Host, HostKind, Operation};
 use crate::redaction::Known;
-use crate::saved_plan::{PlanCommand, SavedPlan, Usage};
+use crate::run::{CommandFolder, Place};
+use crate::saved_plan::{PlanCommand, PreviewStep, SavedPlan, Usage};
 
-use applying::Applying;
-use replay::Replay;
-use written::Written;
+use applying::{Applying, set_apply_phase};
+use held::{Held, Previewed};
+use replay::{Origin, Replay};
 
-/// The host name of a command that `denobridge run` starts directly. Its review can begin before it has a process id.
-const DIRECT_HOST: &str = "command";
+/// The name of a command that has no folder, and that all providers belong to.
+pub(super) const DIRECT_HOST: &str = "command";
 
-/// The saved plans of one run.
+/// The checked commands of one run.
 pub(super) struct Reviews {
     engine: Arc<Engine>,
     operation: Arc<RunStages>,
     tell: Tell,
-    /// The run's own command, if it uses a plan file.
-    direct: OnceLock<PlanCommand>,
-    scripted: Mutex<Scripted>,
+    /// The running commands, by name.
+    commands: Mutex<HashMap<Arc<str>, Progress>>,
+    /// The contents of the plan files that this run has written and accepted.
+    accepted: Mutex<Vec<Vec<u8>>>,
     applying: Applying,
     interruption: CancellationToken,
 }
 
-/// The Terraform commands that a script has started.
-#[derive(Default)]
-struct Scripted {
-    /// Whether each host may proceed.
-    admitted: HashMap<Arc<str>, bool>,
-    written: Vec<Written>,
+enum Progress {
+    Planning(Held),
+    Applying(Previewed),
 }
 
 impl Reviews {
     pub(super) fn new(engine: Arc<Engine>, operation: Arc<RunStages>, tell: Tell) -> Self {
-        let (direct, scripted, applying, interruption) = Default::default();
-        Self { engine, operation, tell, direct, scripted, applying, interruption }
-    }
-
-    /// The host that all providers belong to, if the run's own command uses a plan file.
-    pub(super) fn direct_host(&self) -> Option<Arc<str>> {
-        self.direct.get().map(|_| DIRECT_HOST.into())
+        let (commands, accepted, applying, interruption) = Default::default();
+        Self { engine, operation, tell, commands, accepted, applying, interruption }
     }
 
     pub(super) fn interrupt(&self) {
         self.interruption.cancel();
     }
 
-    /// Returns whether the run's own command may start.
-    pub(super) async fn before_command(&self, command: PlanCommand) -> bool {
-        let command = self.direct.get_or_init(|| command);
-        command.usage() == Usage::Writes || self.review_apply(command, &DIRECT_HOST.into(), None).await
+    pub(super) async fn begin(&self, host: &Arc<str>) {
+        lock(&self.commands).insert(Arc::clone(host), Progress::Planning(Held::default()));
+        self.operation.begin_command(host).await;
     }
 
-    /// Reviews the plan that the run's own command has written, if any.
-    pub(super) async fn after_command(&self) {
-        let Some(command) = self.writing() else { return };
-        let host = DIRECT_HOST.into();
-        let is_accepted = match self.read(command).await {
-            Ok(plan) => {
-                let is_accepted = self.replay(command, &plan, &host).await;
-                self.operation.complete_saved_plan(&host, plan).await;
-                is_accepted
-            }
-            Err(diagnostics) => self.announce(&diagnostics).await,
-        };
-        if !is_accepted && let Some(notice) = written::set_aside(command) {
-            (self.tell)(&notice);
+    pub(super) async fn end(&self, host: &str) {
+        lock(&self.commands).remove(host);
+        self.applying.end(host);
+        self.operation.end_command(host).await;
+    }
+
+    /// The checked command that a provider belongs to. An older provider names none, and belongs to the only one.
+    pub(super) fn host_of(&self, named: Option<Arc<str>>) -> Option<Arc<str>> {
+        let commands = lock(&self.commands);
+        match named {
+            Some(name) if !commands.contains_key(DIRECT_HOST) => commands.contains_key(&name).then_some(name),
+            _ => commands.keys().next().filter(|_| commands.len() == 1).cloned(),
         }
     }
 
-    /// Reviews the plan that a script's Terraform command applies, when its first provider is configured.
-    ///
-    /// # Errors
-    /// The plan was refused.
-    pub(super) async fn admit(&self, host: &Arc<str>) -> Result<(), Diagnostic> {
-        let mut scripted = self.scripted.lock().await;
-        if !scripted.admitted.contains_key(host) {
-            let is_admitted = match PlanCommand::of_host(host) {
-                Some(command) if command.usage() == Usage::Applies => {
-                    let author = scripted.written.iter().rev().find_map(|written| written.author_of(&command.path()));
-                    self.review_apply(&command, host, author).await
-                }
-                writing => {
-                    scripted.written.extend(writing.map(|command| Written::expect(Arc::clone(host), command.path())));
-                    true
-                }
-            };
-            scripted.admitted.insert(Arc::clone(host), is_admitted);
-        }
-        if scripted.admitted[host] {
-            return Ok(());
-        }
-        Err(Diagnostic::error(
-            "The saved plan was rejected by an integration with fail_mode \"hard\"",
-            "See the errors from `denobridge run` above.",
-        ))
+    pub(super) fn is_applying(&self, host: &str) -> bool {
+        matches!(lock(&self.commands).get(host), Some(Progress::Applying(_)))
     }
 
-    /// Whether the review of the plan file replaces this event. A provider's planning error never reaches a plan file.
-    pub(super) fn supersedes(&self, ask: &Ask) -> bool {
+    /// Withholds a plan event that a review replaces, and marks one that repeats a review.
+    pub(super) fn intercept(&self, host: &str, mut ask: Ask) -> Option<Ask> {
+        // A provider's planning error never reaches a plan.
         let mut diagnostics = ask.messages.iter().filter_map(|message| message["diagnostics"].as_array()).flatten();
-        self.writing().is_some()
-            && matches!(ask.hook, Hook::PrePlan | Hook::PostPlan)
-            && !diagnostics.any(|diagnostic| diagnostic["severity"] == "error")
+        if !matches!(ask.hook, Hook::PrePlan | Hook::PostPlan) || diagnostics.any(|one| one["severity"] == "error") {
+            return Some(ask);
+        }
+        match lock(&self.commands).get_mut(host) {
+            Some(Progress::Planning(held)) => {
+                held.add(ask);
+                return None;
+            }
+            Some(Progress::Applying(previewed)) if previewed.contains(&ask) => set_apply_phase(&mut ask),
+            _ => {}
+        }
+        Some(ask)
     }
 
     /// Applies the saved plan's sensitivity marks to an event, and returns its address if that is unambiguous.
@@ -130,29 +109,92 @@ impl Reviews {
         self.applying.amend(peer, ask, secrets, self.engine.configuration())
     }
 
-    fn writing(&self) -> Option<&PlanCommand> {
-        self.direct.get().filter(|command| command.usage() == Usage::Writes)
+    /// Reviews the plan file that `command` has written, or is about to apply.
+    pub(super) async fn check_file(
+        &self,
+        host: &Arc<str>,
+        command: &PlanCommand,
+        folder: Option<&CommandFolder>,
+    ) -> Decision {
+        let applies = command.usage() == Usage::Applies;
+        let contents = tokio::fs::read(command.path()).await.ok();
+        let mut decision = Decision::default();
+        let has_accepted_resources = match self.read(command).await {
+            Ok(plan) => {
+                let origin = Origin {
+                    host: Host { name: command.tool(), version: plan.version.clone(), kind: HostKind::Terraform },
+                    operation: if applies { Operation::Apply } else { Operation::Plan },
+                    place: command.place(),
+                    participants: folder.map(CommandFolder::participants).unwrap_or_default(),
+                    // Integrations must not count a plan twice.
+                    is_new: !applies || !contents.as_ref().is_some_and(|it| lock(&self.accepted).contains(it)),
+                };
+                let is_accepted = self.replay(host, &plan, origin, Vec::new()).await;
+                if applies {
+                    self.applying.begin(host, &plan);
+                }
+                decision.needs_variables = plan.needs_variables;
+                decision.is_accepted = self.complete(host, plan).await;
+                is_accepted
+            }
+            Err(diagnostics) => {
+                decision.is_accepted = self.announce(&diagnostics).await;
+                decision.is_accepted
+            }
+        };
+        if applies {
+            lock(&self.commands).insert(Arc::clone(host), Progress::Applying(Previewed::default()));
+        } else if decision.is_accepted {
+            lock(&self.accepted).extend(contents);
+        } else if !has_accepted_resources && let Some(notice) = written::set_aside(command) {
+            (self.tell)(&notice);
+        }
+        decision
     }
 
-    /// Returns whether `host` may apply the plan. `author` is the host that wrote it earlier in this run.
-    async fn review_apply(&self, command: &PlanCommand, host: &Arc<str>, author: Option<&Arc<str>>) -> bool {
-        let plan = match self.read(command).await {
-            Ok(plan) => plan,
-            Err(diagnostics) => return self.announce(&diagnostics).await,
+    /// Reviews the preview of the Pulumi command that is about to start.
+    pub(super) async fn check_preview(
+        &self,
+        folder: &CommandFolder,
+        destroys: bool,
+        steps: Vec<PreviewStep>,
+    ) -> Decision {
+        let host = folder.name();
+        let mut names = steps.first().map_or("", |step| &step.urn).trim_start_matches("urn:pulumi:").split("::");
+        let origin = Origin {
+            host: Host { name: "pulumi".to_owned(), version: None, kind: HostKind::Pulumi },
+            operation: if destroys { Operation::Destroy } else { Operation::Apply },
+            place: Place {
+                workspace: names.next().map(Into::into),
+                project: names.next().map(Into::into),
+                state_file: None,
+            },
+            participants: folder.participants(),
+            is_new: true,
         };
-        self.applying.begin(host, &plan);
-        // Integrations have already received the author's plan events, and must not count them twice.
-        if author.is_none() {
-            self.replay(command, &plan, host).await;
+        let plan = Arc::new(SavedPlan::from(steps));
+        plan.changes.iter().for_each(|change| change.register_secrets(self.engine.known()));
+        let (mut previewed, mut events) = (Previewed::default(), Vec::new());
+        if let Some(progress) = lock(&self.commands).get_mut(&host) {
+            if let Progress::Planning(held) = progress {
+                events.extend(plan.changes.iter().map(|change| held.take(change, &mut previewed)));
+            }
+            *progress = Progress::Applying(previewed);
         }
-        self.operation.complete_saved_plan(author.unwrap_or(host), plan).await && self.engine.run().halted().is_none()
+        self.replay(&host, &plan, origin, events).await;
+        Decision { is_accepted: self.complete(&host, plan).await, needs_variables: false }
     }
 
     /// Sends the plan's events, except for `plan-stage-complete`. Returns whether all were accepted.
-    async fn replay(&self, command: &PlanCommand, plan: &SavedPlan, host: &Arc<str>) -> bool {
-        let replay = Replay::new(&self.engine, &self.operation, command, plan);
-        let diagnostics = self.interruption.run_until_cancelled(replay.send(host)).await;
+    async fn replay(&self, host: &Arc<str>, plan: &SavedPlan, origin: Origin, events: Vec<Vec<Ask>>) -> bool {
+        let replay = Replay::new(&self.engine, &self.operation, origin, plan);
+        let diagnostics = self.interruption.run_until_cancelled(replay.send(host, events)).await;
         self.announce(&diagnostics.unwrap_or_else(interrupted)).await
+    }
+
+    /// Sends `plan-stage-complete`. Returns whether nothing in the run has been refused.
+    async fn complete(&self, host: &str, plan: Arc<SavedPlan>) -> bool {
+        self.operation.complete_saved_plan(host, plan).await && self.engine.run().halted().is_none()
     }
 
     /// Reads the plan and registers its secrets for redaction.
@@ -194,4 +236,8 @@ impl Reviews {
 
 fn interrupted() -> Diagnostics {
     Diagnostic::error("interrupted while checking the saved plan", "").into()
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

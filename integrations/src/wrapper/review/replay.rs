@@ -1,28 +1,53 @@
 //! Sends a saved plan to integrations as the events that its providers would send.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use denobridge_core::{Call, Diagnostics};
+use denobridge_core::{Call, Diagnostic, Diagnostics};
 use futures::{StreamExt as _, stream};
 use serde::Serialize;
 
 use crate::Hook;
+use crate::configuration::{FailMode, names_provider};
 use crate::engine::{Engine, Label, Question, Who};
-use crate::protocol::{self, Event, Host, HostKind, InstanceEvent, Phase, Provider, Resource, Run, Stage};
+use crate::protocol::{
+    Action, Event, Host, HostKind, InstanceEvent, Operation, Phase, Provider, Resource, Run, Stage, State,
+};
 use crate::redaction::{self, Known, View};
-use crate::saved_plan::{Change, PlanCommand, SavedPlan, Usage};
+use crate::run::Place;
+use crate::saved_plan::{Change, SavedPlan};
+use crate::wrapper::delivery::deliver;
 use crate::wrapper::operation::{Peer, RunStages};
-use crate::wrapper::wire::StageAsk;
+use crate::wrapper::wire::{Ask, StageAsk};
 
 /// How many resources are checked concurrently: Terraform's default parallelism.
 const PARALLELISM: usize = 10;
+
+/// The command that a plan belongs to.
+pub(super) struct Origin {
+    pub(super) host: Host,
+    pub(super) operation: Operation,
+    pub(super) place: Place,
+    /// The source addresses of the providers that send their own events.
+    pub(super) participants: Vec<String>,
+    /// Whether integrations have yet to receive the plan events.
+    pub(super) is_new: bool,
+}
 
 pub(super) struct Replay<'a> {
     engine: &'a Engine,
     operation: &'a RunStages,
     plan: &'a SavedPlan,
     run: Run,
-    host: Host,
+    origin: Origin,
+}
+
+/// One event about a change.
+#[derive(Clone, Copy)]
+struct Step<'a> {
+    hook: Hook,
+    action: Option<Action>,
+    who: Who<'a>,
 }
 
 #[derive(Serialize)]
@@ -34,41 +59,33 @@ struct Params<'a> {
 }
 
 impl<'a> Replay<'a> {
-    pub(super) fn new(
-        engine: &'a Engine,
-        operation: &'a RunStages,
-        command: &PlanCommand,
-        plan: &'a SavedPlan,
-    ) -> Self {
-        let place = command.place();
+    pub(super) fn new(engine: &'a Engine, operation: &'a RunStages, origin: Origin, plan: &'a SavedPlan) -> Self {
         let run = Run {
             id: Arc::clone(engine.run().id()),
             seq: 0,
-            host: HostKind::Terraform,
-            operation: match command.usage() {
-                Usage::Writes => protocol::Operation::Plan,
-                Usage::Applies => protocol::Operation::Apply,
-            },
+            host: origin.host.kind,
+            operation: origin.operation,
             stage: Stage::Plan,
             pass: 1,
             phase: Phase::Plan,
-            workspace: place.workspace,
-            project: place.project,
+            workspace: origin.place.workspace.clone(),
+            project: origin.place.project.clone(),
             provider: None,
         };
-        let host = Host { name: command.tool(), version: plan.version.clone(), kind: HostKind::Terraform };
-        Self { engine, operation, plan, run, host }
+        Self { engine, operation, plan, run, origin }
     }
 
-    /// Starts the plan stage of `host`, and sends `pre-plan` and `post-plan` for each resource.
-    pub(super) async fn send(mut self, host: &Arc<str>) -> Diagnostics {
-        let mut diagnostics = self.start_stages(host).await;
+    /// Starts the plan stage of `host`, and sends the events of each resource. `held` has the providers' own events for
+    /// each change, if there are any.
+    pub(super) async fn send(self, host: &Arc<str>, held: Vec<Vec<Ask>>) -> Diagnostics {
+        let mut diagnostics = if self.origin.is_new { self.start_stages(host).await } else { Diagnostics::new() };
         if diagnostics.has_errors() {
             return diagnostics;
         }
-        self.run.pass = self.operation.plan_pass(host).await;
-        let resources = self.plan.changes.iter().filter(|change| change.action.is_some());
-        let checks: Vec<_> = resources.map(|change| self.check(change)).collect();
+        diagnostics.extend(self.engine.check_filters(self.plan.types.clone()).await);
+        let changes = self.plan.changes.iter().zip(held.into_iter().chain(std::iter::repeat_with(Vec::new)));
+        let resources = changes.filter(|(change, _)| change.action.is_some());
+        let checks: Vec<_> = resources.map(|(change, held)| self.check(change, held)).collect();
         let mut checks = stream::iter(checks).buffered(PARALLELISM);
         while let Some(more) = checks.next().await {
             diagnostics.extend(more);
@@ -82,7 +99,7 @@ impl<'a> Replay<'a> {
         let mut diagnostics = Diagnostics::new();
         for hook in [Hook::InitStageStart, Hook::InitStageComplete, Hook::PlanStageStart] {
             for provider in &self.plan.providers {
-                let (run, host, provider) = (self.run.clone(), self.host.clone(), Arc::clone(provider));
+                let (run, host, provider) = (self.run.clone(), self.origin.host.clone(), Arc::clone(provider));
                 let stage = StageAsk { id: 0, hook, run, host, provider, counts: None, is_test: false };
                 diagnostics.extend(self.operation.stage(&peer, stage, call.log_sink()).await.diagnostics);
                 if diagnostics.has_errors() {
@@ -93,22 +110,67 @@ impl<'a> Replay<'a> {
         diagnostics
     }
 
-    async fn check(&self, change: &Change) -> Diagnostics {
+    async fn check(&self, change: &Change, held: Vec<Ask>) -> Diagnostics {
+        let mut diagnostics = Diagnostics::new();
         // The denial that halted the run has been reported, and refuses the whole plan.
         if self.engine.run().halted().is_some() {
-            return Diagnostics::new();
+            return diagnostics;
         }
         let known = self.engine.known().scoped();
         change.register_secrets(&known);
-        let number = crate::report::next_request();
-        let mut diagnostics = self.ask(Hook::PrePlan, change, number, &known).await;
-        if !diagnostics.has_errors() {
-            diagnostics.extend(self.ask(Hook::PostPlan, change, number, &known).await);
+        let number = held.last().map_or_else(crate::report::next_request, |ask| ask.number);
+        let (mut steps, who) = (Vec::new(), Who::Of(&change.resource.provider));
+        if self.origin.is_new && held.is_empty() {
+            steps.push(Step { hook: Hook::PrePlan, action: None, who });
+            steps.push(Step { hook: Hook::PostPlan, action: change.action, who });
+        }
+        let advance = self.advance(change);
+        steps.extend(advance.iter().map(|(action, names)| Step {
+            hook: Hook::PreApply,
+            action: Some(*action),
+            who: Who::Named(names),
+        }));
+        for mut ask in held {
+            if !diagnostics.has_errors() {
+                let secrets = self.engine.known().with_scope(std::mem::take(&mut ask.secrets));
+                let outcome = deliver(self.engine, self.operation, ask, &secrets, None, None).await;
+                diagnostics
+                    .extend(outcome.map_or_else(|reason| Diagnostic::error(reason, "").into(), |it| it.diagnostics));
+            }
+        }
+        for step in steps {
+            if !diagnostics.has_errors() {
+                diagnostics.extend(self.ask(step, change, number, &known).await);
+            }
         }
         diagnostics
     }
 
-    async fn ask(&self, hook: Hook, change: &Change, number: u64, known: &Known) -> Diagnostics {
+    /// The `pre-apply` events that hard integrations need now, because the provider would send them too late or never.
+    fn advance(&self, change: &Change) -> Vec<(Action, BTreeSet<Arc<str>>)> {
+        let actions = match change.action.filter(|_| self.origin.operation != Operation::Plan) {
+            None | Some(Action::NoOp) => Vec::new(),
+            Some(Action::Replace) => vec![Action::Delete, Action::Create],
+            Some(action) => vec![action],
+        };
+        let provider = &change.resource.provider;
+        let participates = self.origin.participants.iter().any(|address| names_provider(address, provider));
+        // Under Pulumi, a replacement that overwrites its object deletes nothing.
+        let may_overwrite = self.origin.host.kind == HostKind::Pulumi && change.action == Some(Action::Replace);
+        let recipients = |action: Action| {
+            let hard = self.engine.configuration().integrations.iter().filter(|one| one.fail_mode == FailMode::Hard);
+            let subscribes = |name: &str, hook: Hook| self.engine.subscribes(name, hook);
+            let needs = |name: &Arc<str>| {
+                !participates || (action == Action::Delete && (may_overwrite || !subscribes(name, Hook::PostPlan)))
+            };
+            let names = hard.filter(|one| one.is_for(provider)).map(|one| Arc::clone(&one.name));
+            (action, names.filter(|name| subscribes(name, Hook::PreApply) && needs(name)).collect::<BTreeSet<_>>())
+        };
+        actions.into_iter().map(recipients).filter(|(_, names)| !names.is_empty()).collect()
+    }
+
+    async fn ask(&self, step: Step<'_>, change: &Change, number: u64, known: &Known) -> Diagnostics {
+        let Step { hook, action, who } = step;
         let Resource { provider, type_name, .. } = &change.resource;
         let mut run =
             Run { provider: Some(Provider { address: Arc::clone(provider), alias_hint: None }), ..self.run.clone() };
@@ -119,12 +181,12 @@ impl<'a> Replay<'a> {
         let question = Question {
             hook,
             run: &run,
-            host: &self.host,
-            who: Who::Of(provider),
+            host: &self.origin.host,
+            who,
             number,
             type_name: Some(type_name),
             id: id.as_deref(),
-            action: change.action.filter(|_| is_planned),
+            action,
             label: &Label::address(&change.address()),
             repeated: false,
             log: None,
@@ -134,7 +196,7 @@ impl<'a> Replay<'a> {
             event: Event::Instance {
                 run: run.clone(),
                 resource: Resource { id: id.clone().filter(|_| view.shows_id()), ..change.resource.clone() },
-                event: Box::new(event(hook, change, view, known)),
+                event: Box::new(event(step, change, view, known)),
             },
             action_reason: change.reason.as_deref().filter(|_| is_planned),
         };
@@ -142,14 +204,21 @@ impl<'a> Replay<'a> {
     }
 }
 
-fn event(hook: Hook, change: &Change, view: &View<'_>, known: &Known) -> InstanceEvent {
+fn event(Step { hook, action, .. }: Step<'_>, change: &Change, view: &View<'_>, known: &Known) -> InstanceEvent {
     let state = |value| Some(redaction::project(&change.block, value, view, known));
     let event = InstanceEvent { prior_state: state(&change.prior), ..InstanceEvent::default() };
     if hook == Hook::PrePlan {
         return InstanceEvent { proposed_state: state(&change.proposed), ..event };
     }
+    if hook == Hook::PreApply {
+        // Each half of a replacement has only one state.
+        let unless = |other, value| if action == Some(other) { Some(State::default()) } else { state(value) };
+        let (prior_state, planned_state) =
+            (unless(Action::Create, &change.prior), unless(Action::Delete, &change.planned));
+        return InstanceEvent { action, prior_state, planned_state, ..event };
+    }
     InstanceEvent {
-        action: change.action,
+        action,
         planned_state: state(&change.planned),
         requires_replace: Some(
             change.requires_replace.iter().map(|path| redaction::scrubbed_path(path, known)).collect(),

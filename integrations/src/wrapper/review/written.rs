@@ -1,39 +1,11 @@
-//! Plan files that are written during a run.
+//! Sets a rejected plan file aside.
 
 use std::fs;
 use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::time::SystemTime;
 
 use denobridge_core::Diagnostic;
 
 use crate::saved_plan::PlanCommand;
-
-/// The output file of a `plan -out` command in a script.
-pub(super) struct Written {
-    host: Arc<str>,
-    path: PathBuf,
-    /// When an older file at the same path was modified. A failed command leaves that file in place.
-    previous: Option<SystemTime>,
-}
-
-impl Written {
-    /// Records that `host` is about to write `path`.
-    pub(super) fn expect(host: Arc<str>, path: PathBuf) -> Self {
-        Self { host, previous: modified(&path), path }
-    }
-
-    /// Returns the host if `file` is its output, or a copy of it.
-    pub(super) fn author_of(&self, file: &Path) -> Option<&Arc<str>> {
-        let is_output = modified(&self.path) != self.previous && fs::read(&self.path).ok()? == fs::read(file).ok()?;
-        is_output.then_some(&self.host)
-    }
-}
-
-fn modified(path: &Path) -> Option<SystemTime> {
-    path.metadata().and_then(|metadata| metadata.modified()).ok()
-}
 
 /// Renames a plan file whose resources were not accepted, and returns a notice for the user.
 ///

@@ -1,0 +1,109 @@
+//! The steps of a Pulumi preview, as a plan.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Path, Type, Value, json};
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use super::schemas::dynamic_block;
+use super::values::Encoded;
+use super::{Change, SavedPlan};
+use crate::hooks::type_and_name;
+use crate::protocol::{Action, AddressSource, Resource};
+
+/// What the Pulumi engine plans to do with one resource.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct PreviewStep {
+    /// The resource's URN.
+    pub urn: Arc<str>,
+    /// The engine's decision.
+    pub action: Action,
+    /// The provider's source address, or the name of a native package.
+    pub provider: Arc<str>,
+    /// The Terraform type name, or the token of a native resource.
+    pub type_name: Arc<str>,
+    /// The stored outputs.
+    pub prior: PreviewState,
+    /// The program's inputs.
+    pub proposed: PreviewState,
+    /// The inputs and the previewed outputs.
+    pub planned: PreviewState,
+    /// The attributes that cause a replacement.
+    pub requires_replace: Vec<Arc<str>>,
+}
+
+/// A value in the form of a JSON plan, which keeps its unknown and sensitive parts.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct PreviewState {
+    known: Json,
+    unknown: Json,
+    sensitive: Json,
+}
+
+impl From<&Value> for PreviewState {
+    fn from(value: &Value) -> Self {
+        let scalar =
+            |value: &Value| json::to_json(&value.clone().without_marks_deep(), &value.ty()).unwrap_or_default();
+        Self {
+            known: tree(value, &|part| (part.children().next().is_none()).then(|| scalar(part))),
+            unknown: tree(value, &|part| (!part.is_known()).then_some(true.into())),
+            sensitive: tree(value, &|part| (!part.marks().is_empty()).then_some(true.into())),
+        }
+    }
+}
+
+/// Mirrors the structure of `value` down to the parts for which `leaf` has a result.
+fn tree(value: &Value, leaf: &dyn Fn(&Value) -> Option<Json>) -> Json {
+    leaf(value).unwrap_or_else(|| match (value.as_elements(), value.as_entries()) {
+        (Some(items), _) => items.iter().map(|item| tree(item, leaf)).collect(),
+        (_, Some(entries)) => entries.iter().map(|(name, entry)| (&**name, tree(entry, leaf))).collect(),
+        _ => Json::Null,
+    })
+}
+
+impl PreviewState {
+    fn decode(&self) -> Value {
+        Encoded { known: &self.known, unknown: &self.unknown, sensitive: [&self.sensitive; 2] }.decode(&Type::Dynamic)
+    }
+}
+
+impl From<Vec<PreviewStep>> for SavedPlan {
+    fn from(steps: Vec<PreviewStep>) -> Self {
+        Self {
+            version: None,
+            providers: steps.iter().map(|step| Arc::clone(&step.provider)).collect(),
+            changes: steps.into_iter().map(|step| Arc::new(step.into())).collect(),
+            other_values: Vec::new(),
+            types: Vec::new(),
+            needs_variables: false,
+        }
+    }
+}
+
+impl From<PreviewStep> for Change {
+    fn from(step: PreviewStep) -> Self {
+        let (token, name) = type_and_name(&step.urn).unwrap_or((&step.type_name, &step.urn));
+        Self {
+            resource: Resource {
+                name: Some(name.into()),
+                address: Some(format!("{token} {name}").into()),
+                address_source: AddressSource::Urn,
+                module_path: None,
+                deposed_key: None,
+                id: None,
+                identity: None,
+                type_name: step.type_name,
+                urn: Some(step.urn),
+                provider: step.provider,
+            },
+            action: Some(step.action),
+            reason: None,
+            block: Arc::new(dynamic_block([&step.prior.known, &step.proposed.known, &step.planned.known])),
+            prior: step.prior.decode(),
+            proposed: step.proposed.decode(),
+            planned: step.planned.decode(),
+            requires_replace: step.requires_replace.into_iter().map(|name| Path::root().attribute(name)).collect(),
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! Runs one Terraform, OpenTofu or Pulumi command between the checks of its plan.
+
+use std::cell::Cell;
+use std::ffi::OsString;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use denobridge_integrations::configuration::VARIABLE;
+use denobridge_integrations::run::{COMMAND_VARIABLE, CommandFolder, RUN_VARIABLE, RunFolder};
+use denobridge_integrations::wrapper::{CheckedCommand, Decision, Subject, is_terraform};
+use serde::{Deserialize, Serialize};
+
+use super::child::{self, Ended, Signals};
+use super::pipe::Pipe;
+use super::{RunError, pulumi, shim, show, terraform};
+
+/// What a run requires of its commands.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Rules {
+    /// The integration configuration file.
+    pub(super) file: PathBuf,
+    /// Whether any integration is hard.
+    pub(super) enforces: bool,
+    /// Whether `--allow-unchecked` is set.
+    pub(super) allows_unchecked: bool,
+}
+
+/// A program whose commands can be checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Tool {
+    Terraform,
+    Pulumi,
+}
+
+impl Tool {
+    /// Recognizes a program by its name, or by the name of the file that it links to.
+    pub(super) fn of(program: &Path) -> Option<Self> {
+        let by_name = |program: &Path| match program.file_stem()? {
+            name if name == "pulumi" => Some(Self::Pulumi),
+            _ => is_terraform(program).then_some(Self::Terraform),
+        };
+        by_name(program).or_else(|| by_name(&which::which(program).ok()?.canonicalize().ok()?))
+    }
+}
+
+/// Why a command ends before its last step.
+pub(super) enum Stop {
+    /// An earlier step failed or was interrupted, and has said why.
+    Ended(Ended),
+    Failed(RunError),
+}
+
+impl From<RunError> for Stop {
+    fn from(error: RunError) -> Self {
+        Self::Failed(error)
+    }
+}
+
+/// One command of a run.
+pub(super) struct Guard<'a> {
+    pub(super) rules: &'a Rules,
+    pub(super) run: &'a RunFolder,
+    pub(super) program: &'a Path,
+    pub(super) arguments: &'a [OsString],
+    /// Captures the standard output of a command with `-json`.
+    pub(super) pipe: Option<&'a Pipe>,
+    pub(super) signals: Signals,
+    /// Called for each signal.
+    pub(super) interrupt: &'a dyn Fn(),
+}
+
+/// A command that is registered with the run.
+pub(super) struct Session {
+    connection: CheckedCommand,
+    pub(super) folder: CommandFolder,
+}
+
+impl Guard<'_> {
+    pub(super) async fn run_tool(mut self, tool: Tool) -> Result<Ended, RunError> {
+        let ended = match tool {
+            Tool::Terraform => terraform::run(&mut self).await,
+            Tool::Pulumi => pulumi::run(&mut self).await,
+        };
+        match ended {
+            Ok(ended) | Err(Stop::Ended(ended)) => Ok(ended),
+            Err(Stop::Failed(error)) => Err(error),
+        }
+    }
+
+    /// Runs any other program. The commands that it starts are checked through the shims.
+    pub(super) async fn run_script(mut self) -> Result<Ended, RunError> {
+        let mut command = self.original(None);
+        shim::install(&mut command, self.run, self.rules).map_err(RunError::Folder)?;
+        self.finish(command, self.pipe).await
+    }
+
+    pub(super) fn words(&self) -> Vec<String> {
+        self.arguments.iter().map(|word| word.to_string_lossy().into_owned()).collect()
+    }
+
+    /// The program with the run's environment, but without arguments.
+    pub(super) fn command(&self, session: Option<&Session>) -> Command {
+        let mut command = Command::new(self.program);
+        shim::uninstall(&mut command);
+        // Pass the file explicitly, so that providers do not depend on discovery.
+        command.env(RUN_VARIABLE, self.run.path()).env(VARIABLE, &self.rules.file);
+        command.envs(session.map(|session| (COMMAND_VARIABLE, session.folder.path())));
+        command
+    }
+
+    /// The command as the user typed it.
+    pub(super) fn original(&self, session: Option<&Session>) -> Command {
+        let mut command = self.command(session);
+        command.args(self.arguments);
+        command
+    }
+
+    /// Runs the command unchanged, because it applies nothing or no integration can deny it.
+    pub(super) async fn pass(&mut self) -> Result<Ended, Stop> {
+        Ok(self.finish(self.original(None), self.pipe).await?)
+    }
+
+    /// Refuses a command that cannot be checked, unless the user has allowed that.
+    pub(super) async fn refuse(&mut self, reason: &str) -> Result<Ended, Stop> {
+        if !self.rules.allows_unchecked {
+            return Err(RunError::Unchecked(reason.to_owned()).into());
+        }
+        show(&format!("warning: integrations cannot check the plan of this command: {reason}"));
+        self.pass().await
+    }
+
+    pub(super) async fn begin(&self) -> Result<Session, RunError> {
+        let folder = CommandFolder::create(self.run).map_err(RunError::Folder)?;
+        let connection = CheckedCommand::begin(self.run, &folder).await.map_err(RunError::Decision)?;
+        Ok(Session { connection, folder })
+    }
+
+    /// Runs the last step.
+    pub(super) async fn finish(&mut self, command: Command, pipe: Option<&Pipe>) -> Result<Ended, RunError> {
+        child::run(command, pipe, &mut self.signals, self.interrupt).await.map_err(|reason| self.not_started(reason))
+    }
+
+    /// Runs a step that others follow. Stops after a signal, even if the step succeeds.
+    pub(super) async fn prepare(&mut self, command: Command, pipe: Option<&Pipe>) -> Result<Ended, Stop> {
+        let is_interrupted = Cell::new(false);
+        let interrupt = || {
+            is_interrupted.set(true);
+            (self.interrupt)();
+        };
+        let ended = child::run(command, pipe, &mut self.signals, interrupt).await;
+        match ended.map_err(|reason| self.not_started(reason))? {
+            Ended::With(_) if is_interrupted.get() => Err(Stop::Ended(Ended::With(1))),
+            ended => Ok(ended),
+        }
+    }
+
+    /// Awaits `work`, unless a signal arrives first.
+    pub(super) async fn unless_interrupted<T>(&mut self, work: impl Future<Output = T>) -> Result<T, Stop> {
+        self.signals.unless(work).await.map_err(|ended| {
+            (self.interrupt)();
+            Stop::Ended(ended)
+        })
+    }
+
+    pub(super) async fn check(&mut self, session: &mut Session, subject: &Subject) -> Result<Decision, Stop> {
+        let decision = self.signals.during(session.connection.check(subject), self.interrupt).await;
+        Ok(decision.map_err(Stop::Ended)?.map_err(RunError::Decision)?)
+    }
+
+    /// Checks a plan that is about to be applied, and stops unless it is accepted.
+    pub(super) async fn admit(&mut self, session: &mut Session, subject: &Subject) -> Result<Decision, Stop> {
+        let decision = self.check(session, subject).await?;
+        if !decision.is_accepted {
+            show("denobridge run: the plan was not applied (see above)");
+            return Err(Stop::Ended(Ended::With(1)));
+        }
+        Ok(decision)
+    }
+
+    fn not_started(&self, reason: io::Error) -> RunError {
+        RunError::Program { program: self.program.into(), reason }
+    }
+}
+
+impl Drop for Session {
+    /// A plan holds secrets in plaintext.
+    fn drop(&mut self) {
+        let _ = std::fs::remove_dir_all(self.folder.path());
+    }
+}

@@ -1,0 +1,159 @@
+//! Reads the changes of a preview from the engine's event log.
+
+use std::collections::{HashMap, HashSet};
+use std::io::BufRead;
+
+use denobridge_integrations::protocol::Action;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::{Map, Value as Json};
+
+/// What the engine plans to do with a resource that a provider manages.
+#[derive(Debug)]
+pub(super) struct Change {
+    pub(super) urn: String,
+    pub(super) token: String,
+    pub(super) action: Action,
+    pub(super) old: Option<State>,
+    pub(super) new: Option<State>,
+    /// The properties that cause a replacement.
+    pub(super) keys: Vec<String>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct State {
+    pub(super) id: String,
+    pub(super) inputs: Option<Map<String, Json>>,
+    pub(super) outputs: Option<Map<String, Json>>,
+    custom: bool,
+    retain_on_delete: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Event {
+    resource_pre_event: Option<Wrapped>,
+    res_outputs_event: Option<Wrapped>,
+    summary_event: Option<IgnoredAny>,
+}
+
+#[derive(Deserialize)]
+struct Wrapped {
+    metadata: Step,
+}
+
+#[derive(Deserialize)]
+struct Step {
+    op: String,
+    urn: String,
+    #[serde(rename = "type")]
+    token: String,
+    old: Option<State>,
+    new: Option<State>,
+    keys: Option<Vec<String>>,
+}
+
+/// An unknown step or an incomplete log is an error, because a policy could miss a change.
+pub(super) fn read(log: impl BufRead) -> Result<Vec<Change>, String> {
+    let (mut steps, mut outputs, mut is_complete) = (Vec::new(), HashMap::new(), false);
+    for event in serde_json::Deserializer::from_reader(log).into_iter::<Event>() {
+        // The parser's message can quote a value.
+        let event = event.map_err(|error| format!("invalid event in line {}", error.line()))?;
+        is_complete |= event.summary_event.is_some();
+        steps.extend(event.resource_pre_event.map(|event| event.metadata));
+        if let Some(Wrapped { metadata: Step { op, urn, new: Some(new), .. } }) = event.res_outputs_event
+            && matches!(op.as_str(), "create" | "create-replacement" | "update" | "same" | "import")
+        {
+            outputs.insert(urn, new.outputs);
+        }
+    }
+    if !is_complete {
+        return Err("the event log is incomplete".to_owned());
+    }
+    steps.retain(|step| {
+        !step.token.starts_with("pulumi:providers:") && step.new.iter().chain(&step.old).any(|state| state.custom)
+    });
+    let replacements = || steps.iter().filter(|step| step.op == "replace");
+    let replaced: HashSet<_> = replacements().map(|step| step.urn.clone()).collect();
+    // The deletion of any other object is a change of its own: it was pending, or the resource has been renamed.
+    let replaced_ids: HashSet<_> = replacements().map(object).collect();
+    let mut changes = Vec::new();
+    for step in steps {
+        let is_retained = step.old.as_ref().is_some_and(|old| old.retain_on_delete);
+        let action = match step.op.as_str() {
+            "same" | "import" => Action::NoOp,
+            "create" => Action::Create,
+            "update" => Action::Update,
+            "create-replacement" if replaced.contains(&step.urn) => continue,
+            "replace" | "create-replacement" if is_retained => Action::Create,
+            "replace" | "create-replacement" => Action::Replace,
+            "delete-replaced" if replaced_ids.contains(&object(&step)) => continue,
+            "delete" | "delete-replaced" if !is_retained => Action::Delete,
+            // These change only the state.
+            "delete"
+            | "delete-replaced"
+            | "discard"
+            | "discard-replaced"
+            | "import-replacement"
+            | "read"
+            | "read-replacement"
+            | "refresh"
+            | "remove-pending-replace"
+            | "diff" => continue,
+            op => return Err(format!("the step {op:?} for {} is not supported", step.urn)),
+        };
+        let Step { urn, token, old, new, keys, .. } = step;
+        let new = new.filter(|_| action != Action::Delete);
+        let new = new.map(|new| State { outputs: outputs.remove(&urn).flatten(), ..new });
+        let old = old.filter(|_| action != Action::Create);
+        changes.push(Change { urn, token, action, old, new, keys: keys.unwrap_or_default() });
+    }
+    Ok(changes)
+}
+
+/// Identifies the existing object of a step.
+fn object(step: &Step) -> (String, Option<String>) {
+    (step.urn.clone(), step.old.as_ref().map(|old| old.id.clone()))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn actions(steps: &[(&str, &str, Json)]) -> Result<Vec<(String, Action)>, String> {
+        let event = |(op, urn, old): &(&str, &str, Json)| {
+            let step = json!({"op": op, "urn": urn, "type": "a:b:C", "old": old, "new": {"custom": true}});
+            json!({"resourcePreEvent": {"metadata": step}}).to_string()
+        };
+        let log = steps.iter().map(event).collect::<String>() + r#"{"summaryEvent": {}}"#;
+        Ok(read(log.as_bytes())?.into_iter().map(|change| (change.urn, change.action)).collect())
+    }
+
+    #[test]
+    fn replacement_is_one_change() {
+        let old = || json!({"id": "1"});
+        let steps = [("create-replacement", "a", old()), ("replace", "a", old()), ("delete-replaced", "a", old())];
+        assert_eq!(actions(&steps).unwrap(), [("a".to_owned(), Action::Replace)]);
+    }
+
+    #[test]
+    fn every_deleted_object_is_reported() {
+        let steps = [
+            ("replace", "a", json!({"id": "1"})),
+            ("delete-replaced", "a", json!({"id": "pending"})),
+            ("delete-replaced", "former name", json!({"id": "1"})),
+            ("delete", "retained", json!({"retainOnDelete": true})),
+        ];
+        let expected = [("a", Action::Replace), ("a", Action::Delete), ("former name", Action::Delete)];
+        assert_eq!(actions(&steps).unwrap(), expected.map(|(urn, action)| (urn.to_owned(), action)));
+    }
+
+    #[test]
+    fn unknown_step_and_incomplete_log_are_errors() {
+        assert!(actions(&[("merge", "a", Json::Null)]).unwrap_err().contains("not supported"));
+        assert!(read(&b""[..]).unwrap_err().contains("incomplete"));
+    }
+}

@@ -1,0 +1,100 @@
+//! Checks the engine's own preview before `pulumi up` and `pulumi destroy`.
+
+mod arguments;
+mod events;
+mod states;
+
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, IsTerminal as _};
+use std::path::Path;
+
+use denobridge_integrations::wrapper::{PreviewStep, Subject};
+
+use super::child::Ended;
+use super::guard::{Guard, Session, Stop};
+use super::{RunError, shim, show};
+use arguments::{CommandLine, NOT_PREVIEWED};
+
+const PLAN_HINT: &str = "hint: `denobridge run` limits the update to the preview that integrations checked. If Pulumi reports \
+    a change that the plan does not allow, make the program deterministic, or pass `--allow-unchecked`";
+
+pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
+    let line = CommandLine::parse(&guard.words());
+    let is_set = |name: &str| {
+        let value = line.value(name).map(str::to_owned).or_else(|| shim::variable(&option_variable(name)));
+        value.is_some_and(|value| matches!(value.as_str(), "1" | "t" | "T" | "true" | "TRUE" | "True"))
+    };
+    if !guard.rules.enforces || line.value("help").is_some_and(|value| value == "true") {
+        return guard.pass().await;
+    }
+    let operands: Vec<&str> = line.operands.iter().map(String::as_str).collect();
+    match operands[..] {
+        ["up" | "update" | "destroy" | "down" | "dn", ..] if is_set("remote") => guard.refuse("it runs remotely").await,
+        ["destroy" | "down" | "dn", ..] if is_set("preview-only") => guard.pass().await,
+        ["up" | "update"] => update(guard, &line, false, is_set("json")).await,
+        ["destroy" | "down" | "dn"] => update(guard, &line, true, is_set("json")).await,
+        ["up" | "update" | "destroy" | "down" | "dn", operand, ..] => {
+            guard.refuse(&format!("a preview does not accept the argument {operand:?}")).await
+        }
+        ["deployment", "run", ..] => guard.refuse("it runs remotely").await,
+        [name @ ("watch" | "do" | "neo"), ..] => guard.refuse(&format!("`pulumi {name}` has no preview")).await,
+        _ if line.is_ambiguous => guard.refuse("put the subcommand before its flags").await,
+        _ => guard.pass().await,
+    }
+}
+
+fn option_variable(flag: &str) -> String {
+    format!("PULUMI_OPTION_{}", flag.to_uppercase().replace('-', "_"))
+}
+
+async fn update(guard: &mut Guard<'_>, line: &CommandLine, destroys: bool, is_json: bool) -> Result<Ended, Stop> {
+    let mut session = guard.begin().await?;
+    // The engine then fails any step that the preview lacks. A destroy follows from the state alone.
+    let has_plan = line.value("plan").is_some() || shim::variable(&option_variable("plan")).is_some();
+    let plan = (!destroys && !has_plan && !guard.rules.allows_unchecked).then(|| session.folder.path().join("plan"));
+    let log = session.folder.path().join("events");
+
+    let mut preview = guard.command(Some(&session));
+    preview.args(if destroys { &["destroy", "--preview-only"][..] } else { &["preview"] });
+    preview.args(line.preview_flags()).arg(flag("event-log", &log)).args(plan.iter().map(|it| flag("save-plan", it)));
+    // This enables `--event-log`, as for the Automation API.
+    preview.env("PULUMI_DEBUG_COMMANDS", "true").env_remove("PULUMI_SKIP_CONFIRMATIONS");
+    NOT_PREVIEWED.iter().for_each(|name| _ = preview.env_remove(option_variable(name)));
+    // In a terminal, Pulumi may have to ask for a stack or a passphrase.
+    let output = (is_json || !io::stdout().is_terminal()).then(|| session.folder.path().join("output"));
+    if let Some(output) = &output {
+        let file = File::create(output).map_err(RunError::Folder)?;
+        preview.stderr(file.try_clone().map_err(RunError::Folder)?).stdout(file);
+    }
+    let ended = guard.prepare(preview, None).await?;
+    if ended != Ended::With(0) {
+        let _ = output.map(|output| io::copy(&mut File::open(output)?, &mut io::stderr()));
+        show("denobridge run: nothing was changed, because the preview failed");
+        return Ok(ended);
+    }
+
+    let steps = match guard.unless_interrupted(steps(&session, &log)).await? {
+        Ok(steps) => steps,
+        Err(reason) => return guard.refuse(&format!("failed to read the preview: {reason}")).await,
+    };
+    guard.admit(&mut session, &Subject::Preview { destroys, steps }).await?;
+    let mut command = guard.original(Some(&session));
+    command.args(plan.iter().map(|plan| flag("plan", plan)));
+    let ended = guard.finish(command, None).await?;
+    if plan.is_some() && matches!(ended, Ended::With(1..)) {
+        show(PLAN_HINT);
+    }
+    Ok(ended)
+}
+
+async fn steps(session: &Session, log: &Path) -> Result<Vec<PreviewStep>, String> {
+    let changes = events::read(io::BufReader::new(File::open(log).map_err(|error| error.to_string())?))?;
+    states::describe(changes, &session.folder).await
+}
+
+fn flag(name: &str, path: &Path) -> OsString {
+    let mut flag = OsString::from(format!("--{name}="));
+    flag.push(path);
+    flag
+}

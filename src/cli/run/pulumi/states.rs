@@ -1,0 +1,121 @@
+//! Converts a preview's changes to the names and values that integrations receive from the providers.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Marks, Type, Value, json};
+use denobridge_integrations::run::CommandFolder;
+use denobridge_integrations::wrapper::{PreviewState, PreviewStep};
+use denobridge_pulumi::ComponentKind;
+use denobridge_pulumi::property_value::json::{decode, is_secret};
+use denobridge_pulumi::property_value::wire::{SIGNATURE_KEY, UNKNOWN};
+use denobridge_pulumi::translate::inputs::{self, Origin};
+use denobridge_pulumi::translate::outputs;
+use denobridge_sdk_gen::ObjectNames;
+use serde_json::{Map, Value as Json, json};
+
+use super::events::{Change, State};
+use crate::integrations::PackageRecord;
+
+type Properties = Map<String, Json>;
+
+/// The resources of denobridge's packages get Terraform names. All others keep Pulumi's.
+pub(super) async fn describe(changes: Vec<Change>, folder: &CommandFolder) -> Result<Vec<PreviewStep>, String> {
+    let mut packages = Vec::new();
+    for record in PackageRecord::all(folder).map_err(|error| error.to_string())? {
+        if changes.iter().any(|change| package_of(&change.token) == record.name) {
+            packages.push((record.load().await?, record));
+        }
+    }
+    let mut steps = Vec::new();
+    for change in changes {
+        let mut known = None;
+        for (package, record) in packages.iter().filter(|(_, record)| record.name == package_of(&change.token)) {
+            let component = package.names.try_component(&change.token).map_err(|error| error.to_string())?;
+            known = known.or(component.map(|component| (component, record.address.as_str())));
+        }
+        steps.push(match known {
+            // An action has hooks of its own.
+            Some((component, _)) if component.kind != ComponentKind::Resource => continue,
+            Some((component, address)) => step(&change, address, &component.type_name, Some(&component.fields))?,
+            None => step(&change, package_of(&change.token), &change.token, None)?,
+        });
+    }
+    Ok(steps)
+}
+
+fn package_of(token: &str) -> &str {
+    token.split(':').next().unwrap_or(token)
+}
+
+fn step(change: &Change, provider: &str, type_name: &str, names: Option<&ObjectNames>) -> Result<PreviewStep, String> {
+    let convert = |state: Option<&State>, has_outputs: bool, inputs_win: bool| {
+        let Some(state) = state else { return Ok(PreviewState::default()) };
+        let mut parts = [state.inputs.as_ref(), state.outputs.as_ref().filter(|_| has_outputs)];
+        if inputs_win {
+            parts.reverse();
+        }
+        let id = (!state.id.is_empty() && has_outputs).then(|| ("id".to_owned(), state.id.as_str().into()));
+        let visible = parts.into_iter().flatten().flatten().filter(|(name, _)| !name.starts_with("__"));
+        let properties: Properties =
+            id.into_iter().chain(visible.map(|(name, it)| (name.clone(), it.clone()))).collect();
+        let value = match names {
+            Some(names) => translated(&properties, names, has_outputs && inputs_win),
+            None => Some(dynamic(&Json::Object(properties))),
+        };
+        value.map(|value| PreviewState::from(&value)).ok_or_else(|| format!("invalid properties for {}", change.urn))
+    };
+    let attribute = |key: &String| -> Arc<str> {
+        names.and_then(|names| names.by_pulumi(key)).map_or_else(|| key.as_str().into(), |it| Arc::clone(&it.terraform))
+    };
+    Ok(PreviewStep {
+        urn: change.urn.as_str().into(),
+        action: change.action,
+        provider: provider.into(),
+        type_name: type_name.into(),
+        prior: convert(change.old.as_ref(), true, false)?,
+        proposed: convert(change.new.as_ref(), false, true)?,
+        planned: convert(change.new.as_ref(), true, true)?,
+        requires_replace: change.keys.iter().map(attribute).collect(),
+    })
+}
+
+/// The object with Terraform's names. In a plan, the provider may still choose the computed attributes that it lacks.
+fn translated(properties: &Properties, names: &ObjectNames, is_plan: bool) -> Option<Value> {
+    let properties =
+        decode(&properties.iter().map(|(name, it)| (name.clone(), with_unknown_secrets(it))).collect()).ok()?;
+    let (value, problems) = inputs::root(&properties, names, Origin::State);
+    // The round trip marks the attributes that the schema declares sensitive.
+    let (mut value, _) = inputs::root(&outputs::root(&value, names), names, Origin::State);
+    let unreadable: Vec<_> = problems.iter().map(|problem| problem.path().to_string()).collect();
+    for field in names.fields() {
+        let is_open = is_plan && field.computed && value.attribute(&field.terraform).is_none_or(Value::is_null);
+        let is_unreadable = unreadable.iter().any(|path| path.split(['.', '[']).next() == Some(&field.pulumi));
+        if is_open || is_unreadable {
+            value = value.with_attribute(Arc::clone(&field.terraform), Value::unknown(field.ty.clone()));
+        }
+    }
+    Some(value)
+}
+
+/// The event log omits the values of secrets and the contents of assets.
+fn with_unknown_secrets(json: &Json) -> Json {
+    match json {
+        Json::Object(fields) if is_secret(fields) => json!({ SIGNATURE_KEY: fields[SIGNATURE_KEY], "value": UNKNOWN }),
+        Json::Object(fields) if fields.contains_key(SIGNATURE_KEY) => UNKNOWN.into(),
+        Json::Object(fields) => fields.iter().map(|(name, it)| (name, with_unknown_secrets(it))).collect(),
+        Json::Array(items) => items.iter().map(with_unknown_secrets).collect(),
+        other => other.clone(),
+    }
+}
+
+fn dynamic(json: &Json) -> Value {
+    let unknown = || Value::unknown(Type::Dynamic);
+    match json {
+        Json::Object(fields) if is_secret(fields) => unknown().with_marks(Marks::SENSITIVE),
+        Json::Object(fields) if fields.contains_key(SIGNATURE_KEY) => unknown(),
+        Json::Object(fields) => Value::object(fields.iter().map(|(name, it)| (name.as_str(), dynamic(it)))),
+        Json::Array(items) => Value::tuple(items.iter().map(dynamic)),
+        Json::String(text) if text == UNKNOWN => unknown(),
+        scalar => json::from_json(scalar, &json::implied_type(scalar)).unwrap_or_else(|_| unknown()),
+    }
+}

@@ -1,0 +1,135 @@
+//! Routes the Terraform, OpenTofu and Pulumi commands of a script through the run's checks.
+//!
+//! A folder at the front of PATH links their names to this executable. A command that avoids PATH inherits options that
+//! make it fail, so that it cannot change anything unchecked.
+
+use std::ffi::{OsStr, OsString};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use denobridge_integrations::configuration::VARIABLE;
+use denobridge_integrations::run::{COMMAND_VARIABLE, RUN_VARIABLE, RunFolder, UNCHECKED};
+
+use super::child::{self, Ended, Signals};
+use super::guard::{Guard, Rules, Tool};
+use super::pipe::Pipe;
+use super::{RunError, search};
+
+const FOLDER: &str = "denobridge-shims";
+const RULES: &str = "rules.json";
+const PROGRAMS: [&str; 4] = ["terraform", "tofu", "opentofu", "pulumi"];
+
+/// An invalid flag or value. The tool's error message shows it to the user.
+const BLOCKER: &str = "-denobridge-run-cannot-check-this-command--start-it-through-PATH-or-use--allow-unchecked";
+
+/// Variables whose flags are added to a command's own.
+const TERRAFORM_VARIABLES: [&str; 3] = ["TF_CLI_ARGS_apply", "TF_CLI_ARGS_destroy", "TF_CLI_ARGS_test"];
+
+/// Variables that a flag overrides. Either one makes an update fail.
+const PULUMI_VARIABLES: [&str; 2] = ["PULUMI_OPTION_TARGET", "PULUMI_OPTION_REFRESH"];
+
+/// Creates the shims, and adds them to the environment of a script.
+pub(super) fn install(script: &mut Command, run: &RunFolder, rules: &Rules) -> io::Result<()> {
+    let (folder, executable) = (run.path().join(FOLDER), std::env::current_exe()?);
+    std::fs::create_dir(&folder)?;
+    std::fs::write(folder.join(RULES), serde_json::to_vec(rules)?)?;
+    // A script may test which of the programs are installed.
+    for name in PROGRAMS.into_iter().filter(|name| real_program(name.as_ref()).is_ok()) {
+        link(&executable, &folder.join(name).with_extension(std::env::consts::EXE_EXTENSION))?;
+    }
+    script.env("PATH", std::env::join_paths([folder].into_iter().chain(real_path())).map_err(io::Error::other)?);
+    if rules.enforces && !rules.allows_unchecked {
+        script.env(COMMAND_VARIABLE, UNCHECKED);
+        for name in TERRAFORM_VARIABLES {
+            script.env(name, format!("{} {BLOCKER}", variable(name).unwrap_or_default()));
+        }
+        script.envs(PULUMI_VARIABLES.into_iter().filter(|name| variable(name).is_none()).map(|name| (name, BLOCKER)));
+    }
+    Ok(())
+}
+
+/// Removes what [`install`] added to this process's environment.
+pub(super) fn uninstall(command: &mut Command) {
+    if path().iter().any(|folder| folder.ends_with(FOLDER))
+        && let Ok(path) = std::env::join_paths(real_path())
+    {
+        command.env("PATH", path);
+    }
+    command.env_remove(COMMAND_VARIABLE);
+    for name in TERRAFORM_VARIABLES.into_iter().chain(PULUMI_VARIABLES) {
+        match variable(name) {
+            Some(value) => command.env(name, value),
+            None => command.env_remove(name),
+        };
+    }
+}
+
+/// An environment variable as the user set it.
+pub(super) fn variable(name: &str) -> Option<String> {
+    let value = std::env::var_os(name)?.to_string_lossy().replace(BLOCKER, "");
+    (!value.trim().is_empty()).then_some(value)
+}
+
+/// A call of a shim.
+pub struct Shim {
+    folder: PathBuf,
+    name: OsString,
+}
+
+impl Shim {
+    /// Returns the shim if this process was started as one.
+    #[must_use]
+    pub fn of(program: &Path) -> Option<Self> {
+        let name = program.file_stem().filter(|name| PROGRAMS.iter().any(|known| name == known))?;
+        let mut folders = program.parent().map(Path::to_owned).into_iter().chain(path());
+        Some(Self { folder: folders.find(|folder| folder.ends_with(FOLDER))?, name: name.to_owned() })
+    }
+
+    pub(super) async fn run(&self, arguments: &[OsString]) -> Result<Ended, RunError> {
+        let not_started = |reason| RunError::Program { program: self.name.clone(), reason };
+        let program = real_program(&self.name).map_err(not_started)?;
+        let (run, rules) = self.open().map_err(RunError::Folder)?;
+        let mut signals = Signals::new().map_err(not_started)?;
+        let is_inherited = |name: &str, value: &Path| std::env::var_os(name).is_some_and(|own| own == value);
+        let is_excluded = !is_inherited(RUN_VARIABLE, run.path()) || !is_inherited(VARIABLE, &rules.file);
+        let Some(tool) = Tool::of(&program).filter(|_| rules.enforces || !is_excluded) else {
+            let mut command = Command::new(&program);
+            uninstall(command.args(arguments));
+            return child::run(command, None, &mut signals, || {}).await.map_err(not_started);
+        };
+        let words: Vec<_> = [&self.name].into_iter().chain(arguments).map(|it| it.to_string_lossy().into()).collect();
+        let pipe = if search::writes_events(&words) { Pipe::new().map_err(RunError::Pipe)? } else { None };
+        let (program, pipe, interrupt) = (&program, pipe.as_ref(), &|| {});
+        Guard { rules: &rules, run: &run, program, arguments, pipe, signals, interrupt }.run_tool(tool).await
+    }
+
+    fn open(&self) -> io::Result<(RunFolder, Rules)> {
+        let rules = serde_json::from_slice(&std::fs::read(self.folder.join(RULES))?)?;
+        let run = self.folder.parent().unwrap_or(&self.folder);
+        Ok((RunFolder::at(run.to_owned(), &run.file_name().unwrap_or_default().to_string_lossy())?, rules))
+    }
+}
+
+fn path() -> Vec<PathBuf> {
+    std::env::var_os("PATH").map(|path| std::env::split_paths(&path).collect()).unwrap_or_default()
+}
+
+fn real_path() -> impl Iterator<Item = PathBuf> {
+    path().into_iter().filter(|folder| !folder.ends_with(FOLDER))
+}
+
+fn real_program(name: &OsStr) -> io::Result<PathBuf> {
+    let path = std::env::join_paths(real_path()).map_err(io::Error::other)?;
+    which::which_in(name, Some(path), std::env::current_dir()?).map_err(|_| io::ErrorKind::NotFound.into())
+}
+
+#[cfg(unix)]
+fn link(executable: &Path, name: &Path) -> io::Result<()> {
+    std::os::unix::fs::symlink(executable, name)
+}
+
+#[cfg(not(unix))]
+fn link(executable: &Path, name: &Path) -> io::Result<()> {
+    std::fs::hard_link(executable, name).or_else(|_| std::fs::copy(executable, name).map(drop))
+}

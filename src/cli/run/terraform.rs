@@ -1,0 +1,215 @@
+//! Checks the commands of Terraform and OpenTofu. With a hard integration, every apply uses a saved plan.
+
+use std::fs::File;
+use std::io::{self, IsTerminal as _, Read as _, Write as _};
+use std::path::Path;
+use std::process::Command;
+
+use denobridge_integrations::wrapper::{CommandLine, Flag, Invocation, Subject};
+use serde_json::Value as Json;
+
+use super::child::Ended;
+use super::guard::{Guard, Session, Stop};
+use super::pipe::Pipe;
+use super::{HAS_CHANGES, RunError, shim, show};
+
+/// The flags of `apply` that `plan` rejects.
+const APPLY_FLAGS: [&str; 5] = ["auto-approve", "backup", "json-into", "state-out", "suppress-forget-errors"];
+
+/// The flags that apply to both steps. All others select what to plan.
+const SHARED_FLAGS: [&str; 13] = [
+    "compact-warnings",
+    "concise",
+    "consolidate-errors",
+    "consolidate-warnings",
+    "deprecation",
+    "input",
+    "json",
+    "lock",
+    "lock-timeout",
+    "no-color",
+    "parallelism",
+    "show-sensitive",
+    "state",
+];
+
+/// The flags of `plan` that `apply` rejects.
+const PLAN_FLAGS: [&str; 3] = ["detailed-exitcode", "generate-config-out", "out"];
+
+const REMOTE: &str = "the backend may run it remotely, and did not return a plan file";
+
+pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
+    let Some(line) = CommandLine::parse(&guard.words(), shim::variable) else { return guard.pass().await };
+    let has_plan = line.operand.as_ref().is_some_and(|file| !file.is_empty());
+    match line.subcommand.as_str() {
+        "plan" if writes_file(&line) => write_plan(guard).await,
+        "apply" | "destroy" if has_plan => apply_file(guard).await,
+        _ if !guard.rules.enforces => guard.pass().await,
+        "apply" | "destroy" if guard.rules.allows_unchecked && is_remote(&line) => {
+            guard.refuse("the backend may run it remotely").await
+        }
+        "apply" | "destroy" => plan_and_apply(guard, &line).await,
+        "test" => guard.refuse("`test` applies plans that it does not save").await,
+        _ => guard.pass().await,
+    }
+}
+
+/// `-out=/dev/null` saves nothing that could be read back.
+fn writes_file(line: &CommandLine) -> bool {
+    let file = line.value("out").filter(|file| !file.is_empty());
+    file.is_some_and(|file| root_module(line).join(file).metadata().ok().is_none_or(|file| file.is_file()))
+}
+
+fn root_module(line: &CommandLine) -> &Path {
+    Path::new(line.chdir.as_deref().unwrap_or("."))
+}
+
+/// Whether `init` has configured a backend that can run operations on a server.
+fn is_remote(line: &CommandLine) -> bool {
+    let data = root_module(line).join(shim::variable("TF_DATA_DIR").as_deref().unwrap_or(".terraform"));
+    let stored = std::fs::read(data.join("terraform.tfstate")).unwrap_or_default();
+    let stored: Json = serde_json::from_slice(&stored).unwrap_or_default();
+    matches!(stored["backend"]["type"].as_str(), Some("remote" | "cloud"))
+}
+
+async fn write_plan(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
+    let mut session = guard.begin().await?;
+    let command = guard.original(Some(&session));
+    let subject = Subject::PlanFile(Invocation::from(&command));
+    let ended = guard.finish(command, guard.pipe).await?;
+    if matches!(ended, Ended::With(0 | HAS_CHANGES)) && !guard.check(&mut session, &subject).await?.is_accepted {
+        return Ok(Ended::With(super::code(ended, true)));
+    }
+    Ok(ended)
+}
+
+async fn apply_file(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
+    let mut session = guard.begin().await?;
+    let command = guard.original(Some(&session));
+    guard.admit(&mut session, &Subject::PlanFile(Invocation::from(&command))).await?;
+    Ok(guard.finish(command, guard.pipe).await?)
+}
+
+async fn plan_and_apply(guard: &mut Guard<'_>, line: &CommandLine) -> Result<Ended, Stop> {
+    if let Some(flag) = line.flags.iter().find(|flag| PLAN_FLAGS.contains(&flag.name.as_str())) {
+        return Err(failed(&format!("`{}` has no flag -{}", line.subcommand, flag.name)));
+    }
+    let (is_approved, is_json) = (line.is_set("auto-approve"), line.is_set("json"));
+    if is_json && !is_approved {
+        return Err(failed("-json requires -auto-approve or a plan file"));
+    }
+    let is_destroy = line.subcommand == "destroy";
+    let mut session = guard.begin().await?;
+    let file = session.folder.path().join("tfplan");
+
+    let mut plan = step(guard, &session, line, "plan", |flag| !APPLY_FLAGS.contains(&flag.name.as_str()));
+    plan.args(is_destroy.then_some("-destroy")).args(["-detailed-exitcode", "-out"]).arg(&file);
+    // This omits the advice on how to apply the file.
+    plan.env("TF_IN_AUTOMATION", "1");
+    let has_changes = match guard.prepare(plan, guard.pipe).await? {
+        Ended::With(0) => false,
+        Ended::With(HAS_CHANGES) => true,
+        _ if is_remote(line) => return Err(RunError::Unchecked(REMOTE.to_owned()).into()),
+        failure => return Ok(failure),
+    };
+
+    let apply = |guard: &Guard<'_>, session: &Session, has_variables: bool| {
+        let is_kept = |flag: &Flag| {
+            APPLY_FLAGS.iter().chain(&SHARED_FLAGS).any(|name| *name == flag.name)
+                || (has_variables && flag.is_variable())
+        };
+        let mut apply = step(guard, session, line, "apply", is_kept);
+        apply.arg(&file);
+        apply
+    };
+    let subject = Subject::PlanFile(Invocation::from(&apply(guard, &session, true)));
+    let decision = guard.admit(&mut session, &subject).await?;
+    if has_changes && !is_approved {
+        confirm(guard, line).await?;
+    }
+
+    // A terminal stays connected, because Terraform adapts its output to it.
+    let edits_text = is_destroy && guard.pipe.is_none() && !io::stdout().is_terminal();
+    let own_pipe = if edits_text { Pipe::new().map_err(RunError::Pipe)? } else { None };
+    let pipe = guard.pipe.or(own_pipe.as_ref());
+    if let Some(pipe) = pipe {
+        pipe.edit_lines(Box::new(move |line| as_one_command(line, is_json, is_destroy)));
+    }
+    Ok(guard.finish(apply(guard, &session, decision.needs_variables), pipe).await?)
+}
+
+/// A subcommand with the user's flags that `is_kept` selects.
+fn step(
+    guard: &Guard<'_>,
+    session: &Session,
+    line: &CommandLine,
+    subcommand: &str,
+    is_kept: impl Fn(&Flag) -> bool,
+) -> Command {
+    let mut command = guard.command(Some(session));
+    command.args(line.chdir.iter().map(|directory| format!("-chdir={directory}"))).arg(subcommand);
+    command.args(line.flags.iter().filter(|flag| is_kept(flag)).map(Flag::word));
+    // `line` already has the flags that apply to the user's subcommand.
+    command.env_remove("TF_CLI_ARGS").env_remove(format!("TF_CLI_ARGS_{subcommand}"));
+    command
+}
+
+/// Edits a line from the apply of the private plan, to match the output of a command without a plan file.
+fn as_one_command(line: &str, is_json: bool, is_destroy: bool) -> Option<String> {
+    const APPLIED: &str = "Apply complete! Resources: 0 added, 0 changed, ";
+    let event: Json = if is_json { serde_json::from_str(line).unwrap_or_default() } else { Json::Null };
+    match event["type"].as_str() {
+        Some("version" | "planned_change" | "planned_action_invocation" | "resource_drift") => None,
+        Some("change_summary") if event["changes"]["operation"] == "plan" => None,
+        Some("outputs") if is_destroy => None,
+        None | Some("change_summary") if is_destroy && line.contains(APPLIED) => Some(
+            line.replace(APPLIED, "Destroy complete! Resources: ")
+                .replace(r#""operation":"apply""#, r#""operation":"destroy""#),
+        ),
+        _ => Some(line.to_owned()),
+    }
+}
+
+async fn confirm(guard: &mut Guard<'_>, line: &CommandLine) -> Result<(), Stop> {
+    let (question, name) = match line.subcommand == "destroy" || line.is_set("destroy") {
+        true => ("Do you really want to destroy all resources?", "Destroy"),
+        false => ("Do you want to perform these actions?", "Apply"),
+    };
+    let print = |text: &str| io::stdout().write_all(text.as_bytes()).and_then(|()| io::stdout().flush());
+    let prompt =
+        format!("\n{question}\n  The integrations accepted this plan. Type 'yes' to apply it.\n\n  Enter a value: ");
+    let (sender, answer) = tokio::sync::oneshot::channel();
+    // The runtime would wait for a blocking task at exit.
+    std::thread::spawn(move || sender.send(print(&prompt).and_then(|()| read_line())));
+    match guard.unless_interrupted(answer).await? {
+        Ok(Ok(answer)) if answer.trim() == "yes" => print("\n").map_err(|error| RunError::Pipe(error).into()),
+        Ok(Err(error)) => Err(failed(&format!("failed to ask for approval: {error}\nhint: pass -auto-approve"))),
+        _ => {
+            let _ = print(&format!("\n{name} cancelled.\n"));
+            Err(Stop::Ended(Ended::With(1)))
+        }
+    }
+}
+
+/// Reads without a buffer, which leaves the following lines to a script's next command.
+fn read_line() -> io::Result<String> {
+    #[cfg(unix)]
+    let mut input = File::from(std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned()?);
+    #[cfg(windows)]
+    let mut input = File::from(std::os::windows::io::AsHandle::as_handle(&io::stdin()).try_clone_to_owned()?);
+    let (mut line, mut byte) = (Vec::new(), [0]);
+    while byte != *b"\n" {
+        input.read_exact(&mut byte).map_err(|error| match error.kind() {
+            io::ErrorKind::UnexpectedEof => io::Error::other("end of input"),
+            _ => error,
+        })?;
+        line.extend(byte);
+    }
+    Ok(String::from_utf8_lossy(&line).into_owned())
+}
+
+/// Prints an error, and ends with the exit code that Terraform has for it.
+fn failed(message: &str) -> Stop {
+    show(&format!("error: {message}"));
+    Stop::Ended(Ended::With(1))
+}

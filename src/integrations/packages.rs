@@ -1,0 +1,105 @@
+//! Records the packages of a checked Pulumi command. The engine's preview has only Pulumi's names, and it does not call a
+//! provider for a deletion, so `denobridge run` loads each package to find the names that policies use.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use denobridge_core::Call;
+use denobridge_integrations::run::CommandFolder;
+use denobridge_pulumi::{LifecycleOptions, PackageError, PackageSource, Parameter, ServedPackage};
+use denobridge_registry::Environment;
+use denobridge_sdk_gen::Package;
+use serde::{Deserialize, Serialize};
+
+use crate::identity::PluginIdentity;
+use crate::layers::Layers;
+use crate::plugins::Source;
+use crate::typed::Release;
+
+const KIND: &str = "package";
+
+/// A package that a plugin has served, and how to load it again.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct PackageRecord {
+    pub name: String,
+    /// The provider's address, as integrations see it.
+    pub address: String,
+    plugin: [String; 2],
+    release: Option<Release>,
+    /// The version and the Base64 value of the SDK's parameter.
+    parameter: Option<[String; 2]>,
+    directory: PathBuf,
+}
+
+impl PackageRecord {
+    /// The distinct packages of a command. Each provider instance writes its own record.
+    pub fn all(folder: &CommandFolder) -> io::Result<Vec<Self>> {
+        let mut records: Vec<Self> = folder.records(KIND)?;
+        let key = |record: &Self| (record.name.clone(), record.plugin.clone(), record.parameter.clone());
+        records.sort_by_cached_key(key);
+        records.dedup_by_key(|record| key(record));
+        Ok(records)
+    }
+
+    pub async fn load(&self) -> Result<Package, String> {
+        let failed = |reason: String| format!("failed to load the package {}: {reason}", self.name);
+        let parameter = match self.parameter.clone() {
+            Some([version, value]) => {
+                let value = BASE64_STANDARD.decode(value).map_err(|error| failed(error.to_string()))?;
+                Parameter::Value { name: self.name.clone(), version, value: value.into() }
+            }
+            None => Parameter::None,
+        };
+        let variables = Environment::of_process();
+        let variables = variables.variables().map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let ([name, version], environment) = (self.plugin.clone(), Environment::new(variables, &self.directory));
+        let source =
+            Source::new(PluginIdentity { name, version }, self.release.clone(), &environment, &Layers::default());
+        let source = source.map_err(|error| failed(error.to_string()))?;
+        let served = source.packages.resolve(&Call::new(), parameter).await;
+        source.shutdown().await;
+        Ok(served.map_err(|error| failed(error.to_string()))?.package)
+    }
+}
+
+/// A source that records each package that it resolves.
+pub(crate) struct Recording {
+    pub inner: Arc<dyn PackageSource>,
+    pub folder: CommandFolder,
+    pub plugin: PluginIdentity,
+    pub release: Option<Release>,
+    pub layers: Layers,
+}
+
+#[async_trait]
+impl PackageSource for Recording {
+    async fn resolve(&self, call: &Call, parameter: Parameter) -> Result<ServedPackage, PackageError> {
+        let served = self.inner.resolve(call, parameter.clone()).await?;
+        let parameter = match parameter {
+            Parameter::Value { version, value, .. } => Some([version, BASE64_STANDARD.encode(value)]),
+            Parameter::None => None,
+            // Only SDK generation passes arguments.
+            Parameter::Arguments(_) => return Ok(served),
+        };
+        let Some(address) = self.layers.take_latest_address() else { return Ok(served) };
+        let record = std::env::current_dir().map(|directory| PackageRecord {
+            name: served.name.clone(),
+            address,
+            plugin: [self.plugin.name.clone(), self.plugin.version.clone()],
+            release: self.release.clone(),
+            parameter,
+            directory,
+        });
+        record.and_then(|record| self.folder.add_record(KIND, &record)).map_err(|error| {
+            PackageError::Unavailable(format!("failed to register the package with `denobridge run`: {error}"))
+        })?;
+        Ok(served)
+    }
+
+    fn lifecycle_options(&self, parameter: &Parameter) -> LifecycleOptions {
+        self.inner.lifecycle_options(parameter)
+    }
+}

@@ -1,0 +1,117 @@
+"""Projects of local files under `denobridge run`. The files stand for the objects on a server."""
+
+import json
+import re
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from harness.pulumi import GoBridge, Pulumi
+from harness.sandbox import ROOT, TIMEOUT_SECONDS, denobridge_binary, provider_binary
+from harness.workspace import Workspace
+
+
+class Project:
+    def __init__(self, workspace, program):
+        self.workspace, self.program, self.directory = workspace, program, workspace.directory
+        self.temporary = workspace.session.mkdir("tmp")
+        workspace.env["TMPDIR"] = str(self.temporary)
+
+    def use_policy(self, name, mode="hard", **settings):
+        """Selects `test`, or the policy of the `guide` or the `example`."""
+        if name == "guide":
+            guide = (ROOT / "docs/guides/enforce-a-policy.md").read_text()
+            (self.directory / "protect.ts").write_text(re.search(r"```ts\n(.*?)```", guide, re.DOTALL)[1])
+            program = {"script": "protect.ts"}
+        elif name == "example":
+            program = {"script": str(ROOT / "examples/integrations/policy/policy.ts")}
+            settings = {"rules": [{"name": "keep", "prevent_destroy": True, "message": "protected"}]}
+        else:
+            program = {"command": [sys.executable, str(Path(__file__).with_name("policy.py"))]}
+        integration = program | {"name": "policy", "fail_mode": mode, "timeout": "120s", "settings": settings}
+        (self.directory / "policy.json").write_text(json.dumps({"integration": [integration]}))
+
+    def run(self, *command, flags=(), stdin="", env=None):
+        (self.directory / "events.jsonl").write_text("")
+        result = subprocess.run(
+            [denobridge_binary(), "run", "--integrations=policy.json", *flags, "--", *command],
+            cwd=self.directory,
+            env=self.workspace.env | (env or {}),
+            input=stdin,
+            capture_output=True,
+            text=True,
+            timeout=TIMEOUT_SECONDS,
+            check=False,
+        )
+        assert not list(self.temporary.glob("denobridge-runs-*/*")), "the run directory was not removed"
+        return result
+
+    def run_script(self, *command, **options):
+        return self.run("sh", "-c", f"{shlex.join(map(str, command))}; exit $?", **options)
+
+    def events(self):
+        return [json.loads(line) for line in (self.directory / "events.jsonl").read_text().splitlines()]
+
+    def objects(self):
+        """A file that is deleted or written again loses its inode or its modification time."""
+        return {file.name: (file.stat().st_ino, file.stat().st_mtime_ns) for file in self.directory.glob("*.object")}
+
+
+class TerraformProject(Project):
+    apply = ("apply", "-auto-approve")
+    destroy = ("destroy", "-auto-approve")
+    replace = "-replace=local_file.database"
+    flags = ("-json", "-parallelism=1", "-refresh=false", "-no-color", "-lock-timeout=5s", "-input=false")
+
+    def __init__(self, workspace, program, sends_events):
+        super().__init__(workspace, program)
+        folder = provider_binary("local").parent
+        if sends_events:
+            mirror = workspace.session.mkdir("wrapped")
+            wrap = [
+                "wrap",
+                provider_binary("local"),
+                "--as=hashicorp/local",
+                "--version=1.0.0",
+                "--dev",
+                "--dir",
+                mirror,
+            ]
+            workspace.session.run([denobridge_binary(), *wrap])
+            folder = next(mirror.rglob("terraform-provider-local*")).parent
+        config = self.directory / "terraformrc"
+        config.write_text(f'provider_installation {{\ndev_overrides {{\n"hashicorp/local" = "{folder}"\n}}\n}}\n')
+        workspace.env |= {"TF_CLI_CONFIG_FILE": str(config), "TF_DISABLE_PLUGIN_TLS": "1"}
+
+    def write(self, **contents):
+        files = {name: {"filename": f"{name}.object", "content": content} for name, content in contents.items()}
+        (self.directory / "main.tf.json").write_text(json.dumps({"resource": {"local_file": files}}))
+
+
+class PulumiProject(Project):
+    apply = ("up", "--yes")
+    destroy = ("destroy", "--yes")
+    replace = "--replace=urn:pulumi:dev::test::local:index/file:File::database"
+    flags = ("--json", "--skip-preview", "--refresh", "--parallel=1", "--continue-on-error", "--diff")
+
+    def __init__(self, workspace, program, sends_events):
+        super().__init__(workspace, program)
+        self.pulumi = (Pulumi if sends_events else GoBridge)(workspace)
+        workspace.env["PULUMI_STACK"] = "dev"
+
+    def write(self, **contents):
+        def file(name, content):
+            return {"type": "local:File", "properties": {"filename": f"{name}.object", "content": content}}
+
+        self.pulumi.write(resources={name: file(name, content) for name, content in contents.items()})
+
+
+@pytest.fixture
+def open_project(session):
+    with Workspace(session, ["local_file"]) as workspace:
+        yield lambda program, sends_events=True: (PulumiProject if program == "pulumi" else TerraformProject)(
+            workspace, program, sends_events
+        )

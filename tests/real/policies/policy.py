@@ -1,0 +1,33 @@
+"""A policy that protects resources named `database`. Its settings name its hook and a way to fail."""
+
+import json
+import os
+import sys
+
+
+def decide(params, settings):
+    if params["resource"]["name"] != "database" or params["action"] not in ("delete", "replace"):
+        return {"status": "pass"}
+    if settings.get("failure") == "crash":
+        sys.exit(3)
+    return {"status": "unsure"} if settings.get("failure") == "nonsense" else {"status": "fail", "message": "protected"}
+
+
+def main():
+    settings = {}
+    for request in map(json.loads, sys.stdin):
+        result = None
+        if request["method"] == "initialize":
+            settings = request["params"]["settings"]
+            result = {"name": "policy", "version": "1", "subscribed_hooks": [settings["hook"]]}
+        elif "resource" in request.get("params", {}):
+            with open("events.jsonl", "a") as log:
+                print(json.dumps(request["params"]), file=log)
+            if "rename" in settings:
+                os.replace(*settings.pop("rename"))
+            result = decide(request["params"], settings)
+        print(json.dumps({"jsonrpc": "2.0", "id": request.get("id"), "result": result}), flush=True)
+
+
+if __name__ == "__main__":
+    main()

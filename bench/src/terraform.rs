@@ -50,11 +50,17 @@ impl Terraform {
         PHASES.into_iter().map(|phase| Ok((phase, self.measure(directory, phase, parallelism)?))).collect()
     }
 
-    fn measure(&self, directory: &Path, phase: &str, parallelism: usize) -> Result<Value> {
-        let mut command = Command::new(self.tools.get(Tool::Terraform)?);
+    /// A command that finds Terraform on its PATH and uses the installed providers.
+    pub fn command(&self, program: &Path, directory: &Path) -> Result<Command> {
+        let mut command = Command::new(program);
         isolate(&mut command, &self.cli_configuration);
         xtask::process::forget_variables(&mut command, &["DENOBRIDGE_"]);
         command.current_dir(directory).env("PATH", self.tools.path_variable(&[])?);
+        Ok(command)
+    }
+
+    fn measure(&self, directory: &Path, phase: &str, parallelism: usize) -> Result<Value> {
+        let mut command = self.command(self.tools.get(Tool::Terraform)?, directory)?;
         command.args([phase, "-input=false", "-no-color", &format!("-parallelism={parallelism}")]);
         command.arg(if phase == "plan" { "-detailed-exitcode" } else { "-auto-approve" });
         if directory.join(INTEGRATIONS).exists() {

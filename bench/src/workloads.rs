@@ -6,6 +6,7 @@ mod framework;
 mod integrations;
 mod migrate;
 mod migrate_aws;
+mod policy;
 mod pool;
 mod preview;
 mod scaling;
@@ -56,6 +57,8 @@ pub enum Workload {
     Framework,
     /// Scripted resources under Terraform, with and without integrations.
     Integrations,
+    /// An apply under `denobridge run` with a hard policy, compared with Terraform's own plan, show and apply.
+    Policy,
 }
 
 impl Workload {
@@ -77,6 +80,7 @@ impl Workload {
             Self::Redaction => scaling::redaction(bench),
             Self::Framework => framework::run(bench),
             Self::Integrations => integrations::run(bench),
+            Self::Policy => policy::run(bench),
         }
     }
 }

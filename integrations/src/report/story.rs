@@ -21,7 +21,7 @@ pub(super) struct Story {
     /// The position of the latest request with each [`key`].
     positions: HashMap<(Step, String), usize>,
     pub(super) integrations: BTreeMap<String, Tally>,
-    /// The sequence numbers of the `pre-apply` events that belong to the check of a plan.
+    /// The sequence numbers of the early events that belong to the check of a plan.
     advance: HashSet<u64>,
 }
 
@@ -99,7 +99,7 @@ impl Story {
             return;
         }
         let Some(hook) = Hook::parse(&hook).filter(|_| params.get("resource").is_some()) else { return };
-        if hook == Hook::PreApply && params["run"]["stage"] == "plan" {
+        if matches!(hook, Hook::PreApply | Hook::PreInvokeAction) && params["run"]["stage"] == "plan" {
             self.advance.extend(params["run"]["seq"].as_u64());
             return;
         }

@@ -92,11 +92,13 @@ impl Flag {
 impl CommandLine {
     /// Returns `None` if the command only prints help or the version. `variable` reads the command's environment.
     pub fn parse(arguments: &[String], variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
-        let (global, rest) = arguments.split_at(arguments.iter().position(|word| !word.starts_with('-'))?);
+        // Terraform skips empty arguments before the subcommand.
+        let (global, rest) =
+            arguments.split_at(arguments.iter().position(|word| !word.is_empty() && !word.starts_with('-'))?);
         let (subcommand, rest) = rest.split_first()?;
         // Terraform inserts these after the subcommand, in this order. The last value of a flag wins.
         let inserted = [format!("TF_CLI_ARGS_{subcommand}"), "TF_CLI_ARGS".to_owned()];
-        let mut words = global.to_vec();
+        let mut words: Vec<_> = global.iter().filter(|word| !word.is_empty()).cloned().collect();
         for text in inserted.iter().filter_map(|name| variable(name)) {
             // Text that cannot be split must not vanish. Terraform rejects it as a flag.
             words.extend(shlex::split(&text).unwrap_or_else(|| vec![format!("-{text}")]));

@@ -22,6 +22,7 @@ pub(super) struct Document {
     /// Absent for a state file, which `show` also accepts.
     planned_values: Option<IgnoredAny>,
     resource_changes: Vec<ResourceChange>,
+    action_invocations: Vec<ActionInvocation>,
     variables: Map<String, Json>,
     configuration: Json,
     prior_state: Json,
@@ -39,6 +40,19 @@ struct ResourceChange {
     deposed: Option<Arc<str>>,
     action_reason: Option<String>,
     change: Diff,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct ActionInvocation {
+    address: Arc<str>,
+    #[serde(rename = "type")]
+    type_name: Arc<str>,
+    name: Arc<str>,
+    provider_name: Arc<str>,
+    config_values: Json,
+    config_sensitive: Json,
+    config_unknown: Json,
 }
 
 #[derive(Default, Deserialize)]
@@ -86,6 +100,7 @@ impl Document {
             version: self.terraform_version.clone(),
             providers: providers.chain(changes.iter().map(|change| Arc::clone(&change.resource.provider))).collect(),
             changes,
+            invocations: self.action_invocations.iter().map(|it| it.decode(schemas)).collect::<Result<_, _>>()?,
             other_values: self.other_values(),
             types: schemas.type_names(),
             // A plan omits the values of ephemeral variables.
@@ -109,6 +124,30 @@ impl Document {
             values.extend(resources.map(|resource| decode(&resource["values"], &resource["sensitive_values"])));
         }
         values
+    }
+}
+
+impl ActionInvocation {
+    fn decode(&self, schemas: &Schemas) -> Result<Change, String> {
+        let block = schemas.action(&self.provider_name, &self.type_name);
+        let block = block.unwrap_or_else(|| dynamic_block([&self.config_values, &self.config_unknown, &Json::Null]));
+        let change = ResourceChange {
+            address: Arc::clone(&self.address),
+            module_address: self.address.rsplit_once(".action.").map(|(module, _)| module.into()),
+            mode: "action".to_owned(),
+            type_name: Arc::clone(&self.type_name),
+            name: Arc::clone(&self.name),
+            provider_name: Arc::clone(&self.provider_name),
+            deposed: None,
+            action_reason: None,
+            change: Diff {
+                after: self.config_values.clone(),
+                after_unknown: self.config_unknown.clone(),
+                after_sensitive: self.config_sensitive.clone(),
+                ..Diff::default()
+            },
+        };
+        change.decode(Arc::new(block), None)
     }
 }
 

@@ -36,6 +36,8 @@ pub(crate) struct SavedPlan {
     /// Source addresses of the providers that it uses.
     pub(crate) providers: BTreeSet<Arc<str>>,
     pub(crate) changes: Vec<Arc<Change>>,
+    /// The actions that the apply invokes, each with its configuration as the planned state.
+    pub(crate) invocations: Vec<Change>,
     /// Input variables and the prior state, with their sensitivity marks.
     pub(crate) other_values: Vec<Value>,
     /// All types of its providers, if they are known.

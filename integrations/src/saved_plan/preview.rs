@@ -74,6 +74,7 @@ impl From<Vec<PreviewStep>> for SavedPlan {
             version: None,
             providers: steps.iter().map(|step| Arc::clone(&step.provider)).collect(),
             changes: steps.into_iter().map(|step| Arc::new(step.into())).collect(),
+            invocations: Vec::new(),
             other_values: Vec::new(),
             types: Vec::new(),
             needs_variables: false,

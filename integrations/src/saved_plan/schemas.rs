@@ -21,7 +21,7 @@ struct ProviderJson {
     resource_schemas: HashMap<String, SchemaJson>,
     data_source_schemas: HashMap<String, SchemaJson>,
     ephemeral_resource_schemas: HashMap<String, IgnoredAny>,
-    action_schemas: HashMap<String, IgnoredAny>,
+    action_schemas: HashMap<String, SchemaJson>,
 }
 
 /// A schema or a nested block.
@@ -59,6 +59,10 @@ impl Schemas {
             provider.resource_schemas.keys().chain(provider.data_source_schemas.keys()).chain(others)
         });
         names.map(|name| name.as_str().into()).collect()
+    }
+
+    pub(super) fn action(&self, provider: &str, type_name: &str) -> Option<Block> {
+        Some(self.provider_schemas.get(provider)?.action_schemas.get(type_name)?.block.decode())
     }
 
     pub(super) fn block(&self, provider: &str, type_name: &str, is_data_source: bool) -> Option<Block> {

@@ -18,9 +18,15 @@ fn every_flag_spelling_finds_the_plan_file() {
     {
         assert_eq!(plan_file(line, &[]), Some((Usage::Writes, "p".into())), "{line}");
     }
-    for line in
-        ["apply p", "apply -lock p", "apply --parallelism 1 p", "apply p -no-color", "apply -- p", "apply -new 1 p"]
-    {
+    for line in [
+        "apply p",
+        "'' apply p",
+        "apply -lock p",
+        "apply --parallelism 1 p",
+        "apply p -no-color",
+        "apply -- p",
+        "apply -new 1 p",
+    ] {
         assert_eq!(plan_file(line, &[]), Some((Usage::Applies, "p".into())), "{line}");
     }
     for line in ["", "plan", "plan -out=", "plan -var -out=p", "apply -replace a.b", "-help apply p", "show p"] {
@@ -120,4 +126,18 @@ fn unsupported_documents_are_errors() {
     ] {
         assert!(decode(&document).err().unwrap().contains(expected), "{expected}");
     }
+}
+
+#[test]
+fn action_invocations_are_decoded() {
+    let mut document = document(&json!({"actions": ["no-op"]}));
+    document["action_invocations"] = json!([{
+        "address": "module.m.action.box_wipe.all", "type": "box_wipe", "name": "all", "provider_name": "acme",
+        "config_values": {"key": "secret"}, "config_sensitive": {"key": true}, "config_unknown": {"host": true},
+    }]);
+    let plan =
+        serde_json::from_value::<Document>(document).unwrap().decode(&super::schemas::Schemas::default()).unwrap();
+    let [invocation] = &plan.invocations[..] else { panic!("expected one invocation") };
+    assert_eq!(invocation.resource.module_path.as_deref(), Some("module.m"));
+    assert!(invocation.has_sensitive_values() && !invocation.planned.attribute("host").unwrap().is_known());
 }

@@ -64,6 +64,7 @@ struct Hosts {
     refused: bool,
     /// The running commands whose plan stage is completed by a review.
     reviewed: Names,
+    has_reviewed: bool,
 }
 
 /// The progress of one host.
@@ -180,7 +181,7 @@ impl RunStages {
     pub(super) async fn stage(&self, peer: &Peer, stage: StageAsk, log: &Arc<dyn LogSink>) -> Outcome {
         let mut hosts = self.hosts.lock().await;
         self.finish_others(&mut hosts, peer).await;
-        let Hosts { by_process, refused, reviewed } = &mut *hosts;
+        let Hosts { by_process, refused, reviewed, .. } = &mut *hosts;
         let host = by_process
             .entry(Arc::clone(&peer.host))
             .or_insert_with(|| OneHost::new(stage.run.clone(), stage.host.clone()));
@@ -299,7 +300,7 @@ impl RunStages {
     /// Completes the plan stage after Terraform prints its summary.
     pub(super) async fn plan_is_told(&self) {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused, reviewed } = &mut *hosts;
+        let Hosts { by_process, refused, reviewed, .. } = &mut *hosts;
         // The stream covers a single command.
         if reviewed.is_empty()
             && let Some(host) =
@@ -328,7 +329,9 @@ impl RunStages {
 
     /// Leaves the completion of a command's plan stage to its review.
     pub(super) async fn begin_command(&self, host: &Arc<str>) {
-        self.hosts.lock().await.reviewed.insert(Arc::clone(host));
+        let mut hosts = self.hosts.lock().await;
+        hosts.reviewed.insert(Arc::clone(host));
+        hosts.has_reviewed = true;
     }
 
     /// Lets the next command, or the end of the run, complete the stages of `host`.
@@ -344,7 +347,7 @@ impl RunStages {
     /// Handles a provider's disconnection.
     pub(super) async fn closed(&self, peer: &Peer) {
         let mut hosts = self.hosts.lock().await;
-        let Hosts { by_process, refused, reviewed } = &mut *hosts;
+        let Hosts { by_process, refused, reviewed, .. } = &mut *hosts;
         let Some(host) = by_process.get_mut(&peer.host) else { return };
         host.connections.remove(&peer.connection);
         for walk in [&mut host.plan, &mut host.apply].into_iter().flatten() {
@@ -378,7 +381,14 @@ impl RunStages {
 
     /// Warns about hard integrations that matched no provider, which is probably a misconfiguration.
     fn tell_of_absent(&self, hosts: &Hosts) {
-        if self.asked_for == Operation::Unknown || hosts.refused {
+        // A plan that failed or is empty says nothing about a scope.
+        let has_plan = hosts
+            .by_process
+            .values()
+            .flat_map(|host| &host.plan)
+            .filter_map(|walk| walk.saved.as_ref())
+            .any(|plan| !plan.providers.is_empty());
+        if self.asked_for == Operation::Unknown || hosts.refused || (hosts.has_reviewed && !has_plan) {
             return;
         }
         let is_met = |name: &Arc<str>| hosts.by_process.values().any(|host| host.met.contains(name));
@@ -394,7 +404,7 @@ impl RunStages {
 
     /// Completes the open stages of the command's earlier hosts.
     async fn finish_others(&self, hosts: &mut Hosts, peer: &Peer) {
-        let Hosts { by_process, refused, reviewed } = hosts;
+        let Hosts { by_process, refused, reviewed, .. } = hosts;
         if by_process.contains_key(&peer.host) {
             return;
         }

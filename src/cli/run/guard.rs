@@ -92,7 +92,13 @@ impl Guard<'_> {
     pub(super) async fn run_script(mut self) -> Result<Ended, RunError> {
         let mut command = self.original(None);
         shim::install(&mut command, self.run, self.rules).map_err(RunError::Folder)?;
-        self.finish(command, self.pipe).await
+        let ended = self.finish(command, self.pipe).await?;
+        if self.rules.enforces && ended == Ended::With(0) && !shim::was_used(self.run) {
+            show(
+                "warning: no plan was checked, because the command did not start terraform, tofu or pulumi through PATH",
+            );
+        }
+        Ok(ended)
     }
 
     pub(super) fn words(&self) -> Vec<String> {

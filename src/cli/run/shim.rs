@@ -18,6 +18,7 @@ use super::{RunError, search};
 
 const FOLDER: &str = "denobridge-shims";
 const RULES: &str = "rules.json";
+const USED: &str = "used";
 const PROGRAMS: [&str; 4] = ["terraform", "tofu", "opentofu", "pulumi"];
 
 /// An invalid flag or value. The tool's error message shows it to the user.
@@ -47,6 +48,11 @@ pub(super) fn install(script: &mut Command, run: &RunFolder, rules: &Rules) -> i
         script.envs(PULUMI_VARIABLES.into_iter().filter(|name| variable(name).is_none()).map(|name| (name, BLOCKER)));
     }
     Ok(())
+}
+
+/// Whether the script has started any shim.
+pub(super) fn was_used(run: &RunFolder) -> bool {
+    run.path().join(FOLDER).join(USED).exists()
 }
 
 /// Removes what [`install`] added to this process's environment.
@@ -106,6 +112,8 @@ impl Shim {
 
     fn open(&self) -> io::Result<(RunFolder, Rules)> {
         let rules = serde_json::from_slice(&std::fs::read(self.folder.join(RULES))?)?;
+        // Without this file, the run only prints a needless warning.
+        let _ = std::fs::write(self.folder.join(USED), "");
         let run = self.folder.parent().unwrap_or(&self.folder);
         Ok((RunFolder::at(run.to_owned(), &run.file_name().unwrap_or_default().to_string_lossy())?, rules))
     }

@@ -91,6 +91,7 @@ async fn apply_file(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
 }
 
 async fn plan_and_apply(guard: &mut Guard<'_>, line: &CommandLine) -> Result<Ended, Stop> {
+    let mut session = guard.begin().await?;
     if let Some(flag) = line.flags.iter().find(|flag| PLAN_FLAGS.contains(&flag.name.as_str())) {
         return Err(failed(&format!("`{}` has no flag -{}", line.subcommand, flag.name)));
     }
@@ -99,7 +100,6 @@ async fn plan_and_apply(guard: &mut Guard<'_>, line: &CommandLine) -> Result<End
         return Err(failed("-json requires -auto-approve or a plan file"));
     }
     let is_destroy = line.subcommand == "destroy";
-    let mut session = guard.begin().await?;
     let file = session.folder.path().join("tfplan");
 
     let mut plan = step(guard, &session, line, "plan", |flag| !APPLY_FLAGS.contains(&flag.name.as_str()));
@@ -181,7 +181,11 @@ async fn confirm(guard: &mut Guard<'_>, line: &CommandLine) -> Result<(), Stop> 
     let (sender, answer) = tokio::sync::oneshot::channel();
     // The runtime would wait for a blocking task at exit.
     std::thread::spawn(move || sender.send(print(&prompt).and_then(|()| read_line())));
-    match guard.unless_interrupted(answer).await? {
+    let interrupted = |_| {
+        let _ = print("\n");
+        failed("failed to ask for approval: interrupted")
+    };
+    match guard.unless_interrupted(answer).await.map_err(interrupted)? {
         Ok(Ok(answer)) if answer.trim() == "yes" => print("\n").map_err(|error| RunError::Pipe(error).into()),
         Ok(Err(error)) => Err(failed(&format!("failed to ask for approval: {error}\nhint: pass -auto-approve"))),
         _ => {

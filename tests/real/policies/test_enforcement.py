@@ -140,3 +140,16 @@ def test_update_cannot_exceed_the_checked_preview(open_project):
     result = project.run("pulumi", *project.apply, "--skip-preview")
     assert "violates plan" in result.stdout + result.stderr
     assert project.objects() == before
+    assert result.returncode != 0
+
+
+def test_update_may_skip_a_previewed_replacement(open_project):
+    project = open_project("pulumi")
+    project.use_policy("test", hook="post-plan")
+    # The ID depends only on the content, but it is unknown in the preview of a replacement.
+    project.write(a="same", b="${a.id}")
+    assert project.run("pulumi", *project.apply).returncode == 0
+    before = project.objects()
+    result = project.run("pulumi", *project.apply, project.replace.replace("database", "a"))
+    assert result.returncode == 0, result.stdout + result.stderr
+    assert project.objects()["a.object"] != before["a.object"]

@@ -90,6 +90,15 @@ impl<'a> Replay<'a> {
         while let Some(more) = checks.next().await {
             diagnostics.extend(more);
         }
+        for invocation in self.plan.invocations.iter().filter(|it| self.applies() && !self.participates(it)) {
+            let (hook, known) = (Hook::PreInvokeAction, self.engine.known().scoped());
+            let names = self.hard_subscribers(hook, invocation);
+            if !names.is_empty() && !diagnostics.has_errors() {
+                invocation.register_secrets(&known);
+                let step = Step { hook, action: None, who: Who::Named(&names) };
+                diagnostics.extend(self.ask(step, invocation, crate::report::next_request(), &known).await);
+            }
+        }
         diagnostics
     }
 
@@ -148,25 +157,35 @@ impl<'a> Replay<'a> {
 
     /// The `pre-apply` events that hard integrations need now, because the provider would send them too late or never.
     fn advance(&self, change: &Change) -> Vec<(Action, BTreeSet<Arc<str>>)> {
-        let actions = match change.action.filter(|_| self.origin.operation != Operation::Plan) {
+        let actions = match change.action.filter(|_| self.applies()) {
             None | Some(Action::NoOp) => Vec::new(),
             Some(Action::Replace) => vec![Action::Delete, Action::Create],
             Some(action) => vec![action],
         };
-        let provider = &change.resource.provider;
-        let participates = self.origin.participants.iter().any(|address| names_provider(address, provider));
+        let participates = self.participates(change);
         // Under Pulumi, a replacement that overwrites its object deletes nothing.
         let may_overwrite = self.origin.host.kind == HostKind::Pulumi && change.action == Some(Action::Replace);
         let recipients = |action: Action| {
-            let hard = self.engine.configuration().integrations.iter().filter(|one| one.fail_mode == FailMode::Hard);
-            let subscribes = |name: &str, hook: Hook| self.engine.subscribes(name, hook);
-            let needs = |name: &Arc<str>| {
-                !participates || (action == Action::Delete && (may_overwrite || !subscribes(name, Hook::PostPlan)))
-            };
-            let names = hard.filter(|one| one.is_for(provider)).map(|one| Arc::clone(&one.name));
-            (action, names.filter(|name| subscribes(name, Hook::PreApply) && needs(name)).collect::<BTreeSet<_>>())
+            let mut names = self.hard_subscribers(Hook::PreApply, change);
+            let needs_deletion = |name: &str| may_overwrite || !self.engine.subscribes(name, Hook::PostPlan);
+            names.retain(|name| !participates || (action == Action::Delete && needs_deletion(name)));
+            (action, names)
         };
         actions.into_iter().map(recipients).filter(|(_, names)| !names.is_empty()).collect()
+    }
+
+    fn applies(&self) -> bool {
+        self.origin.operation != Operation::Plan
+    }
+
+    fn participates(&self, change: &Change) -> bool {
+        self.origin.participants.iter().any(|address| names_provider(address, &change.resource.provider))
+    }
+
+    fn hard_subscribers(&self, hook: Hook, change: &Change) -> BTreeSet<Arc<str>> {
+        let hard = self.engine.configuration().integrations.iter().filter(|one| one.fail_mode == FailMode::Hard);
+        let names = hard.filter(|one| one.is_for(&change.resource.provider)).map(|one| Arc::clone(&one.name));
+        names.filter(|name| self.engine.subscribes(name, hook)).collect()
     }
 
     async fn ask(&self, step: Step<'_>, change: &Change, number: u64, known: &Known) -> Diagnostics {
@@ -206,6 +225,9 @@ impl<'a> Replay<'a> {
 
 fn event(Step { hook, action, .. }: Step<'_>, change: &Change, view: &View<'_>, known: &Known) -> InstanceEvent {
     let state = |value| Some(redaction::project(&change.block, value, view, known));
+    if hook == Hook::PreInvokeAction {
+        return InstanceEvent { config: state(&change.planned), ..InstanceEvent::default() };
+    }
     let event = InstanceEvent { prior_state: state(&change.prior), ..InstanceEvent::default() };
     if hook == Hook::PrePlan {
         return InstanceEvent { proposed_state: state(&change.proposed), ..event };

@@ -96,7 +96,7 @@ impl CommandLine {
                 });
             } else if let Some(letters) = word.strip_prefix('-').filter(|letters| !letters.is_empty()) {
                 line.add_short_flags(letters, &mut words);
-            } else {
+            } else if !word.is_empty() {
                 let may_take_value = |(name, value): &(String, Option<String>)| {
                     value.is_none() && !GLOBAL_SWITCHES.contains(&name.as_str())
                 };
@@ -150,6 +150,7 @@ mod tests {
             ("-C up destroy -yf", "destroy", "--cwd=up"),
             ("up -ysdev -r=false -t a --replace b", "up", "--stack=dev --refresh=false --target=a --replace=b"),
             ("--stack preview up --plan p --event-log=e -m --help", "up", "--stack=preview --message=--help"),
+            ("'' up", "up", ""),
             ("up --unknown value", "up value", "--unknown"),
         ] {
             let line = CommandLine::parse(&shlex::split(line).unwrap());

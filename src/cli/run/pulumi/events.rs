@@ -112,6 +112,36 @@ pub(super) fn read(log: impl BufRead) -> Result<Vec<Change>, String> {
     Ok(changes)
 }
 
+/// A failure that an update plan causes.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum PlanFailure {
+    /// The update ran to its end, but a value that was unknown in the preview made a replacement unnecessary.
+    UnneededSteps,
+    /// The engine stopped at a difference from the plan.
+    Violation,
+}
+
+/// Classifies the errors in the event log of a failed update.
+pub(super) fn plan_failure(log: impl BufRead) -> Option<PlanFailure> {
+    let (mut errors, mut has_updated) = (Vec::new(), false);
+    for event in serde_json::Deserializer::from_reader(log).into_iter::<Json>() {
+        let event = event.ok()?;
+        let (diagnostic, summary) = (&event["diagnosticEvent"], &event["summaryEvent"]);
+        if diagnostic["severity"] == "error" || event["resOpFailedEvent"].is_object() {
+            errors.push(diagnostic["message"].as_str().unwrap_or_default().to_owned());
+        }
+        has_updated |= summary["isPreview"] == false;
+    }
+    // The engine's closing line may have color directives.
+    errors.retain(|error| error.replace("<{%reset%}>", "").trim() != "update failed");
+    let is_unneeded = |error: &String| error.contains("expected resource operations for");
+    if has_updated && !errors.is_empty() && errors.iter().all(is_unneeded) {
+        return Some(PlanFailure::UnneededSteps);
+    }
+    let is_violation = |error: &String| ["violates plan", "by the plan"].iter().any(|text| error.contains(text));
+    errors.iter().any(|error| is_unneeded(error) || is_violation(error)).then_some(PlanFailure::Violation)
+}
+
 /// Identifies the existing object of a step.
 fn object(step: &Step) -> (String, Option<String>) {
     (step.urn.clone(), step.old.as_ref().map(|old| old.id.clone()))

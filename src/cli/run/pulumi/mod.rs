@@ -15,9 +15,10 @@ use super::child::Ended;
 use super::guard::{Guard, Session, Stop};
 use super::{RunError, shim, show};
 use arguments::{CommandLine, NOT_PREVIEWED};
+use events::PlanFailure;
 
-const PLAN_HINT: &str = "hint: `denobridge run` limits the update to the preview that integrations checked. If Pulumi reports \
-    a change that the plan does not allow, make the program deterministic, or pass `--allow-unchecked`";
+const PLAN_HINT: &str = "denobridge run: the update differed from the preview that integrations checked\n\
+    hint: run the command again. If the program differs on each run, pass `--allow-unchecked`";
 
 pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
     let line = CommandLine::parse(&guard.words());
@@ -80,10 +81,27 @@ async fn update(guard: &mut Guard<'_>, line: &CommandLine, destroys: bool, is_js
     };
     guard.admit(&mut session, &Subject::Preview { destroys, steps }).await?;
     let mut command = guard.original(Some(&session));
-    command.args(plan.iter().map(|plan| flag("plan", plan)));
+    let Some(plan) = plan else { return Ok(guard.finish(command, None).await?) };
+    command.arg(flag("plan", &plan));
+    let log = match line.value("event-log") {
+        Some(own) => Path::new(line.value("cwd").unwrap_or(".")).join(own),
+        None => {
+            let log = session.folder.path().join("update-events");
+            command.arg(flag("event-log", &log)).env("PULUMI_DEBUG_COMMANDS", "true");
+            log
+        }
+    };
     let ended = guard.finish(command, None).await?;
-    if plan.is_some() && matches!(ended, Ended::With(1..)) {
-        show(PLAN_HINT);
+    let failure = File::open(log).ok().filter(|_| matches!(ended, Ended::With(1..)));
+    match failure.and_then(|log| events::plan_failure(io::BufReader::new(log))) {
+        Some(PlanFailure::UnneededSteps) => {
+            show(
+                "denobridge run: the update is complete. The errors above only name previewed steps that it did not need",
+            );
+            return Ok(Ended::With(0));
+        }
+        Some(PlanFailure::Violation) => show(PLAN_HINT),
+        None => {}
     }
     Ok(ended)
 }

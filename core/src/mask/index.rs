@@ -17,13 +17,17 @@ use super::rules::{self, SHORTEST, SHORTEST_PREFIX};
 /// of a long match without missing a pattern that overlaps its end.
 const STRIDE: usize = 256;
 
+/// The length of the excerpt at each such offset. A search resumes two strides before the end of a match, so the excerpts
+/// chain. Whole suffixes would take quadratic time to sort, because the spellings of a secret share most of their bytes.
+const EXCERPT: usize = 4 * STRIDE;
+
 /// How a pattern matches. If two patterns have the same bytes, the later variant wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Mode {
     /// In full, and not as part of a word.
     Word,
-    /// The end of a longer pattern, in full or truncated.
-    Suffix,
+    /// Part of a longer pattern, in full or truncated.
+    Excerpt,
     /// In full.
     Complete,
     /// In full or truncated.
@@ -51,7 +55,8 @@ impl<T: Clone> Index<T> {
         let bytes = Bytes::copy_from_slice(pattern.as_bytes());
         if mode == Mode::Prefix {
             for offset in (STRIDE..pattern.len().saturating_sub(SHORTEST_PREFIX)).step_by(STRIDE) {
-                self.insert_one(bytes.slice(floor_boundary(pattern, offset)..), Mode::Suffix, value.clone());
+                let excerpt = floor_boundary(pattern, offset)..floor_boundary(pattern, offset + EXCERPT);
+                self.insert_one(bytes.slice(excerpt), Mode::Excerpt, value.clone());
             }
         }
         self.insert_one(bytes, mode, value);
@@ -63,8 +68,9 @@ impl<T: Clone> Index<T> {
             (None, Some(first)) => self.short_heads.insert(*first),
             (None, None) => return,
         };
-        if self.patterns.get(&pattern).is_none_or(|(known, _)| *known < mode) {
-            self.patterns.insert(pattern, (mode, value));
+        let known = self.patterns.entry(pattern).or_insert_with(|| (mode, value.clone()));
+        if known.0 < mode {
+            *known = (mode, value);
         }
     }
 
@@ -95,7 +101,7 @@ impl<T: Clone> Index<T> {
         let after = self.patterns.range::<[u8], _>((Excluded(rest.as_bytes()), Unbounded)).next();
         self.at_or_before(rest.as_bytes()).into_iter().chain(after).filter_map(move |(pattern, (mode, value))| {
             let (prefix, following) = rest.split_at(floor_boundary(rest, common_length(pattern, rest.as_bytes())));
-            let matches = matches!(mode, Mode::Prefix | Mode::Suffix) && rules::is_truncation(prefix, following);
+            let matches = matches!(mode, Mode::Prefix | Mode::Excerpt) && rules::is_truncation(prefix, following);
             matches.then_some((prefix.len(), value))
         })
     }
@@ -159,4 +165,38 @@ fn common_length(left: &[u8], right: &[u8]) -> usize {
 
 fn floor_boundary(text: &str, offset: usize) -> usize {
     (0..=offset).rfind(|offset| text.is_char_boundary(*offset)).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn index_of(pattern: &str) -> Index<()> {
+        let mut index = Index::default();
+        index.insert(pattern, Mode::Prefix, ());
+        index
+    }
+
+    fn long_patterns() -> [String; 2] {
+        [(0..20_000).map(|number| format!("{number}é")).collect(), "a".repeat(100_000)]
+    }
+
+    /// A comparison can read a whole key, so the total length of the keys bounds the work.
+    #[test]
+    fn keys_grow_linearly() {
+        for pattern in long_patterns() {
+            let bytes: usize = index_of(&pattern).patterns.keys().map(Bytes::len).sum();
+            assert!(bytes < 6 * pattern.len(), "{bytes} bytes of keys");
+        }
+    }
+
+    #[test]
+    fn long_excerpts_match_to_their_end() {
+        for pattern in long_patterns() {
+            let excerpt = &pattern[floor_boundary(&pattern, 1000)..floor_boundary(&pattern, 50_001)];
+            let index = index_of(&pattern);
+            let found = find(&[&index], excerpt, |_| None);
+            assert!(matches!(&found[..], [(range, ())] if range.start < STRIDE && range.end == excerpt.len()));
+        }
+    }
 }

@@ -134,7 +134,8 @@ fn percent_encoded(text: &str, stays: &[u8]) -> String {
         if byte.is_ascii_alphanumeric() || stays.contains(&byte) {
             encoded.push(char::from(byte));
         } else {
-            encoded.push_str(&format!("%{byte:02X}"));
+            let digit = |nibble: u8| char::from(b"0123456789ABCDEF"[usize::from(nibble)]);
+            encoded.extend(['%', digit(byte >> 4), digit(byte & 0xf)]);
         }
     }
     encoded

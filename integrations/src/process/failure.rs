@@ -56,7 +56,10 @@ pub enum Failure {
         what: Arc<str>,
     },
     /// The request exceeds the line length limit.
-    #[error("failed to send `{method}`: the request is {bytes} bytes, but the limit is {limit}")]
+    #[error(
+        "failed to send `{method}`: the request is {bytes} bytes, but the limit is {limit}\nhint: list only the \
+         attributes that the integration needs in its `attributes` setting, or set `values = \"none\"`"
+    )]
     TooLong {
         /// The method.
         method: &'static str,

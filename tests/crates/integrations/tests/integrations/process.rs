@@ -354,7 +354,8 @@ async fn m33_one_that_writes_an_oversize_line_is_started_again() {
     let failure = client.call(Hook::PrePlan, &long).await.unwrap_err();
     assert_eq!(
         failure.to_string(),
-        "failed to send `pre_plan_resource`: the request is 100083 bytes, but the limit is 100000"
+        "failed to send `pre_plan_resource`: the request is 100083 bytes, but the limit is 100000\nhint: list only the \
+         attributes that the integration needs in its `attributes` setting, or set `values = \"none\"`"
     );
 }
 

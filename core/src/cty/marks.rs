@@ -11,6 +11,10 @@ impl Marks {
     pub const SENSITIVE: Self = Self(1);
     /// Pulumi's secret: encrypted in state and wrapped on the wire.
     pub const SECRET: Self = Self(2);
+    /// Stored inside a Pulumi secret, but not known to be a secret itself. The value is encrypted and hidden like a
+    /// secret, but equal values in other resources are not. On a map, object or list, the mark says nothing about the
+    /// elements, which have their own marks.
+    pub const WITHHELD: Self = Self(4);
 
     /// Returns the union of both sets.
     #[must_use]
@@ -39,6 +43,9 @@ impl std::fmt::Debug for Marks {
         }
         if self.contains(Self::SECRET) {
             set.entry(&"secret");
+        }
+        if self.contains(Self::WITHHELD) {
+            set.entry(&"withheld");
         }
         set.finish()
     }

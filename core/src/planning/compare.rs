@@ -32,7 +32,8 @@ pub(super) fn elements(value: &Value) -> Vec<(PathStep, &Value)> {
 }
 
 /// A collection like `original` with other elements, in the same order; map keys and attribute names stay.
-pub(crate) fn with_elements(original: &Value, elements: Vec<Value>) -> Value {
+#[must_use]
+pub fn with_elements(original: &Value, elements: Vec<Value>) -> Value {
     let keyed = |entries: &std::collections::BTreeMap<Arc<str>, Value>, elements: Vec<Value>| {
         entries.keys().cloned().zip(elements).collect::<Vec<_>>()
     };

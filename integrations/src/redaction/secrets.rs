@@ -25,7 +25,7 @@ pub(super) enum Reach {
 pub(super) enum Evidence {
     /// A schema or a mark declares it.
     Declared,
-    /// Only its name suggests it.
+    /// Only its name suggests it, or it was stored together with a secret.
     Guessed,
 }
 
@@ -138,6 +138,13 @@ impl<'v> Search<'_, 'v> {
 
     /// Collects the whole value if it is marked or is a Pulumi secret.
     fn is_secret_as_a_whole(&mut self, value: &'v Value) -> bool {
+        if value.marks() == Marks::WITHHELD {
+            // The elements of a set have no marks of their own.
+            if matches!(value.kind(), ValueKind::String(_) | ValueKind::Number(_) | ValueKind::Set(..)) {
+                each_leaf(value, &mut |leaf| (self.found)(leaf, Reach::Nobody, Evidence::Guessed));
+            }
+            return false;
+        }
         let reach = reach_of_marks(value.marks()).or_else(|| is_pulumi_secret(value).then_some(Reach::Nobody));
         if let Some(reach) = reach {
             self.take(value, reach);

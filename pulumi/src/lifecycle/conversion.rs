@@ -258,7 +258,7 @@ impl ResourceConverter {
             Some(value) => (align::with_marks_of(&value, &stored.value), stored.kept),
             None => {
                 request.learn(&[&object.inputs, &object.outputs]);
-                let prior = request.prior(&object.outputs).await?;
+                let prior = request.prior(&object.outputs, &PropertyMap::new()).await?;
                 let identity = request.kept_identity(prior.identity.as_ref());
                 let kept = Kept { schema_version: schema.version, private: prior.private, identity, ..stored.kept };
                 (prior.value, kept)

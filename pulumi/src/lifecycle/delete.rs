@@ -28,7 +28,7 @@ impl EngineRequest {
             // An action cannot be undone.
             return Ok(());
         }
-        self.learn(&[outputs, old_inputs]);
+        self.learn_resource(outputs, old_inputs);
         self.require_configured()?;
         self.end_own_probes();
         let edit = Edit::none(outputs, old_inputs);
@@ -68,7 +68,7 @@ impl EngineRequest {
 
     /// The object's current state, or `None` if a read finds that it no longer exists.
     async fn state_to_delete(&self, edit: &Edit<'_>) -> Result<Option<Prior>, Failure> {
-        let stored = self.prior(edit.outputs).await?;
+        let stored = self.prior(edit.outputs, edit.old_inputs).await?;
         match self.current(&stored, edit, false).await {
             Ok(Current::Stored(prior) | Current::Refreshed(prior) | Current::Verified(prior)) => Ok(Some(prior)),
             Ok(Current::Gone) => Ok(None),

@@ -39,7 +39,8 @@ impl EngineRequest {
         if self.is_action() {
             return self.diff_action(edit.outputs, edit.old_inputs, edit.inputs.clone(), edit.ignored).await;
         }
-        self.learn(&[edit.outputs, edit.old_inputs, edit.inputs]);
+        self.learn_resource(edit.outputs, edit.old_inputs);
+        self.learn(&[edit.inputs]);
         if self.is_probe(edit) {
             return self.probe(edit).await;
         }
@@ -48,7 +49,7 @@ impl EngineRequest {
         match progress.refresh {
             Refresh::Read if !progress.checked => {
                 self.track(|progress| progress.refresh = Refresh::Done);
-                return Ok(self.diff_from(self.prior(edit.outputs).await?, edit).await?.response);
+                return Ok(self.diff_from(self.prior(edit.outputs, edit.old_inputs).await?, edit).await?.response);
             }
             Refresh::Skipped if !progress.checked => return Ok(no_changes()),
             _ => {}
@@ -82,7 +83,7 @@ impl EngineRequest {
             let plan = self.plan_creation(edit.inputs.clone()).await?;
             return Ok(Diff::forced_replacement(self.deletes_first(&old, &plan, edit.inputs)));
         }
-        let stored = self.prior(edit.outputs).await?;
+        let stored = self.prior(edit.outputs, edit.old_inputs).await?;
         let (prior, is_verified) = match self.current(&stored, edit, false).await? {
             Current::Stored(prior) => (prior, false),
             Current::Verified(prior) => (prior, true),

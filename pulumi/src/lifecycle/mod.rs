@@ -30,6 +30,7 @@ mod replacement;
 mod secret_copies;
 mod settings;
 mod stored_assets;
+mod stored_secrets;
 mod timeouts;
 mod unasked;
 mod unknown_properties;

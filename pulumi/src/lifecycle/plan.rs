@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use denobridge_core::cty::{Path, Value, ValueKind};
+use denobridge_core::cty::{Marks, Path, Value, ValueKind};
 use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::{ApplyResourceChangeRequest, PlanResourceChangeRequest};
 use denobridge_sdk_gen::{PropertyPath, ResourceId};
@@ -168,13 +168,15 @@ impl EngineRequest {
     pub(crate) fn marked(&self, value: &Value, config: &Value, prior: &Value) -> Value {
         let marked = self.fields().fields().fold(value.clone(), |value, field| {
             let name = &field.terraform;
-            let source = match config.attribute(name) {
-                Some(configured) if !configured.is_null() => Some(configured),
-                _ => prior.attribute(name),
-            };
-            match (value.attribute(name), source) {
+            let configured = config.attribute(name).filter(|configured| !configured.is_null());
+            match (value.attribute(name), configured.or_else(|| prior.attribute(name))) {
                 (Some(part), Some(source)) => {
-                    let marked = align::with_marks_of(part, source);
+                    let mut marked = align::with_marks_of(part, source);
+                    // The provider may have moved a stored secret to another key, so the output stays encrypted.
+                    let has_lost_marks = marked.marks_deep().is_empty() && !source.marks_deep().is_empty();
+                    if configured.is_none() && has_lost_marks && !marked.is_null() {
+                        marked = marked.with_marks(Marks::WITHHELD);
+                    }
                     value.with_attribute(Arc::clone(name), marked)
                 }
                 _ => value,

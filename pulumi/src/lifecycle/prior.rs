@@ -56,8 +56,8 @@ impl EngineRequest {
         )]))
     }
 
-    /// Reads the state from `outputs` and upgrades it to the current schema.
-    pub(crate) async fn prior(&self, outputs: &PropertyMap) -> Result<Prior, Failure> {
+    /// Reads the state from `outputs` and upgrades it to the current schema. `old_inputs` show which parts are secret.
+    pub(crate) async fn prior(&self, outputs: &PropertyMap, old_inputs: &PropertyMap) -> Result<Prior, Failure> {
         if let Some(former) = self.former_type(outputs) {
             return self.take_over(former, outputs).await;
         }
@@ -97,7 +97,7 @@ impl EngineRequest {
                 value
             }
         };
-        let value = align::with_marks_of(&value, &stored.value);
+        let value = self.with_marks_narrowed(align::with_marks_of(&value, &stored.value), old_inputs);
         let state::Kept { private, private_is_secret, identity, .. } = stored.kept;
         let identity = self.stored_identity(identity).await?;
         Ok(Prior { value, private, private_is_secret, identity })

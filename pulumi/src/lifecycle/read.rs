@@ -42,7 +42,7 @@ impl EngineRequest {
         if self.is_action() {
             return self.read_action(id, properties.clone(), old_inputs.clone()).map(Some);
         }
-        self.learn(&[properties, old_inputs]);
+        self.learn_resource(properties, old_inputs);
         self.require_configured()?;
         if self.is_stored(properties, old_inputs) {
             return match self.refresh(id, properties, old_inputs).await {
@@ -81,7 +81,7 @@ impl EngineRequest {
         properties: &PropertyMap,
         old_inputs: &PropertyMap,
     ) -> Result<Option<Found>, Failure> {
-        let prior = self.prior(properties).await?;
+        let prior = self.prior(properties, old_inputs).await?;
         let found = match self.current(&prior, &Edit::none(properties, old_inputs), true).await? {
             Current::Stored(found) | Current::Refreshed(found) | Current::Verified(found) => found,
             Current::Gone => {

@@ -5,7 +5,7 @@ use std::sync::{Arc, PoisonError};
 
 use denobridge_core::cty::{Marks, Value, ValueKind};
 use denobridge_core::mask::Secrets;
-use denobridge_core::planning::{mark_sensitive, same_value};
+use denobridge_core::planning::{mark_sensitive, same_value, with_elements};
 
 use super::EngineRequest;
 
@@ -21,7 +21,7 @@ pub(crate) struct SecretInputs {
 }
 
 impl SecretInputs {
-    fn of_resource(config: &Value) -> Self {
+    pub(super) fn of_resource(config: &Value) -> Self {
         let mut inputs = Self::default();
         inputs.collect("", config, false);
         inputs.long.add_marked(config);
@@ -55,9 +55,25 @@ impl SecretInputs {
                 || in_keys()
                 || children(name, value).any(|(name, child)| self.occur_in(name, child)))
     }
+
+    /// Marks the copies in a value, but not their neighbours.
+    pub(super) fn mark_copies(&self, name: &str, value: &Value) -> Value {
+        if !self.occur_in(name, value) {
+            return value.clone();
+        }
+        if value.children().next().is_none() {
+            return value.clone().with_marks(Marks::SECRET);
+        }
+        let marked =
+            with_elements(value, children(name, value).map(|(name, child)| self.mark_copies(name, child)).collect());
+        // A key cannot have a mark.
+        let in_keys =
+            matches!(value.kind(), ValueKind::Map(_, entries) if entries.keys().any(|key| self.long.contains(key)));
+        if in_keys { marked.with_marks(Marks::WITHHELD) } else { marked }
+    }
 }
 
-fn text_of(value: &Value) -> Option<String> {
+pub(super) fn text_of(value: &Value) -> Option<String> {
     match value.kind() {
         ValueKind::String(text) if !text.is_empty() => Some(text.to_string()),
         ValueKind::Number(number) => Some(number.to_string()),
@@ -67,13 +83,13 @@ fn text_of(value: &Value) -> Option<String> {
 }
 
 /// The children of a value, with their field names. An element has the name of its list.
-fn children<'v>(name: &'v str, value: &'v Value) -> impl Iterator<Item = (&'v str, &'v Value)> {
+pub(super) fn children<'v>(name: &'v str, value: &'v Value) -> impl Iterator<Item = (&'v str, &'v Value)> {
     let fields = value.as_entries().into_iter().flatten().map(|(name, field)| (&**name, field));
     fields.chain(value.as_elements().into_iter().flatten().map(move |element| (name, element)))
 }
 
 impl EngineRequest {
-    /// Marks each attribute that contains a secret from `config` or from the provider's settings.
+    /// Marks each copy of a secret from `config` or from the provider's settings.
     ///
     /// The ID stays as it is: Pulumi cannot encrypt it. So does an attribute that equals its input, which has its own marks.
     pub(super) fn with_copies_marked(&self, value: Value, config: &Value) -> Value {
@@ -85,8 +101,8 @@ impl EngineRequest {
                 (own.occur_in(name, found) || settings.occur_in(name, found))
                     && !config.attribute(name).is_some_and(|input| same_value(input, found))
             });
-            match copy.cloned() {
-                Some(copy) => value.with_attribute(Arc::clone(name), copy.with_marks(Marks::SECRET)),
+            match copy.map(|copy| settings.mark_copies(name, &own.mark_copies(name, copy))) {
+                Some(copy) => value.with_attribute(Arc::clone(name), copy),
                 None => value,
             }
         })

@@ -16,8 +16,9 @@ impl EngineRequest {
         if self.is_action() {
             return self.update_action(edit.outputs, edit.inputs.clone()).await.map(|applied| applied.outputs);
         }
-        self.learn(&[edit.outputs, edit.old_inputs, edit.inputs]);
-        let stored = self.prior(edit.outputs).await?;
+        self.learn_resource(edit.outputs, edit.old_inputs);
+        self.learn(&[edit.inputs]);
+        let stored = self.prior(edit.outputs, edit.old_inputs).await?;
         // The engine only updates an unchanged resource if its last operation failed.
         let is_retry = self.is_bridged() && self.progress().has_changes == Some(false);
         let (prior, refreshed) = match self.current(&stored, edit, is_retry).await? {

@@ -38,6 +38,7 @@ impl EngineRequest {
         let guarded = Arc::new(Guarded {
             request: self.follow_up(PulumiMethod::Update),
             outputs: edit.outputs.clone(),
+            old_inputs: if stage == Stage::Applied { edit.inputs } else { edit.old_inputs }.clone(),
             inputs: edit.inputs.clone(),
             ignored: edit.ignored.to_vec(),
             stage,
@@ -134,6 +135,8 @@ impl EngineRequest {
 struct Guarded {
     request: EngineRequest,
     outputs: PropertyMap,
+    /// The inputs that produced `outputs`.
+    old_inputs: PropertyMap,
     inputs: PropertyMap,
     ignored: Vec<PropertyPath>,
     stage: Stage,
@@ -204,7 +207,7 @@ impl Guarded {
     }
 
     async fn read(&self) -> Result<(Prior, Option<Prior>), Failure> {
-        let stored = self.request.prior(&self.outputs).await?;
+        let stored = self.request.prior(&self.outputs, &self.old_inputs).await?;
         let found = self.request.look(&stored).await?;
         Ok((stored, found))
     }
@@ -262,7 +265,7 @@ impl Guarded {
         if created.is_ok() && (has_same_id || matches!(request.look(before).await, Ok(Some(_)))) {
             return Ok(true);
         }
-        request.destroy(request.prior(outputs).await?).await?;
+        request.destroy(request.prior(outputs, &self.inputs).await?).await?;
         Err(Failure::Provider(created.map_or_else(|error| error.to_string(), |_| "it would get another ID".to_owned())))
     }
 

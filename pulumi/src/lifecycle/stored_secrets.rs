@@ -1,0 +1,158 @@
+//! Separates the secrets in a stored output from their neighbours.
+//!
+//! An output that contains a secret is stored as one secret. The stored inputs still have the program's own marks, so a
+//! value that they hold in plaintext is not a secret. A value that they do not explain stays hidden.
+
+use std::collections::HashSet;
+use std::sync::{Arc, PoisonError};
+
+use denobridge_core::cty::{Marks, Value};
+use denobridge_core::mask::carry_marks;
+use denobridge_core::planning::{mark_sensitive, with_elements};
+
+use super::EngineRequest;
+use super::secret_copies::{SecretInputs, children, text_of};
+use crate::property_value::{PropertyMap, PropertyValue};
+use crate::translate::inputs;
+
+/// The parts of a configuration that are stored in plaintext.
+#[derive(Default)]
+struct PlainInputs {
+    keys: HashSet<Arc<str>>,
+    strings: HashSet<String>,
+    /// Numbers and booleans are often equal by chance, so they are paired with the name of their field.
+    named: HashSet<(String, String)>,
+}
+
+impl PlainInputs {
+    fn of(config: &Value) -> Self {
+        let mut plain = Self::default();
+        plain.collect("", config);
+        plain
+    }
+
+    fn collect(&mut self, name: &str, value: &Value) {
+        if !value.marks().is_empty() {
+            return;
+        }
+        match text_of(value) {
+            Some(text) if value.as_str().is_some() => self.strings.extend([text]),
+            text => self.named.extend(text.map(|text| (name.to_owned(), text))),
+        }
+        self.keys.extend(value.as_entries().into_iter().flat_map(|entries| entries.keys().cloned()));
+        children(name, value).for_each(|(name, child)| self.collect(name, child));
+    }
+
+    /// Adds `marks` to the unmarked scalars that are not plaintext inputs, and withholds maps that have other keys.
+    fn mark_others(&self, name: &str, value: &Value, marks: Marks) -> Value {
+        if value.marks().contains(Marks::SECRET) {
+            return value.clone();
+        }
+        if let Some(text) = text_of(value) {
+            let is_plain = self.strings.contains(&text) || self.named.contains(&(name.to_owned(), text));
+            return if is_plain { value.clone() } else { value.clone().with_marks(marks) };
+        }
+        let marked = with_elements(
+            value,
+            children(name, value).map(|(name, child)| self.mark_others(name, child, marks)).collect(),
+        );
+        let has_other_keys =
+            value.as_entries().is_some_and(|entries| entries.keys().any(|key| !self.keys.contains(key)));
+        if has_other_keys { marked.with_marks(Marks::WITHHELD) } else { marked }
+    }
+
+    /// Replaces the strings that are plaintext inputs with null.
+    fn remove_from(&self, property: &mut PropertyValue) {
+        match property {
+            PropertyValue::String(text) if self.strings.contains(text) => *property = PropertyValue::Null,
+            PropertyValue::Secret(inner) => self.remove_from(inner),
+            PropertyValue::Array(items) => items.iter_mut().for_each(|item| self.remove_from(item)),
+            PropertyValue::Object(entries) => entries.values_mut().for_each(|entry| self.remove_from(entry)),
+            _ => {}
+        }
+    }
+
+    /// Marks an output whose known secrets are marked already. `is_explained` is true if it contains any.
+    fn mark_output(&self, name: &str, output: &Value, is_explained: bool) -> Value {
+        if is_explained {
+            self.mark_others(name, output, Marks::WITHHELD)
+        } else {
+            // The program may have marked the output with `additionalSecretOutputs`, which providers do not see.
+            self.mark_others(name, output, Marks::SECRET).with_marks(Marks::WITHHELD)
+        }
+    }
+}
+
+fn is_secret_collection(property: &PropertyValue) -> bool {
+    property.is_secret() && matches!(property.plain(), PropertyValue::Array(_) | PropertyValue::Object(_))
+}
+
+impl EngineRequest {
+    /// Registers the secrets of a stored resource for redaction.
+    pub(super) fn learn_resource(&self, outputs: &PropertyMap, old_inputs: &PropertyMap) {
+        if !outputs.values().any(is_secret_collection) {
+            return self.learn(&[outputs, old_inputs]);
+        }
+        let (config, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
+        let plain = PlainInputs::of(&config);
+        let mut outputs = outputs.clone();
+        outputs.values_mut().filter(|output| is_secret_collection(output)).for_each(|output| plain.remove_from(output));
+        self.learn(&[&outputs, old_inputs]);
+        // The schema can declare a plaintext input sensitive.
+        self.learn_from(&config);
+    }
+
+    /// Moves the mark of each secret collection in a stored state to the secrets inside it.
+    pub(super) fn with_marks_narrowed(&self, state: Value, old_inputs: &PropertyMap) -> Value {
+        let is_candidate = |output: &Value| !output.marks().is_empty() && output.children().next().is_some();
+        let Some(schema) = self.schema().ok().filter(|_| state.children().any(is_candidate)) else { return state };
+        let (config, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
+        let (plain, own) = (PlainInputs::of(&config), SecretInputs::of_resource(&config));
+        let settings = self.package.secret_settings.read().unwrap_or_else(PoisonError::into_inner);
+        let declared = mark_sensitive(&schema.block, &state.clone().without_marks_deep());
+        self.fields().fields().filter(|field| !field.sensitive).fold(state, |state, field| {
+            let name = &field.terraform;
+            let Some(output) = state.attribute(name).filter(|output| is_candidate(output)) else { return state };
+            let mut output = output.clone().without_marks_deep();
+            if let Some(input) = config.attribute(name) {
+                output = carry_marks(input, output);
+            }
+            let output = settings.mark_copies(name, &own.mark_copies(name, &output));
+            let has_marks = |value: &Value| !value.marks_deep().is_empty();
+            let is_explained = has_marks(&output) || declared.attribute(name).is_some_and(has_marks);
+            state.with_attribute(Arc::clone(name), plain.mark_output(name, &output, is_explained))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn marks_of(output: &[(&str, &str)]) -> (Marks, Vec<Marks>) {
+        let tags = [("key", Value::string("canary").with_marks(Marks::SECRET)), ("subnet", Value::string("public"))];
+        let config = Value::object([("tags", Value::object(tags))]);
+        let output = Value::object(output.iter().map(|(key, text)| (*key, Value::string(*text))));
+        let output = SecretInputs::of_resource(&config).mark_copies("all", &output);
+        let marked = PlainInputs::of(&config).mark_output("all", &output, !output.marks_deep().is_empty());
+        (marked.marks(), marked.children().map(Value::marks).collect())
+    }
+
+    #[test]
+    fn plaintext_inputs_lose_the_mark() {
+        let marks = marks_of(&[("key", "canary"), ("subnet", "public")]);
+        assert_eq!(marks, (Marks::NONE, vec![Marks::SECRET, Marks::NONE]));
+    }
+
+    #[test]
+    fn server_values_are_withheld() {
+        let marks = marks_of(&[("key", "a canary"), ("region", "north"), ("subnet", "public")]);
+        assert_eq!(marks, (Marks::WITHHELD, vec![Marks::SECRET, Marks::WITHHELD, Marks::NONE]));
+    }
+
+    #[test]
+    fn unexplained_outputs_stay_secret() {
+        let marks = marks_of(&[("key", "generated"), ("subnet", "public")]);
+        assert_eq!(marks, (Marks::WITHHELD, vec![Marks::SECRET, Marks::NONE]));
+    }
+}

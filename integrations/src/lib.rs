@@ -9,6 +9,7 @@
 //! [`run`] holds the state that a command's provider processes share, [`wrapper`] implements `denobridge run`, and
 //! [`report`] writes the JSONL and HTML reports.
 
+mod backend;
 pub mod configuration;
 mod engine;
 mod hook;

@@ -34,6 +34,7 @@ impl RunSecrets {
 
     async fn update_recorder(&self) {
         let engine = self.hooks.engine();
+        self.hooks.learn_stored_secrets().await;
         if self.has_joined.load(Ordering::Relaxed) {
             engine.sync_secrets().await;
         }

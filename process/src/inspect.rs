@@ -1,9 +1,9 @@
 //! Looks up other processes. Linux reads `/proc` directly, which is faster. Other platforms use the `sysinfo` crate.
 
 #[cfg(target_os = "linux")]
-pub use linux::{arguments, start_time};
+pub use linux::{arguments, executable, start_time};
 #[cfg(not(target_os = "linux"))]
-pub use portable::{arguments, start_time};
+pub use portable::{arguments, executable, start_time};
 
 /// The ID of this process's parent.
 pub fn parent_id() -> Option<u32> {
@@ -28,6 +28,11 @@ mod linux {
         let line = std::fs::read(format!("/proc/{id}/cmdline")).unwrap_or_default();
         String::from_utf8_lossy(&line).split_terminator('\0').map(str::to_owned).collect()
     }
+
+    /// The path of the program that a process runs.
+    pub fn executable(id: u32) -> Option<std::path::PathBuf> {
+        std::fs::read_link(format!("/proc/{id}/exe")).ok()
+    }
 }
 
 #[cfg(any(test, not(target_os = "linux")))]
@@ -43,6 +48,12 @@ mod portable {
     pub fn arguments(id: u32) -> Vec<String> {
         let words = |process: &Process| process.cmd().iter().map(|word| word.to_string_lossy().into_owned()).collect();
         read(id, ProcessRefreshKind::nothing().with_cmd(UpdateKind::Always), words).unwrap_or_default()
+    }
+
+    /// The path of the program that a process runs.
+    #[cfg_attr(target_os = "linux", allow(dead_code))]
+    pub fn executable(id: u32) -> Option<std::path::PathBuf> {
+        read(id, ProcessRefreshKind::nothing().with_exe(UpdateKind::Always), |process| process.exe().map(Into::into))?
     }
 
     #[cfg(any(test, not(unix)))]

@@ -110,7 +110,7 @@ impl Hooks {
     }
 
     fn guess(&self, type_name: &str, id: &str) -> Option<Address> {
-        let addresses = self.addresses.get_or_init(|| Addresses::read(self.place.state_file.as_deref()));
+        let addresses = self.addresses.get_or_init(|| Addresses::read(self.state_file()));
         addresses.find(type_name, id).cloned()
     }
 

@@ -25,11 +25,12 @@ use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue};
 
 use crate::Hook;
+use crate::backend::StateSource;
 use crate::engine::{Engine, Outcome, Question, Who};
 use crate::protocol::{
     Action, DiagnosticMessage, Event, Host, HostKind, InstanceEvent, Operation, Phase, Provider, Run,
 };
-use crate::redaction::{self, ShortSecrets, View};
+use crate::redaction::{self, View};
 use crate::run::{HostProcess, Place, operation_of};
 use crate::state_file::Addresses;
 
@@ -37,6 +38,7 @@ use about::{About, Components};
 pub(crate) use plan::plan_of_deletion;
 use previews::Previews;
 use repeats::Repeats;
+use secrets::StoredSecrets;
 use stages::Stages;
 
 /// Describes a provider and its host.
@@ -78,7 +80,9 @@ pub struct Hooks {
     /// Imported states that have not been refreshed yet.
     imported: Mutex<Vec<(Arc<str>, DynamicValue)>>,
     addresses: OnceLock<Addresses>,
-    stored_secrets: Mutex<ShortSecrets>,
+    /// The location of Terraform's state.
+    state_source: Option<StateSource>,
+    stored_secrets: Mutex<Arc<StoredSecrets>>,
 }
 
 /// A request between its pre hook and its post hook.
@@ -105,11 +109,15 @@ impl Hooks {
             HostKind::Pulumi => "pulumi",
         };
         let name = host.program().unwrap_or_else(|| fallback.to_owned());
+        let variable = |name: &str| std::env::var(name).ok();
+        let place = Place::of(kind, &directory, variable);
+        let workspace = place.workspace.as_deref().filter(|_| kind == HostKind::Terraform);
+        let state_source = workspace.and_then(|workspace| StateSource::of(&host, &directory, workspace, variable));
         Self {
             engine,
             provider: Provider { address: provider, alias_hint },
             kind,
-            place: Place::of(kind, &directory, |name| std::env::var(name).ok()),
+            place,
             stack: OnceLock::new(),
             asked_for: operation_of(host.arguments()),
             previews: Previews::default(),
@@ -123,6 +131,7 @@ impl Hooks {
             repeats: Repeats::default(),
             imported: Mutex::default(),
             addresses: OnceLock::new(),
+            state_source,
             stored_secrets: Mutex::default(),
         }
     }

@@ -1,6 +1,9 @@
 //! Decodes requests and responses, and collects their secrets before any event is built.
 
+use std::io::ErrorKind;
+use std::path::Path;
 use std::sync::{Arc, PoisonError};
+use std::time::Duration;
 
 use denobridge_core::DynamicValue;
 use denobridge_core::cty::{Type, Value};
@@ -9,7 +12,14 @@ use denobridge_core::mask::carry_marks;
 use super::Hooks;
 use super::about::{About, Component};
 use crate::engine::Label;
-use crate::redaction::Known;
+use crate::redaction::{Known, ShortSecrets};
+
+/// How often to read an invalid state file. Terraform rewrites the file in place during an apply.
+const READ_ATTEMPTS: usize = 3;
+const READ_PAUSE: Duration = Duration::from_millis(50);
+
+/// The result of reading Terraform's state for one graph walk.
+pub(super) type StoredSecrets = tokio::sync::OnceCell<Result<ShortSecrets, String>>;
 
 /// Everything that determines which parts of one request and its response are secret.
 pub(super) struct Scope {
@@ -38,8 +48,10 @@ impl Hooks {
             *value = encoded.decode(&component.ty).map_err(|error| error.to_string())?;
             known.learn(&component.schema.block, value);
         }
+        let stored = self.stored_secrets();
+        let short = stored.get_or_init(|| self.load_state()).await.as_ref().map_err(String::clone)?;
         if let Some(prior) = values.first() {
-            self.stored_secrets.lock().unwrap_or_else(PoisonError::into_inner).add_to(&known, prior);
+            short.add_to(&known, prior);
         }
         self.engine.sync_secrets().await;
         // A new configuration overrides the prior state's marks: policies must see a value that is no longer secret.
@@ -70,14 +82,55 @@ impl Hooks {
         state
     }
 
-    /// Under `denobridge run`, collects the secrets of all providers from the local state file.
+    /// The state file of a local backend.
+    pub(super) fn state_file(&self) -> Option<&Path> {
+        self.state_source.as_ref()?.file.as_deref()
+    }
+
+    /// Under `denobridge run`, collects the secrets of all providers from a local state file. Any other state is loaded by
+    /// the first request that needs it.
     pub(crate) fn learn_state_file(&self) {
-        if self.engine.shares_secrets()
-            && let Some(path) = &self.place.state_file
-            && let Ok(state) = std::fs::read(path)
-        {
-            *self.stored_secrets.lock().unwrap_or_else(PoisonError::into_inner) =
-                self.engine.known().learn_state(&state);
+        let short = if self.engine.shares_secrets() { self.read_state_file() } else { None };
+        *self.stored_secrets.lock().unwrap_or_else(PoisonError::into_inner) =
+            Arc::new(StoredSecrets::new_with(short.map(Ok)));
+    }
+
+    /// Collects the secrets in the state if it has not been read yet. A failure is reported by the next resource request.
+    pub(crate) async fn learn_stored_secrets(&self) {
+        self.stored_secrets().get_or_init(|| self.load_state()).await;
+    }
+
+    fn stored_secrets(&self) -> Arc<StoredSecrets> {
+        Arc::clone(&self.stored_secrets.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Returns `None` if the state is remote, encrypted or unreadable.
+    fn read_state_file(&self) -> Option<ShortSecrets> {
+        match std::fs::read(self.state_file()?) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Some(ShortSecrets::default()),
+            state => self.engine.known().learn_state(&state.ok()?),
         }
+    }
+
+    /// Without the state's marks, an event could contain a secret. The error therefore prevents every event with values.
+    async fn load_state(&self) -> Result<ShortSecrets, String> {
+        let Some(source) = self.state_source.as_ref().filter(|_| self.engine.shares_secrets()) else {
+            return Ok(ShortSecrets::default());
+        };
+        if source.file.is_some() {
+            for _ in 0..READ_ATTEMPTS {
+                if let Some(short) = self.read_state_file() {
+                    return Ok(short);
+                }
+                tokio::time::sleep(READ_PAUSE).await;
+            }
+        }
+        let short = source.pull().await.and_then(|state| {
+            self.engine
+                .known()
+                .learn_state(&state)
+                .ok_or_else(|| "`state pull` printed an unsupported format".to_owned())
+        });
+        short.map_err(|reason| format!("cannot find the sensitive values in the state: {reason}"))
     }
 }

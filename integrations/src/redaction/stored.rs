@@ -1,4 +1,4 @@
-//! Secrets in Terraform's local state file.
+//! Secrets in Terraform's state.
 //!
 //! Terraform does not always visit the source of a secret before the resources that hold a copy: resources that were
 //! removed from the configuration are refreshed in any order. The state records which attributes are sensitive.
@@ -17,6 +17,7 @@ use super::secrets::{Evidence, Reach, each_leaf};
 
 #[derive(Deserialize)]
 struct State {
+    /// Encrypted state lacks this field.
     resources: Vec<Resource>,
 }
 
@@ -68,11 +69,14 @@ impl ShortSecrets {
 }
 
 impl Known {
-    /// Stores the long values that a state file marks as sensitive, and returns the short ones. Encrypted or invalid state
-    /// has none.
-    pub(crate) fn learn_state(&self, state: &[u8]) -> ShortSecrets {
+    /// Stores the long values that a state file marks as sensitive, and returns the short ones. Returns `None` if the
+    /// state is encrypted or invalid.
+    pub(crate) fn learn_state(&self, state: &[u8]) -> Option<ShortSecrets> {
         let mut short = ShortSecrets::default();
-        let Ok(state) = serde_json::from_slice::<State>(state) else { return short };
+        if state.trim_ascii().is_empty() {
+            return Some(short);
+        }
+        let state = serde_json::from_slice::<State>(state).ok()?;
         for instance in state.resources.iter().flat_map(|resource| &resource.instances) {
             let id = instance.attributes["id"].as_str().unwrap_or_default();
             for path in &instance.sensitive_attributes {
@@ -88,7 +92,7 @@ impl Known {
                 }
             }
         }
-        short
+        Some(short)
     }
 }
 

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::backend::{Backend, data_directory};
 use crate::protocol::HostKind;
 
 /// A run's location, as far as a provider can detect it.
@@ -28,20 +29,17 @@ impl Place {
                 state_file: None,
             },
             HostKind::Terraform => {
-                let data = directory.join(variable("TF_DATA_DIR").unwrap_or_else(|| ".terraform".to_owned()));
+                let data = data_directory(directory, &variable);
                 let selected = std::fs::read_to_string(data.join("environment")).ok();
                 let workspace = variable("TF_WORKSPACE")
                     .or_else(|| selected.map(|name| name.trim().to_owned()))
                     .filter(|name| !name.is_empty())
                     .unwrap_or_else(|| "default".to_owned());
-                let state_file = match workspace.as_str() {
-                    "default" => directory.join("terraform.tfstate"),
-                    name => directory.join("terraform.tfstate.d").join(name).join("terraform.tfstate"),
-                };
+                let state_file = Backend::read(&data).state_file(&workspace).map(|file| directory.join(file));
                 Self {
                     workspace: Some(workspace.into()),
                     project: folder,
-                    state_file: Some(state_file).filter(|file| file.is_file()),
+                    state_file: state_file.filter(|file| file.is_file()),
                 }
             }
         }

@@ -1,0 +1,164 @@
+//! Finds the state that a Terraform or OpenTofu command uses, in a local file or in a remote backend.
+
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+use serde_json::Value as Json;
+
+use crate::configuration::VARIABLE;
+use crate::run::{HostProcess, RUN_VARIABLE, is_test};
+
+/// Prefixes of environment variables that apply to the user's command only.
+const NOT_INHERITED: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
+
+/// The directory in which `init` stores its results.
+pub(crate) fn data_directory(root: &Path, variable: impl Fn(&str) -> Option<String>) -> PathBuf {
+    root.join(variable("TF_DATA_DIR").filter(|path| !path.is_empty()).unwrap_or_else(|| ".terraform".to_owned()))
+}
+
+/// The backend that `init` selected, including its `-backend-config` settings.
+pub(crate) enum Backend {
+    Local {
+        path: PathBuf,
+        workspace_dir: PathBuf,
+    },
+    /// Any other backend, a state store, or a record that denobridge cannot read.
+    Remote,
+}
+
+impl Backend {
+    pub(crate) fn read(data_directory: &Path) -> Self {
+        let record = match std::fs::read(data_directory.join("terraform.tfstate")) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Some(Json::Null),
+            bytes => bytes.ok().and_then(|bytes| serde_json::from_slice::<Json>(&bytes).ok()),
+        };
+        let Some(record) = record.filter(|record| record["state_store"].is_null()) else { return Self::Remote };
+        let setting = |name: &str, default: &str| {
+            PathBuf::from(record["backend"]["config"][name].as_str().filter(|path| !path.is_empty()).unwrap_or(default))
+        };
+        match record["backend"]["type"].as_str() {
+            None | Some("" | "local") => Self::Local {
+                path: setting("path", "terraform.tfstate"),
+                workspace_dir: setting("workspace_dir", "terraform.tfstate.d"),
+            },
+            Some(_) => Self::Remote,
+        }
+    }
+
+    /// The workspace's state file, relative to the root module.
+    pub(crate) fn state_file(self, workspace: &str) -> Option<PathBuf> {
+        match self {
+            Self::Local { path, .. } if workspace == "default" => Some(path),
+            Self::Local { workspace_dir, .. } => Some(workspace_dir.join(workspace).join("terraform.tfstate")),
+            Self::Remote => None,
+        }
+    }
+}
+
+/// The state of the host's command.
+pub(crate) struct StateSource {
+    /// The state file of a local backend. It need not exist.
+    pub(crate) file: Option<PathBuf>,
+    /// Whether `-state` selects the file, so that `state pull` would return another state.
+    is_overridden: bool,
+    root: PathBuf,
+    host: HostProcess,
+    /// The `-var` and `-var-file` flags.
+    variables: Vec<String>,
+}
+
+impl StateSource {
+    /// Returns `None` for `terraform test`, whose state is only in memory.
+    pub(crate) fn of(
+        host: &HostProcess,
+        root: &Path,
+        workspace: &str,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> Option<Self> {
+        if is_test(&host.program().unwrap_or_default(), host.arguments()) {
+            return None;
+        }
+        let flags = state_flags(host.arguments(), &variable);
+        let configured = Backend::read(&data_directory(root, &variable)).state_file(workspace);
+        // Only the local backend uses `-state`.
+        let flag = flags
+            .iter()
+            .rfind(|(name, _)| name == "state")
+            .filter(|(_, path)| configured.is_some() && !path.is_empty());
+        let variables =
+            flags.iter().filter(|(name, _)| name != "state").map(|(name, value)| format!("-{name}={value}"));
+        Some(Self {
+            file: flag.map(|(_, path)| path.into()).or(configured).map(|file| root.join(file)),
+            is_overridden: flag.is_some(),
+            root: root.to_owned(),
+            host: host.clone(),
+            variables: variables.collect(),
+        })
+    }
+
+    /// Runs the host's `state pull`, which takes no lock and decrypts the state. Returns nothing if there is no state yet.
+    pub(crate) async fn pull(&self) -> Result<Vec<u8>, String> {
+        if self.is_overridden {
+            return Err("the file that `-state` names is encrypted or invalid\n\
+                        hint: set the `path` of the local backend instead of passing `-state`"
+                .to_owned());
+        }
+        let Some(program) = self.program() else {
+            return Err("the provider was not started by `terraform` or `tofu`\n\
+                        hint: start the provider through a program that has one of those names"
+                .to_owned());
+        };
+        let mut output = self.run_pull(&program, &[]).await;
+        // OpenTofu may need variables for the backend or for decryption. Terraform rejects these flags.
+        if output.is_err() && !self.variables.is_empty() {
+            output = self.run_pull(&program, &self.variables).await.or(output);
+        }
+        // The command's own error is not shown, because it can quote the state or the backend's credentials.
+        let command = format!("`{} state pull`", self.host.program().unwrap_or_default());
+        output.map_err(|reason| format!("{command} failed ({reason})\nhint: run {command} to see the error"))
+    }
+
+    /// The host's executable. Any other parent process must not be started with these arguments.
+    fn program(&self) -> Option<PathBuf> {
+        self.host
+            .program()
+            .filter(|name| ["terraform", "tofu", "opentofu"].iter().any(|tool| name.starts_with(tool)))?;
+        let parent = denobridge_process::inspect::parent_id()?;
+        denobridge_process::inspect::executable(parent)
+    }
+
+    async fn run_pull(&self, program: &Path, flags: &[String]) -> Result<Vec<u8>, String> {
+        let is_inherited = |name: &str| !NOT_INHERITED.iter().any(|prefix| name.starts_with(prefix));
+        let output = tokio::process::Command::new(program)
+            .args(["state", "pull"])
+            .args(flags)
+            .current_dir(&self.root)
+            .env_clear()
+            .envs(std::env::vars_os().filter(|(name, _)| is_inherited(&name.to_string_lossy())))
+            // A provider that stores the state needs no integrations.
+            .env(VARIABLE, "")
+            .stdin(Stdio::null())
+            .kill_on_drop(true)
+            .output()
+            .await
+            .map_err(|error| error.to_string())?;
+        if output.status.success() { Ok(output.stdout) } else { Err(output.status.to_string()) }
+    }
+}
+
+/// The `-state`, `-var` and `-var-file` flags of a command, including those from `TF_CLI_ARGS` variables.
+fn state_flags(arguments: &[String], variable: impl Fn(&str) -> Option<String>) -> Vec<(String, String)> {
+    let subcommand = arguments.iter().find(|word| !word.starts_with('-')).map_or("", String::as_str);
+    let inserted = [format!("TF_CLI_ARGS_{subcommand}"), "TF_CLI_ARGS".to_owned()];
+    let inserted = inserted.iter().filter_map(|name| shlex::split(&variable(name)?)).flatten();
+    let mut words = inserted.chain(arguments.iter().cloned());
+    let mut flags = Vec::new();
+    while let Some(word) = words.next() {
+        let Some(flag) = word.strip_prefix('-').map(|flag| flag.trim_start_matches('-')) else { continue };
+        let (name, value) = flag.split_once('=').map_or((flag, None), |(name, value)| (name, Some(value.to_owned())));
+        if matches!(name, "state" | "var" | "var-file") {
+            flags.extend(value.or_else(|| words.next()).map(|value| (name.to_owned(), value)));
+        }
+    }
+    flags
+}

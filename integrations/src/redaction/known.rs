@@ -8,6 +8,7 @@ use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::mask;
 use denobridge_core::schema::Block;
 use serde_json::Value as Json;
+use tokio::runtime::{Handle, RuntimeFlavor};
 
 use super::lookup::Lookup;
 use super::secrets::{Evidence, Reach, each_leaf, each_schemaless_secret, each_secret};
@@ -15,6 +16,9 @@ use super::store::{Secret, Store};
 
 /// The minimum length in bytes of a secret that applies to other resources. Shorter ones match too often by chance.
 pub const SHORTEST: usize = mask::SHORTEST;
+
+/// From this length in bytes, indexing a secret takes long enough to delay other requests.
+const LARGE_SECRET: usize = 64 << 10;
 
 /// A set of secrets. Clones share their contents.
 ///
@@ -143,11 +147,29 @@ impl std::fmt::Debug for Known {
 }
 
 fn read(store: &RwLock<Store>) -> RwLockReadGuard<'_, Store> {
-    store.read().unwrap_or_else(PoisonError::into_inner)
+    store.try_read().unwrap_or_else(|_| blocking(|| store.read().unwrap_or_else(PoisonError::into_inner)))
 }
 
 fn add(store: &RwLock<Store>, secret: Secret) {
-    store.write().unwrap_or_else(PoisonError::into_inner).insert(secret);
+    let write = || store.write().unwrap_or_else(PoisonError::into_inner);
+    if secret.text.len() < LARGE_SECRET {
+        store.try_write().unwrap_or_else(|_| blocking(write)).insert(secret);
+        return;
+    }
+    blocking(|| {
+        let mut store = write();
+        store.insert(secret);
+        // The first search builds the index.
+        let _ = store.substrings.contains("");
+    });
+}
+
+/// Runs slow work without stalling the runtime, which must keep serving the host's requests to stop and to exit.
+fn blocking<T>(work: impl FnOnce() -> T) -> T {
+    match Handle::try_current().map(|runtime| runtime.runtime_flavor()) {
+        Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(work),
+        _ => work(),
+    }
 }
 
 pub(super) fn text_of(leaf: &Value) -> Arc<str> {
@@ -155,5 +177,29 @@ pub(super) fn text_of(leaf: &Value) -> Arc<str> {
         ValueKind::String(text) => Arc::clone(text),
         ValueKind::Number(number) => number.to_string().into(),
         _ => Arc::default(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc;
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn a_busy_store_does_not_stall_the_runtime() {
+        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).build().unwrap();
+        let known = Known::default();
+        let indexing = known.shared.write().unwrap();
+        let (sender, receiver) = mpsc::channel();
+        let request = known.clone();
+        runtime.spawn(async move {
+            tokio::spawn(async move { sender.send(()) });
+            request.learn_text(&"a".repeat(LARGE_SECRET));
+        });
+        let other_task = receiver.recv_timeout(Duration::from_secs(60));
+        drop(indexing);
+        assert_eq!(other_task, Ok(()));
     }
 }

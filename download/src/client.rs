@@ -9,7 +9,7 @@ use reqwest::{Method, Proxy, RequestBuilder, Url};
 use rustls::ClientConfig;
 
 use crate::proxy::Proxies;
-use crate::trust::Trust;
+use crate::trust::{Trust, rejection};
 use crate::{Failure, causes};
 
 /// The default `User-Agent` header.
@@ -87,7 +87,8 @@ impl Client {
     /// Converts the error of a request that this client sent.
     #[must_use]
     pub fn explain(&self, error: reqwest::Error) -> Failure {
-        let reason = causes(&error.without_url());
+        let rejection = rejection(&error).map(|reason| format!("invalid peer certificate: {reason}"));
+        let reason = rejection.unwrap_or_else(|| causes(&error.without_url()));
         if !reason.contains("invalid peer certificate") {
             return Failure::Connection(reason);
         }

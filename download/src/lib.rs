@@ -19,3 +19,4 @@ pub use access::{Access, Credentials, Token};
 pub use client::{Client, USER_AGENT};
 pub use downloader::{Document, Downloader, Limits};
 pub use error::{Failure, FetchError, causes};
+pub use trust::certificate_hint;

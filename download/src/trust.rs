@@ -8,9 +8,8 @@ use std::sync::OnceLock;
 use std::{fmt, fs, io};
 
 use denobridge_process::user_file;
-use denobridge_tls::{Roots, provider};
+use denobridge_tls::{Roots, provider, verify_tls12_signature, verify_tls13_signature};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
@@ -117,6 +116,31 @@ fn read_directory(path: impl AsRef<Path>) -> io::Result<Certificates> {
     Ok(files.flat_map(read_file).flatten().collect())
 }
 
+/// Returns the reason why the server's certificate was rejected, if that caused `error`.
+pub(crate) fn rejection(error: &(dyn std::error::Error + 'static)) -> Option<String> {
+    if let Some(error) = error.downcast_ref() {
+        return denobridge_tls::describe(error);
+    }
+    // The `source` of an IO error skips the error that it wraps.
+    match error.downcast_ref().and_then(io::Error::get_ref) {
+        Some(inner) => rejection(inner),
+        None => rejection(error.source()?),
+    }
+}
+
+/// Suggests a fix for the reason in a [`Failure::Certificate`](crate::Failure::Certificate). Returns `None` if the
+/// issuer is unknown, which `SSL_CERT_FILE` can fix.
+#[must_use]
+pub fn certificate_hint(reason: &str) -> Option<&'static str> {
+    if reason.contains(denobridge_tls::UNKNOWN_ISSUER) {
+        None
+    } else if reason.contains("expired") || reason.contains("not valid") {
+        Some("check the hostname and this machine's clock, or ask the server's operator to replace the certificate")
+    } else {
+        reason.contains("the certificate ").then_some("ask the server's operator to replace the certificate")
+    }
+}
+
 impl fmt::Debug for Trust {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Trust")
@@ -153,7 +177,7 @@ impl ServerCertVerifier for Trust {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls12_signature(message, certificate, signature, &provider().signature_verification_algorithms)
+        verify_tls12_signature(message, certificate, signature)
     }
 
     fn verify_tls13_signature(
@@ -162,7 +186,7 @@ impl ServerCertVerifier for Trust {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, certificate, signature, &provider().signature_verification_algorithms)
+        verify_tls13_signature(message, certificate, signature)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

@@ -5,7 +5,12 @@
 //! rustls's default backend, aws-lc-rs, supports P-521 but spends 100 ms of CPU in each process collecting entropy. Only an
 //! environment variable at build time disables that, and a library cannot set it for the programs that depend on it.
 
+mod certificate;
+mod names;
+mod policies;
+mod rejection;
 mod roots;
+mod signatures;
 
 use std::sync::{Arc, LazyLock};
 
@@ -16,7 +21,9 @@ use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, ring};
 use rustls::pki_types::{AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm, alg_id};
 use sha2::{Digest as _, Sha256, Sha384, Sha512};
 
+pub use rejection::{UNKNOWN_ISSUER, describe};
 pub use roots::Roots;
+pub use signatures::{verify_tls12_signature, verify_tls13_signature};
 
 /// The size of a P-521 field element in bytes.
 const FIELD_BYTES: usize = 66;

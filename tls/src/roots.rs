@@ -1,22 +1,28 @@
-//! Verifies server certificates with webpki, and accepts two kinds that Go accepts but webpki rejects:
+//! Verifies server certificates by the rules of Go's `crypto/x509`, which Terraform and OpenTofu use.
 //!
-//! - A certificate that is itself trusted, regardless of its issuer.
-//! - A certificate that is marked as a certificate authority, which is the default of `openssl req -x509`.
-//!
-//! The hostname, the validity period and the extended key usage are checked in every case.
+//! webpki cannot be configured to follow those rules. It reduces a root to a name and a key, so any trusted certificate
+//! could issue others, and it rejects chains that are common in private networks.
 
-use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::pki_types::{
-    AlgorithmIdentifier, CertificateDer, InvalidSignature, ServerName, SignatureVerificationAlgorithm, UnixTime,
-};
-use rustls::server::ParsedCertificate;
-use rustls::{CertificateError, Error, RootCertStore};
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::{CertificateError, Error};
+
+use crate::certificate::Certificate;
+use crate::rejection::{Reason, Rejection};
+use crate::{names, policies, signatures};
+
+/// Bounds the work that a server can cause with certificates that sign each other.
+const MAX_SIGNATURE_CHECKS: usize = 100;
 
 /// A set of trusted certificates.
 #[derive(Debug)]
 pub struct Roots {
-    certificates: Vec<CertificateDer<'static>>,
-    anchors: RootCertStore,
+    certificates: Vec<Root>,
+}
+
+#[derive(Debug)]
+struct Root {
+    subject: Vec<u8>,
+    der: CertificateDer<'static>,
 }
 
 impl Roots {
@@ -25,15 +31,18 @@ impl Roots {
     pub fn new(mut certificates: Vec<CertificateDer<'static>>) -> Self {
         certificates.sort_unstable_by(|one, other| one[..].cmp(&other[..]));
         certificates.dedup();
-        let mut anchors = RootCertStore::empty();
-        anchors.add_parsable_certificates(certificates.iter().cloned());
-        Self { certificates, anchors }
+        let root = |der: CertificateDer<'static>| {
+            let subject = Certificate::parse(&der).ok()?.subject().to_vec();
+            Some(Root { subject, der })
+        };
+        Self { certificates: certificates.into_iter().filter_map(root).collect() }
     }
 
     /// Verifies the certificate that the server `name` presented.
     ///
     /// # Errors
-    /// The certificate is not trusted, or is not valid for this server at this time.
+    /// The certificate is not trusted, or is not valid for this server at this time. [`describe`](crate::describe)
+    /// formats the error.
     pub fn verify(
         &self,
         certificate: &CertificateDer<'_>,
@@ -41,90 +50,71 @@ impl Roots {
         name: &ServerName<'_>,
         now: UnixTime,
     ) -> Result<(), Error> {
-        if self.certificates.iter().any(|trusted| trusted[..] == certificate[..]) {
-            // webpki looks for an issuer only after the certificate has passed its other checks.
-            match verify_chain(certificate, &[], &RootCertStore::empty(), now) {
-                Err(Error::InvalidCertificate(CertificateError::UnknownIssuer)) => {}
-                result => result?,
+        let server = Certificate::parse(certificate)?;
+        let intermediates = intermediates.iter().map(|der| Certificate::parse(der)).collect::<Result<Vec<_>, _>>()?;
+        if !self.certificates.iter().any(|root| root.der[..] == certificate[..]) {
+            let mut search =
+                Search { roots: self, intermediates: &intermediates, now, signature_checks: 0, rejection: None };
+            if !search.completes(&[&server]) {
+                return Err(search.rejection.map_or(CertificateError::UnknownIssuer.into(), Error::from));
             }
-        } else {
-            verify_chain(certificate, intermediates, &self.anchors, now)?;
         }
-        verify_server_name(&ParsedCertificate::try_from(certificate)?, name)
+        server.check_usable(now)?;
+        Ok(names::check_host(&server, name)?)
     }
 }
 
-/// Runs webpki's path validation, except for its rule that a server cannot be a certificate authority.
-///
-/// webpki has no option for that rule. It therefore validates a copy without the flag, while the issuer's signature is
-/// verified against the original bytes.
-fn verify_chain(
-    certificate: &CertificateDer<'_>,
-    intermediates: &[CertificateDer<'_>],
-    anchors: &RootCertStore,
+/// A depth-first search for a valid chain. A chain starts with the server's certificate.
+struct Search<'a> {
+    roots: &'a Roots,
+    intermediates: &'a [Certificate<'a>],
     now: UnixTime,
-) -> Result<(), Error> {
-    let verify = |certificate: &CertificateDer<'_>, algorithms: &[&dyn SignatureVerificationAlgorithm]| {
-        let parsed = ParsedCertificate::try_from(certificate)?;
-        verify_server_cert_signed_by_trust_anchor(&parsed, anchors, intermediates, now, algorithms)
-    };
-    let algorithms = crate::provider().signature_verification_algorithms.all;
-    let result = verify(certificate, algorithms);
-    if !result.as_ref().is_err_and(is_authority_error) {
-        return result;
-    }
-    let Some(copy) = without_authority_flag(certificate) else { return result };
-    let restoring = algorithms.iter().map(|&inner| Restoring { inner, copy: &copy, original: certificate });
-    let restoring: Vec<_> = restoring.collect();
-    verify(&copy.as_slice().into(), &restoring.iter().map(|algorithm| algorithm as _).collect::<Vec<_>>())
+    signature_checks: usize,
+    /// The first reason why a chain was rejected.
+    rejection: Option<Rejection>,
 }
 
-fn is_authority_error(error: &Error) -> bool {
-    let Error::InvalidCertificate(CertificateError::Other(other)) = error else { return false };
-    matches!(other.0.downcast_ref(), Some(webpki::Error::CaUsedAsEndEntity))
-}
-
-/// Returns a copy with `cA` set to false in the basic constraints. Exactly one byte differs, so if the pattern matches
-/// any other part of the certificate, the flag stays set and webpki rejects the copy too.
-fn without_authority_flag(certificate: &[u8]) -> Option<Vec<u8>> {
-    const BASIC_CONSTRAINTS: &[u8] = &[0x06, 0x03, 0x55, 0x1d, 0x13];
-    const CRITICAL: &[u8] = &[0x01, 0x01, 0xff];
-    let flag = (0..certificate.len()).find_map(|start| {
-        let extension = certificate[start..].strip_prefix(BASIC_CONSTRAINTS)?;
-        // An octet string that contains a sequence that starts with the boolean `true`.
-        match extension.strip_prefix(CRITICAL).unwrap_or(extension) {
-            [0x04, _, 0x30, _, 0x01, 0x01, 0xff, rest @ ..] => Some(certificate.len() - rest.len() - 1),
-            _ => None,
+impl<'a> Search<'a> {
+    /// Returns whether `chain` can be extended to a trusted certificate.
+    fn completes(&mut self, chain: &[&Certificate<'a>]) -> bool {
+        let Some(last) = chain.last() else { return false };
+        let roots = self.roots.certificates.iter().filter(|root| root.subject == last.issuer());
+        let roots: Vec<_> = roots.flat_map(|root| Certificate::parse(&root.der)).collect();
+        let intermediates = self.intermediates.iter().filter(|candidate| candidate.subject() == last.issuer());
+        for (issuer, is_root) in roots.iter().map(|root| (root, true)).chain(intermediates.map(|it| (it, false))) {
+            if chain.iter().any(|earlier| earlier.has_same_identity(issuer)) {
+                continue;
+            }
+            match self.try_issuer(chain, last, issuer, is_root) {
+                Ok(true) => return true,
+                Ok(false) => {}
+                Err(rejection) => drop(self.rejection.get_or_insert(rejection)),
+            }
         }
-    })?;
-    let mut copy = certificate.to_vec();
-    copy[flag] = 0;
-    Some(copy)
-}
-
-/// Verifies the signature of `copy` against `original`, and all other signatures unchanged.
-#[derive(Debug)]
-struct Restoring<'c> {
-    inner: &'static dyn SignatureVerificationAlgorithm,
-    copy: &'c [u8],
-    original: &'c [u8],
-}
-
-impl SignatureVerificationAlgorithm for Restoring<'_> {
-    fn verify_signature(&self, public_key: &[u8], message: &[u8], signature: &[u8]) -> Result<(), InvalidSignature> {
-        // The signed part follows the certificate's tag and length, which take at most four bytes.
-        let signed = (2..=4).map(|start| start..start + message.len());
-        let restored = signed.filter(|range| self.copy.get(range.clone()) == Some(message));
-        let restored = restored.filter_map(|range| self.original.get(range)).next();
-        self.inner.verify_signature(public_key, restored.unwrap_or(message), signature)
+        false
     }
 
-    fn public_key_alg_id(&self) -> AlgorithmIdentifier {
-        self.inner.public_key_alg_id()
-    }
-
-    fn signature_alg_id(&self) -> AlgorithmIdentifier {
-        self.inner.signature_alg_id()
+    fn try_issuer(
+        &mut self,
+        chain: &[&Certificate<'a>],
+        last: &Certificate<'a>,
+        issuer: &Certificate<'a>,
+        is_root: bool,
+    ) -> Result<bool, Rejection> {
+        self.signature_checks += 1;
+        if self.signature_checks > MAX_SIGNATURE_CHECKS {
+            return Err(last.reject(Reason::TooManyIssuers));
+        }
+        if !signatures::is_signed_by(last, issuer)? {
+            return Ok(false);
+        }
+        issuer.check_issuer(is_root, chain.len() - 1)?;
+        issuer.check_usable(self.now)?;
+        names::check_constraints(issuer, chain)?;
+        if !is_root {
+            return Ok(self.completes(&[chain, &[issuer]].concat()));
+        }
+        if policies::are_satisfied(chain) { Ok(true) } else { Err(chain[0].reject(Reason::Policy)) }
     }
 }
 
@@ -203,6 +193,42 @@ mod tests {
                     assert!(result.as_ref().is_err_and(|error| error.contains(expected)), "{kind:?}: {result:?}");
                 }
             }
+        }
+    }
+
+    #[test]
+    fn a_trusted_server_certificate_cannot_issue_others() {
+        for kind in [IsCa::NoCa, IsCa::ExplicitNoCa] {
+            let trusted = issue(params("trusted", kind), None);
+            let error = verify(&trusted, &issue(params("server", IsCa::NoCa), Some(&trusted)), &[]).unwrap_err();
+            assert!(error.contains("NotAuthority"), "{error}");
+        }
+    }
+
+    #[test]
+    fn finds_a_valid_chain_beside_an_expired_one() {
+        let root = issue(params("root", AUTHORITY), None);
+        let intermediate = issue(params("intermediate", AUTHORITY), Some(&root));
+        let mut expired = params("intermediate", AUTHORITY);
+        expired.not_after = date_time_ymd(2001, 1, 1);
+        let der = expired.signed_by(intermediate.issuer.key(), &root.issuer).unwrap().der().clone();
+        let expired = Issued { der, ..issue(expired, None) };
+        let server = issue(params("server", IsCa::NoCa), Some(&intermediate));
+        assert_eq!(verify(&root, &server, &[&expired, &root, &intermediate]), Ok(()));
+        assert!(verify(&root, &server, &[&expired, &root]).unwrap_err().contains("Expired"));
+        assert!(verify(&root, &server, &[&[&expired; 100][..], &[&intermediate]].concat()).is_err());
+    }
+
+    #[test]
+    fn rejects_every_changed_byte() {
+        let root = issue(params("root", AUTHORITY), None);
+        let mut server = issue(params("server", IsCa::ExplicitNoCa), Some(&root));
+        let original = server.der.to_vec();
+        for index in 0..original.len() {
+            let mut changed = original.clone();
+            changed[index] ^= 1;
+            server.der = changed.into();
+            assert!(verify(&root, &server, &[]).is_err(), "{index}");
         }
     }
 

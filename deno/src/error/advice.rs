@@ -10,11 +10,12 @@ impl ScriptError {
         use ScriptErrorKind as Kind;
         match &self.kind {
             Kind::Deno(error) => Some(error.advice()),
-            Kind::Unreachable { is_remote: true, reason, .. } if reason.contains("certificate") => Some(
-                "The server's certificate is not trusted. If you use a private certificate authority, add it to the \
-                 system trust store or set SSL_CERT_FILE."
+            Kind::Unreachable { is_remote: true, reason, .. } if reason.contains("certificate") => Some(match denobridge_download::certificate_hint(reason) {
+                Some(hint) => format!("The server's certificate is invalid: {hint}."),
+                None => "The server's certificate is not trusted. If you use a private certificate authority, add it to the \
+                         system trust store or set SSL_CERT_FILE."
                     .to_owned(),
-            ),
+            }),
             Kind::Unreachable { is_remote: true, .. } => Some(
                 "Check `path`, the provider's `remote.url`, and your proxy settings (HTTPS_PROXY and NO_PROXY)."
                     .to_owned(),

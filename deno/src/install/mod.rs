@@ -180,7 +180,9 @@ impl InstallError {
                 "check your network connection, increase the timeout, or install this version of Deno on PATH"
             }
             Self::Unreachable { reason, .. } if reason.contains("invalid peer certificate") => {
-                "to trust a private certificate authority, set SSL_CERT_FILE to its certificate, or install Deno on PATH"
+                denobridge_download::certificate_hint(reason).unwrap_or(
+                    "to trust a private certificate authority, set SSL_CERT_FILE to its certificate, or install Deno on PATH",
+                )
             }
             Self::NoSuchRelease { .. } | Self::NotNewest { .. } => {
                 "set `deno_version` to an exact, published version, or install a matching Deno on PATH"

@@ -1,6 +1,6 @@
 //! Suggests a fix for a failed registry request.
 
-use denobridge_download::{Credentials, Failure, FetchError};
+use denobridge_download::{Credentials, Failure, FetchError, certificate_hint};
 
 /// Returns the hint, or an empty string if there is none.
 pub(crate) fn hint(error: &FetchError) -> String {
@@ -16,12 +16,8 @@ pub(crate) fn hint(error: &FetchError) -> String {
             "report the broken link to the registry's operator, or select another version"
         }
         (Failure::Proxy { .. }, _) => "correct or unset the variable, or add the host to NO_PROXY",
-        (Failure::Certificate(reason), _) if reason.contains("expired") || reason.contains("not valid") => {
-            "check the hostname and this machine's clock, or ask the server's operator to replace the certificate"
-        }
-        (Failure::Certificate(_), _) => {
-            "to trust a private certificate authority, set SSL_CERT_FILE to its certificate"
-        }
+        (Failure::Certificate(reason), _) => certificate_hint(reason)
+            .unwrap_or("to trust a private certificate authority, set SSL_CERT_FILE to its certificate"),
         (
             Failure::Connection(_) | Failure::TimedOut { .. } | Failure::Stalled { .. } | Failure::Interrupted { .. },
             _,

@@ -158,7 +158,7 @@ async fn certificates_of_strangers_are_refused_with_the_way_out() {
     let (_authority, registry, mut machine, address) = published().await;
     machine.set("SSL_CERT_FILE", "");
     insta::assert_snapshot!(machine.told(&address, "").await, @"
-    failed to fetch https://HOST/.well-known/terraform.json: client error (Connect): invalid peer certificate: UnknownIssuer
+    failed to fetch https://HOST/.well-known/terraform.json: invalid peer certificate: the issuer is not trusted
     hint: to trust a private certificate authority, set SSL_CERT_FILE to its certificate
     ");
     machine.set("SSL_CERT_DIR", machine.path("certificates").to_str().unwrap());

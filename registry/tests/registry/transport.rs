@@ -89,7 +89,7 @@ async fn unusable_certificate_paths_are_skipped() {
 
     setup.set_path("SSL_CERT_DIR", &["certificates/nested"]);
     insta::assert_snapshot!(setup.install().await.unwrap_err(), @"
-    failed to fetch https://HOST/.well-known/terraform.json: client error (Connect): invalid peer certificate: UnknownIssuer; SSL_CERT_FILE: failed to read HOME/missing.pem: No such file or directory (os error 2); SSL_CERT_DIR: HOME/certificates/nested contains no PEM certificates; no trusted certificates are installed
+    failed to fetch https://HOST/.well-known/terraform.json: invalid peer certificate: the issuer is not trusted; SSL_CERT_FILE: failed to read HOME/missing.pem: No such file or directory (os error 2); SSL_CERT_DIR: HOME/certificates/nested contains no PEM certificates; no trusted certificates are installed
     hint: to trust a private certificate authority, set SSL_CERT_FILE to its certificate
     ");
 }

@@ -1,0 +1,177 @@
+//! Parses a certificate, and checks the rules that involve no other certificate.
+
+use std::collections::HashSet;
+
+use rustls::pki_types::UnixTime;
+use x509_parser::asn1_rs::{Any, FromDer as _, Oid, oid};
+use x509_parser::certificate::X509Certificate;
+use x509_parser::extensions::{GeneralName, NameConstraints, ParsedExtension, X509Extension};
+use x509_parser::x509::X509Version;
+
+use crate::names;
+use crate::rejection::{Reason, Rejection};
+
+/// The extensions that verification reads. Ignoring a malformed one could lift a restriction.
+const ENFORCED: [Oid<'static>; 9] = [
+    oid!(2.5.29.15), // keyUsage
+    oid!(2.5.29.17), // subjectAltName
+    oid!(2.5.29.19), // basicConstraints
+    oid!(2.5.29.30), // nameConstraints
+    oid!(2.5.29.32), // certificatePolicies
+    oid!(2.5.29.33), // policyMappings
+    oid!(2.5.29.36), // policyConstraints
+    oid!(2.5.29.37), // extKeyUsage
+    oid!(2.5.29.54), // inhibitAnyPolicy
+];
+
+/// Like Go, denobridge accepts this extension as critical although it does not check revocation.
+const CRL_DISTRIBUTION_POINTS: Oid<'static> = oid!(2.5.29.31);
+
+/// Returns the content of a certificate's extension, given its variant of [`ParsedExtension`].
+macro_rules! extension {
+    ($certificate:expr, $variant:ident) => {
+        $certificate.x509.extensions().iter().find_map(|extension| match extension.parsed_extension() {
+            x509_parser::extensions::ParsedExtension::$variant(content) => Some(content),
+            _ => None,
+        })
+    };
+}
+pub(crate) use extension;
+
+/// A well-formed certificate.
+pub(crate) struct Certificate<'a> {
+    pub x509: X509Certificate<'a>,
+}
+
+impl<'a> Certificate<'a> {
+    pub fn parse(der: &'a [u8]) -> Result<Self, Rejection> {
+        let Ok(([], x509)) = X509Certificate::from_der(der) else {
+            let reason = Reason::Malformed("invalid X.509 encoding".to_owned());
+            return Err(Rejection { subject: "unknown".to_owned(), reason });
+        };
+        let certificate = Self { x509 };
+        match certificate.defect() {
+            Some(defect) => Err(certificate.reject(Reason::Malformed(defect))),
+            None => Ok(certificate),
+        }
+    }
+
+    fn defect(&self) -> Option<String> {
+        let x509 = &self.x509;
+        if x509.version.0 > X509Version::V3.0 || (x509.version != X509Version::V3 && !x509.extensions().is_empty()) {
+            return Some("invalid version".to_owned());
+        }
+        if x509.raw_serial().first().is_some_and(|byte| byte & 0x80 != 0) {
+            return Some("negative serial number".to_owned());
+        }
+        if x509.signature_algorithm != x509.tbs_certificate.signature || x509.signature_value.unused_bits != 0 {
+            return Some("invalid signature encoding".to_owned());
+        }
+        let mut seen = HashSet::new();
+        let invalid = x509.extensions().iter().find(|it| !seen.insert(it.oid.as_bytes()) || is_malformed(it));
+        invalid.map(|extension| format!("invalid or repeated extension {}", extension.oid))
+    }
+
+    pub fn subject(&self) -> &[u8] {
+        self.x509.subject().as_raw()
+    }
+
+    pub fn issuer(&self) -> &[u8] {
+        self.x509.issuer().as_raw()
+    }
+
+    pub fn alternative_names(&self) -> &[GeneralName<'a>] {
+        extension!(self, SubjectAlternativeName).map_or(&[], |names| &names.general_names)
+    }
+
+    /// Returns whether a chain with both certificates would contain a cycle.
+    pub fn has_same_identity(&self, other: &Self) -> bool {
+        self.subject() == other.subject()
+            && self.x509.public_key().raw == other.x509.public_key().raw
+            && self.alternative_names() == other.alternative_names()
+    }
+
+    pub fn reject(&self, reason: Reason) -> Rejection {
+        Rejection { subject: self.x509.subject().to_string(), reason }
+    }
+
+    /// Checks the rules for every member of a server's chain, including the root.
+    pub fn check_usable(&self, now: UnixTime) -> Result<(), Rejection> {
+        let (validity, now) = (self.x509.validity(), i64::try_from(now.as_secs()).unwrap_or(i64::MAX));
+        let reason = if let Some(extension) = self.x509.extensions().iter().find(|it| it.critical && !is_supported(it))
+        {
+            Reason::CriticalExtension(extension.oid.to_string())
+        } else if now < validity.not_before.timestamp() {
+            Reason::NotValidYet(validity.not_before)
+        } else if now > validity.not_after.timestamp() {
+            Reason::Expired(validity.not_after)
+        } else if extension!(self, ExtendedKeyUsage).is_some_and(|usage| !usage.any && !usage.server_auth) {
+            Reason::InvalidPurpose
+        } else {
+            return Ok(());
+        };
+        Err(self.reject(reason))
+    }
+
+    /// Checks that this certificate may issue a chain with this many `intermediates`.
+    pub fn check_issuer(&self, is_root: bool, intermediates: usize) -> Result<(), Rejection> {
+        let constraints = extension!(self, BasicConstraints);
+        // Before version 3, a certificate had no way to declare itself an authority.
+        if !constraints.map_or(is_root && self.x509.version != X509Version::V3, |it| it.ca) {
+            return Err(self.reject(Reason::NotAuthority));
+        }
+        if extension!(self, KeyUsage).is_some_and(|usage| usage.flags != 0 && !usage.key_cert_sign()) {
+            return Err(self.reject(Reason::CannotSign));
+        }
+        match constraints.and_then(|it| it.path_len_constraint) {
+            Some(limit) if intermediates > limit as usize => Err(self.reject(Reason::PathLength(limit))),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn is_malformed(extension: &X509Extension<'_>) -> bool {
+    match extension.parsed_extension() {
+        ParsedExtension::SubjectAlternativeName(names) => names.general_names.iter().any(|name| match name {
+            GeneralName::IPAddress(address) => !matches!(address.len(), 4 | 16),
+            GeneralName::DNSName(text) | GeneralName::RFC822Name(text) | GeneralName::URI(text) => !text.is_ascii(),
+            other => matches!(other, GeneralName::Invalid(..)),
+        }),
+        ParsedExtension::NameConstraints(constraints) => {
+            // x509-parser drops a list that it cannot parse.
+            let parsed = constraints.permitted_subtrees.iter().chain(&constraints.excluded_subtrees).count();
+            parsed == 0
+                || count_nonempty_fields(extension.value) != Some(parsed)
+                || !subtrees(constraints).all(names::is_valid_constraint)
+        }
+        ParsedExtension::CertificatePolicies(policies) => {
+            let mut seen = HashSet::new();
+            !policies.iter().all(|policy| seen.insert(policy.policy_id.as_bytes()))
+        }
+        ParsedExtension::ParseError { .. } | ParsedExtension::UnsupportedExtension { .. } => {
+            ENFORCED.contains(&extension.oid)
+        }
+        _ => false,
+    }
+}
+
+fn count_nonempty_fields(sequence: &[u8]) -> Option<usize> {
+    let (mut rest, mut count) = (Any::from_der(sequence).ok()?.1.data, 0);
+    while !rest.is_empty() {
+        let (next, field) = Any::from_der(rest).ok()?;
+        (rest, count) = (next, count + usize::from(!field.data.is_empty()));
+    }
+    Some(count)
+}
+
+fn is_supported(extension: &X509Extension<'_>) -> bool {
+    match extension.parsed_extension() {
+        ParsedExtension::SubjectAlternativeName(names) => names.general_names.iter().any(names::is_supported),
+        ParsedExtension::NameConstraints(constraints) => subtrees(constraints).all(names::is_supported),
+        _ => ENFORCED.contains(&extension.oid) || extension.oid == CRL_DISTRIBUTION_POINTS,
+    }
+}
+
+fn subtrees<'c, 'a>(constraints: &'c NameConstraints<'a>) -> impl Iterator<Item = &'c GeneralName<'a>> {
+    constraints.permitted_subtrees.iter().chain(&constraints.excluded_subtrees).flatten().map(|subtree| &subtree.base)
+}

@@ -1,0 +1,164 @@
+//! Matches subject alternative names against the server's hostname and against name constraints.
+
+use std::mem::discriminant;
+use std::net::IpAddr;
+
+use rustls::pki_types::ServerName;
+use x509_parser::extensions::{GeneralName, GeneralSubtree};
+
+use crate::certificate::{Certificate, extension};
+use crate::rejection::{Reason, Rejection};
+
+/// Checks that the certificate lists `host`. The common name does not count.
+pub(crate) fn check_host(certificate: &Certificate<'_>, host: &ServerName<'_>) -> Result<(), Rejection> {
+    let names = certificate.alternative_names();
+    let is_match = |name: &GeneralName<'_>| match (name, host) {
+        (GeneralName::DNSName(pattern), ServerName::DnsName(host)) => matches_host(pattern, host.as_ref()),
+        (GeneralName::IPAddress(bytes), ServerName::IpAddress(host)) => {
+            ip_address(bytes).map(|address| address.to_canonical()) == Some(IpAddr::from(*host).to_canonical())
+        }
+        _ => false,
+    };
+    if names.iter().any(is_match) {
+        return Ok(());
+    }
+    let names = names.iter().filter_map(text).collect();
+    Err(certificate.reject(Reason::NotValidForName { host: host.to_str().into_owned(), names }))
+}
+
+fn matches_host(pattern: &str, host: &str) -> bool {
+    let relative = host.strip_suffix('.').unwrap_or(host);
+    match pattern.strip_prefix("*.") {
+        Some(domain) => parent(relative).is_some_and(|parent| parent.eq_ignore_ascii_case(domain)),
+        None => pattern.eq_ignore_ascii_case(relative) || pattern.eq_ignore_ascii_case(host),
+    }
+}
+
+/// Checks all names in `chain` against the name constraints of `issuer`.
+pub(crate) fn check_constraints(issuer: &Certificate<'_>, chain: &[&Certificate<'_>]) -> Result<(), Rejection> {
+    let Some(constraints) = extension!(issuer, NameConstraints) else { return Ok(()) };
+    let permitted = constraints.permitted_subtrees.as_deref().unwrap_or_default();
+    let excluded = constraints.excluded_subtrees.as_deref().unwrap_or_default();
+    let mut names = chain.iter().flat_map(|it| it.alternative_names()).filter(|name| is_supported(name));
+    match names.find(|name| !is_allowed(name, permitted, excluded)) {
+        Some(name) => Err(issuer.reject(Reason::NameConstraint(text(name).unwrap_or_default()))),
+        None => Ok(()),
+    }
+}
+
+fn is_allowed(name: &GeneralName<'_>, permitted: &[GeneralSubtree<'_>], excluded: &[GeneralSubtree<'_>]) -> bool {
+    // A type of name is unrestricted unless a permitted subtree has that type.
+    let mut permitted = permitted.iter().filter(|it| discriminant(&it.base) == discriminant(name)).peekable();
+    (matches!(name, GeneralName::IPAddress(_)) || domain(name).is_some_and(is_valid_domain))
+        && (permitted.peek().is_none() || permitted.any(|it| contains(&it.base, name)))
+        && !excluded.iter().any(|it| contains(&it.base, name) || overlaps_wildcard(&it.base, name))
+}
+
+fn contains(constraint: &GeneralName<'_>, name: &GeneralName<'_>) -> bool {
+    use GeneralName::{DNSName, IPAddress, RFC822Name, URI};
+    match (constraint, name) {
+        (IPAddress(range), IPAddress(address)) => {
+            let (network, mask) = range.split_at(range.len() / 2);
+            network.len() == address.len()
+                && network
+                    .iter()
+                    .zip(*address)
+                    .zip(mask)
+                    .all(|((network, address), mask)| (network ^ address) & mask == 0)
+        }
+        (RFC822Name(mailbox), RFC822Name(address)) if mailbox.contains('@') => {
+            let parts = mailbox.rsplit_once('@').zip(address.rsplit_once('@'));
+            parts.is_some_and(|(one, other)| one.0 == other.0 && one.1.eq_ignore_ascii_case(other.1))
+        }
+        (DNSName(base), DNSName(_)) | (RFC822Name(base), RFC822Name(_)) | (URI(base), URI(_)) => {
+            domain(name).is_some_and(|domain| is_within(domain, base))
+        }
+        _ => false,
+    }
+}
+
+/// A `base` with a leading dot contains only subdomains, and an empty one contains every domain.
+fn is_within(domain: &str, base: &str) -> bool {
+    let domain = domain.to_ascii_lowercase();
+    let prefix = domain.strip_suffix(&base.to_ascii_lowercase());
+    prefix.is_some_and(|prefix| base.is_empty() || base.starts_with('.') || prefix.is_empty() || prefix.ends_with('.'))
+}
+
+fn overlaps_wildcard(constraint: &GeneralName<'_>, name: &GeneralName<'_>) -> bool {
+    let (GeneralName::DNSName(base), GeneralName::DNSName(name)) = (constraint, name) else { return false };
+    name.starts_with('*') && parent(base).zip(parent(name)).is_some_and(|(one, other)| one.eq_ignore_ascii_case(other))
+}
+
+/// Returns whether verification understands this type of name.
+pub(crate) fn is_supported(name: &GeneralName<'_>) -> bool {
+    use GeneralName::{DNSName, IPAddress, RFC822Name, URI};
+    matches!(name, DNSName(_) | IPAddress(_) | RFC822Name(_) | URI(_))
+}
+
+pub(crate) fn is_valid_constraint(constraint: &GeneralName<'_>) -> bool {
+    match constraint {
+        GeneralName::IPAddress(range) => {
+            let bits = range[range.len() / 2..].iter().flat_map(|byte| (0..8).rev().map(move |bit| byte >> bit & 1));
+            matches!(range.len(), 8 | 32) && bits.is_sorted_by(|earlier, later| earlier >= later)
+        }
+        GeneralName::RFC822Name(base) if base.contains('@') => domain(constraint).is_some_and(is_valid_domain),
+        GeneralName::URI(base) if base.parse::<IpAddr>().is_ok() => false,
+        GeneralName::DNSName(base) | GeneralName::RFC822Name(base) | GeneralName::URI(base) => {
+            base.is_empty() || is_valid_domain(base.strip_prefix('.').unwrap_or(base))
+        }
+        other => !matches!(other, GeneralName::Invalid(..)),
+    }
+}
+
+/// Returns the part of a name that domain constraints apply to.
+fn domain<'a>(name: &GeneralName<'a>) -> Option<&'a str> {
+    match *name {
+        GeneralName::DNSName(name) => Some(name),
+        GeneralName::RFC822Name(address) => Some(address.rsplit_once('@')?.1),
+        GeneralName::URI(uri) => {
+            let authority = uri.split_once(':')?.1.strip_prefix("//")?.split(['/', '?', '#']).next()?;
+            let host = authority.rsplit('@').next()?.split(':').next()?;
+            (!host.starts_with('[') && host.parse::<IpAddr>().is_err()).then_some(host)
+        }
+        _ => None,
+    }
+}
+
+fn is_valid_domain(domain: &str) -> bool {
+    domain.split('.').all(|label| !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_graphic()))
+}
+
+fn parent(domain: &str) -> Option<&str> {
+    Some(domain.split_once('.')?.1)
+}
+
+fn ip_address(bytes: &[u8]) -> Option<IpAddr> {
+    <[u8; 4]>::try_from(bytes).map(IpAddr::from).or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from)).ok()
+}
+
+fn text(name: &GeneralName<'_>) -> Option<String> {
+    match *name {
+        GeneralName::DNSName(text) | GeneralName::RFC822Name(text) | GeneralName::URI(text) => Some(text.to_owned()),
+        GeneralName::IPAddress(bytes) => ip_address(bytes).map(|address| address.to_string()),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wildcard_matches_exactly_one_label() {
+        for (pattern, host, expected) in [
+            ("*.example.com", "A.Example.com.", true),
+            ("*.example.com", "example.com", false),
+            ("*.example.com", "a.b.example.com", false),
+            ("a*.example.com", "ab.example.com", false),
+            ("a.*.com", "a.example.com", false),
+            ("*.", "example.", false),
+        ] {
+            assert_eq!(matches_host(pattern, host), expected, "{pattern} {host}");
+        }
+    }
+}

@@ -1,0 +1,49 @@
+//! Validates certificate policies (RFC 5280, section 6.1).
+//!
+//! denobridge accepts any policy, so only the deepest level of the policy tree matters.
+
+use std::collections::BTreeSet;
+
+use crate::certificate::{Certificate, extension};
+
+/// The encoded OID 2.5.29.32.0.
+const ANY_POLICY: &[u8] = &[0x55, 0x1d, 0x20, 0x00];
+
+/// Returns whether the chain has a valid policy or requires none. `chain` starts with the server and omits the root.
+pub(crate) fn are_satisfied(chain: &[&Certificate<'_>]) -> bool {
+    // The number of certificates that may follow before each restriction applies.
+    let (mut until_required, mut until_no_mapping, mut until_no_any) = (u32::MAX, u32::MAX, u32::MAX);
+    let mut valid = BTreeSet::from([ANY_POLICY]);
+    for (index, certificate) in chain.iter().enumerate().rev() {
+        let is_self_issued = index > 0 && certificate.subject() == certificate.issuer();
+        let policies = extension!(certificate, CertificatePolicies).into_iter().flatten();
+        let mut declared: BTreeSet<_> = policies.map(|policy| policy.policy_id.as_bytes()).collect();
+        let inherits = declared.remove(ANY_POLICY) && (until_no_any > 0 || is_self_issued);
+        declared.retain(|policy| valid.contains(policy) || valid.contains(ANY_POLICY));
+        valid.retain(|_| inherits);
+        valid.extend(declared);
+
+        if let Some(mappings) = extension!(certificate, PolicyMappings).filter(|_| index > 0) {
+            let pairs = mappings.mappings.iter();
+            let pairs = pairs.map(|it| (it.issuer_domain_policy.as_bytes(), it.subject_domain_policy.as_bytes()));
+            if pairs.clone().any(|(from, to)| from == ANY_POLICY || to == ANY_POLICY) {
+                return false;
+            }
+            let applies = |from| until_no_mapping > 0 && (valid.contains(from) || valid.contains(ANY_POLICY));
+            let mapped: Vec<_> = pairs.clone().filter(|&(from, _)| applies(from)).map(|(_, to)| to).collect();
+            for (from, _) in pairs {
+                valid.remove(from);
+            }
+            valid.extend(mapped);
+        }
+
+        let constraints = extension!(certificate, PolicyConstraints);
+        let advance = |remaining: u32, limit: Option<u32>| {
+            remaining.saturating_sub(u32::from(!is_self_issued)).min(limit.unwrap_or(u32::MAX))
+        };
+        until_required = advance(until_required, constraints.and_then(|it| it.require_explicit_policy));
+        until_no_mapping = advance(until_no_mapping, constraints.and_then(|it| it.inhibit_policy_mapping));
+        until_no_any = advance(until_no_any, extension!(certificate, InhibitAnyPolicy).map(|it| it.skip_certs));
+    }
+    until_required > 0 || !valid.is_empty()
+}

@@ -1,0 +1,173 @@
+//! Verifies the signatures of certificates and of TLS handshakes.
+//!
+//! rustls's functions for the handshake would parse the certificate with webpki, which rejects some that Go accepts.
+
+use std::ops::Range;
+
+use p256::ecdsa::signature::hazmat::PrehashVerifier as _;
+use rsa::{BigUint, Pkcs1v15Sign, Pss, RsaPublicKey};
+use rustls::client::danger::HandshakeSignatureValid;
+use rustls::pki_types::{AlgorithmIdentifier, CertificateDer, alg_id};
+use rustls::{DigitallySignedStruct, Error, PeerMisbehaved};
+use sha2::{Digest as _, Sha256, Sha384, Sha512};
+use x509_parser::asn1_rs::Tag;
+use x509_parser::oid_registry as oids;
+use x509_parser::public_key::PublicKey;
+use x509_parser::signature_algorithm::RsaSsaPssParams;
+use x509_parser::x509::{AlgorithmIdentifier as ParsedAlgorithm, SubjectPublicKeyInfo};
+
+use crate::certificate::Certificate;
+use crate::provider;
+use crate::rejection::{Reason, Rejection};
+
+/// The sizes of RSA keys, in bits, that Go accepts and ring does not.
+const SHORT_RSA_KEYS: Range<usize> = 1024..2048;
+
+/// Verifies that the owner of `certificate` signed a TLS 1.2 handshake.
+///
+/// # Errors
+/// The signature is invalid, or its scheme was not offered.
+pub fn verify_tls12_signature(
+    message: &[u8],
+    certificate: &CertificateDer<'_>,
+    signed: &DigitallySignedStruct,
+) -> Result<HandshakeSignatureValid, Error> {
+    verify_handshake(message, certificate, signed, false)
+}
+
+/// Verifies that the owner of `certificate` signed a TLS 1.3 handshake.
+///
+/// # Errors
+/// The signature is invalid, or its scheme was not offered.
+pub fn verify_tls13_signature(
+    message: &[u8],
+    certificate: &CertificateDer<'_>,
+    signed: &DigitallySignedStruct,
+) -> Result<HandshakeSignatureValid, Error> {
+    verify_handshake(message, certificate, signed, true)
+}
+
+fn verify_handshake(
+    message: &[u8],
+    certificate: &CertificateDer<'_>,
+    signed: &DigitallySignedStruct,
+    is_tls13: bool,
+) -> Result<HandshakeSignatureValid, Error> {
+    const PKCS1: [AlgorithmIdentifier; 3] =
+        [alg_id::RSA_PKCS1_SHA256, alg_id::RSA_PKCS1_SHA384, alg_id::RSA_PKCS1_SHA512];
+    let certificate = Certificate::parse(certificate)?;
+    let key = Key::of(&certificate)?;
+    let mut schemes = provider().signature_verification_algorithms.mapping.iter();
+    let scheme = schemes.find(|(scheme, _)| *scheme == signed.scheme).and_then(|(_, algorithms)| algorithms.first());
+    // TLS 1.3 binds each ECDSA scheme to one curve, and forbids PKCS #1 v1.5.
+    let scheme = scheme
+        .filter(|it| !is_tls13 || (it.public_key_alg_id() == key.algorithm && !PKCS1.contains(&it.signature_alg_id())))
+        .ok_or(PeerMisbehaved::SignedHandshakeWithUnadvertisedSigScheme)?;
+    if key.verifies(scheme.signature_alg_id(), message, signed.signature()) {
+        Ok(HandshakeSignatureValid::assertion())
+    } else {
+        Err(certificate.reject(Reason::HandshakeSignature).into())
+    }
+}
+
+/// Returns whether the key of `issuer` signed `certificate`. Fails if that cannot be verified.
+pub(crate) fn is_signed_by(certificate: &Certificate<'_>, issuer: &Certificate<'_>) -> Result<bool, Rejection> {
+    let x509 = &certificate.x509;
+    let algorithm = signature_algorithm(&x509.signature_algorithm).ok_or_else(|| {
+        let oid = &x509.signature_algorithm.algorithm;
+        let name = x509_parser::objects::oid2sn(oid, x509_parser::objects::oid_registry());
+        certificate.reject(Reason::SignatureAlgorithm(name.map_or_else(|_| oid.to_string(), str::to_owned)))
+    })?;
+    Ok(Key::of(issuer)?.verifies(algorithm, x509.tbs_certificate.as_ref(), &x509.signature_value.data))
+}
+
+fn signature_algorithm(parsed: &ParsedAlgorithm<'_>) -> Option<AlgorithmIdentifier> {
+    if parsed.algorithm == oids::OID_PKCS1_RSASSAPSS {
+        return pss_algorithm(&RsaSsaPssParams::try_from(parsed.parameters.as_ref()?).ok()?);
+    }
+    let known = [
+        (oids::OID_PKCS1_SHA256WITHRSA, alg_id::RSA_PKCS1_SHA256),
+        (oids::OID_PKCS1_SHA384WITHRSA, alg_id::RSA_PKCS1_SHA384),
+        (oids::OID_PKCS1_SHA512WITHRSA, alg_id::RSA_PKCS1_SHA512),
+        (oids::OID_SIG_ECDSA_WITH_SHA256, alg_id::ECDSA_SHA256),
+        (oids::OID_SIG_ECDSA_WITH_SHA384, alg_id::ECDSA_SHA384),
+        (oids::OID_SIG_ECDSA_WITH_SHA512, alg_id::ECDSA_SHA512),
+        (oids::OID_SIG_ED25519, alg_id::ED25519),
+    ];
+    known.into_iter().find(|(oid, _)| *oid == parsed.algorithm).map(|(_, algorithm)| algorithm)
+}
+
+/// The mask must use the message's hash function, and the salt must be as long as the hash.
+fn pss_algorithm(parameters: &RsaSsaPssParams<'_>) -> Option<AlgorithmIdentifier> {
+    let known = [
+        (oids::OID_NIST_HASH_SHA256, 32, alg_id::RSA_PSS_SHA256),
+        (oids::OID_NIST_HASH_SHA384, 48, alg_id::RSA_PSS_SHA384),
+        (oids::OID_NIST_HASH_SHA512, 64, alg_id::RSA_PSS_SHA512),
+    ];
+    let (hash, length, algorithm) = known.into_iter().find(|(hash, ..)| hash == parameters.hash_algorithm_oid())?;
+    (parameters.mask_gen_algorithm().ok()?.hash == hash && parameters.salt_length() == length).then_some(algorithm)
+}
+
+struct Key<'a> {
+    algorithm: AlgorithmIdentifier,
+    info: &'a SubjectPublicKeyInfo<'a>,
+}
+
+impl<'a> Key<'a> {
+    fn of(certificate: &'a Certificate<'_>) -> Result<Self, Rejection> {
+        let info = certificate.x509.public_key();
+        let curve =
+            info.algorithm.parameters.as_ref().filter(|it| it.tag() == Tag::Oid).and_then(|it| it.as_oid().ok());
+        let known = [
+            (oids::OID_PKCS1_RSAENCRYPTION, None, alg_id::RSA_ENCRYPTION),
+            (oids::OID_KEY_TYPE_EC_PUBLIC_KEY, Some(oids::OID_EC_P256), alg_id::ECDSA_P256),
+            (oids::OID_KEY_TYPE_EC_PUBLIC_KEY, Some(oids::OID_NIST_EC_P384), alg_id::ECDSA_P384),
+            (oids::OID_KEY_TYPE_EC_PUBLIC_KEY, Some(oids::OID_NIST_EC_P521), alg_id::ECDSA_P521),
+            (oids::OID_SIG_ED25519, None, alg_id::ED25519),
+        ];
+        let found = known.into_iter().find(|it| it.0 == info.algorithm.algorithm && it.1 == curve);
+        found.map(|(.., algorithm)| Self { algorithm, info }).ok_or_else(|| certificate.reject(Reason::KeyAlgorithm))
+    }
+
+    fn verifies(&self, algorithm: AlgorithmIdentifier, message: &[u8], signature: &[u8]) -> bool {
+        let key = &self.info.subject_public_key.data[..];
+        if let Some(key) = self.short_rsa_key() {
+            return verifies_rsa(&key, algorithm, message, signature);
+        }
+        // ring pairs P-256 and P-384 only with shorter hashes.
+        if algorithm == alg_id::ECDSA_SHA512 && self.algorithm == alg_id::ECDSA_P256 {
+            let parsed = p256::ecdsa::VerifyingKey::from_sec1_bytes(key).ok();
+            let parsed = parsed.zip(p256::ecdsa::Signature::from_der(signature).ok());
+            return parsed.is_some_and(|(key, it)| key.verify_prehash(&Sha512::digest(message), &it).is_ok());
+        }
+        if algorithm == alg_id::ECDSA_SHA512 && self.algorithm == alg_id::ECDSA_P384 {
+            let parsed = p384::ecdsa::VerifyingKey::from_sec1_bytes(key).ok();
+            let parsed = parsed.zip(p384::ecdsa::Signature::from_der(signature).ok());
+            return parsed.is_some_and(|(key, it)| key.verify_prehash(&Sha512::digest(message), &it).is_ok());
+        }
+        let mut verifiers = provider().signature_verification_algorithms.all.iter();
+        let verifier =
+            verifiers.find(|it| it.public_key_alg_id() == self.algorithm && it.signature_alg_id() == algorithm);
+        verifier.is_some_and(|it| it.verify_signature(key, message, signature).is_ok())
+    }
+
+    fn short_rsa_key(&self) -> Option<RsaPublicKey> {
+        let Ok(PublicKey::RSA(key)) = self.info.parsed() else { return None };
+        let modulus = Some(BigUint::from_bytes_be(key.modulus)).filter(|it| SHORT_RSA_KEYS.contains(&it.bits()))?;
+        RsaPublicKey::new(modulus, BigUint::from_bytes_be(key.exponent)).ok()
+    }
+}
+
+fn verifies_rsa(key: &RsaPublicKey, algorithm: AlgorithmIdentifier, message: &[u8], signature: &[u8]) -> bool {
+    let pkcs1 = |scheme: Pkcs1v15Sign, hash: &[u8]| key.verify(scheme, hash, signature).is_ok();
+    let pss = |scheme: Pss, hash: &[u8]| key.verify(scheme, hash, signature).is_ok();
+    match algorithm {
+        alg_id::RSA_PKCS1_SHA256 => pkcs1(Pkcs1v15Sign::new::<Sha256>(), &Sha256::digest(message)),
+        alg_id::RSA_PKCS1_SHA384 => pkcs1(Pkcs1v15Sign::new::<Sha384>(), &Sha384::digest(message)),
+        alg_id::RSA_PKCS1_SHA512 => pkcs1(Pkcs1v15Sign::new::<Sha512>(), &Sha512::digest(message)),
+        alg_id::RSA_PSS_SHA256 => pss(Pss::new::<Sha256>(), &Sha256::digest(message)),
+        alg_id::RSA_PSS_SHA384 => pss(Pss::new::<Sha384>(), &Sha384::digest(message)),
+        alg_id::RSA_PSS_SHA512 => pss(Pss::new::<Sha512>(), &Sha512::digest(message)),
+        _ => false,
+    }
+}

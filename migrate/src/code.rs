@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use denobridge_core::cty::{Path, PathStep};
+pub(crate) use denobridge_core::hcl::quote as quoted;
 use denobridge_core::mask::names_a_secret;
 
 /// Brackets whose content fits into this many characters stay on one line.
@@ -116,24 +117,6 @@ impl Body {
     pub fn into_text(self) -> String {
         self.0
     }
-}
-
-/// Escapes the sequences that start an interpolation or a directive.
-pub(crate) fn without_templates(text: &str) -> String {
-    text.replace("${", "$${").replace("%{", "%%{")
-}
-
-/// A string literal.
-pub(crate) fn quoted(text: &str) -> String {
-    let mut literal = String::from('"');
-    for character in without_templates(text).chars() {
-        match character {
-            '"' | '\\' | '\n' | '\r' | '\t' => literal.extend(character.escape_default()),
-            control if control.is_control() => literal.push_str(&format!("\\u{:04x}", u32::from(control))),
-            other => literal.push(other),
-        }
-    }
-    literal + "\""
 }
 
 pub(crate) fn is_identifier(text: &str) -> bool {

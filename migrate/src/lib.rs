@@ -24,7 +24,6 @@ mod program;
 mod pulumi;
 mod rehearsal;
 mod report;
-mod shell;
 mod terraform;
 mod to_pulumi;
 mod to_terraform;

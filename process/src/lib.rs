@@ -12,5 +12,6 @@ pub mod children;
 pub mod files;
 pub mod inspect;
 pub mod rpc;
+pub mod shell;
 pub mod signals;
 pub mod user_file;

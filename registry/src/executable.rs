@@ -4,6 +4,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use denobridge_process::shell;
+
 use crate::environment::Environment;
 use crate::error::InstallError;
 
@@ -119,7 +121,7 @@ fn check_executable(path: &Path) -> Result<(), String> {
     use std::os::unix::fs::PermissionsExt as _;
     let mode = path.metadata().map_err(|error| error.to_string())?.permissions().mode();
     if mode & 0o111 == 0 {
-        return Err(format!("{0} is not executable\nhint: run `chmod +x {0}`", path.display()));
+        return Err(format!("{} is not executable\nhint: run `chmod +x {}`", path.display(), shell::quote_path(path)));
     }
     Ok(())
 }

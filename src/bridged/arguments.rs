@@ -4,6 +4,7 @@
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, CommandFactory as _, FromArgMatches as _, Parser};
 use denobridge_core::url::redact_urls;
+use denobridge_process::shell;
 use denobridge_pulumi::PackageError;
 use denobridge_registry::{Environment, is_local_path, local_candidates};
 use denobridge_scripts::scripted::PROVIDER_NAME;
@@ -116,8 +117,10 @@ pub(super) fn parse(
 fn path_hint(plugin: &str, word: &str, environment: &Environment) -> Option<String> {
     let exists =
         !word.is_empty() && !is_path(word) && local_candidates(word, environment).iter().any(|path| path.exists());
-    exists
-        .then(|| format!("to add the local path instead of a provider, run `pulumi package add {plugin} -- ./{word}`"))
+    exists.then(|| {
+        let path = shell::quote(&format!("./{word}"));
+        format!("to add the local path instead of a provider, run `pulumi package add {plugin} -- {path}`")
+    })
 }
 
 pub(crate) fn command(plugin: &str, takes_scripts: bool, environment: &Environment) -> clap::Command {

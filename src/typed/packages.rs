@@ -18,6 +18,7 @@ use denobridge_core::call::LogLevel;
 use denobridge_core::provider::schema_of;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Provider};
+use denobridge_process::shell;
 use denobridge_pulumi::{Conventions, PackageError, PackageOptions, ServedPackage};
 use denobridge_registry::Environment;
 use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
@@ -144,8 +145,8 @@ impl ScriptPackages {
 
     /// The command that regenerates the SDK.
     fn command(&self, script: &str, kept: &Kept) -> String {
-        let allow: String = kept.allow.iter().map(|entry| format!(" --allow {entry}")).collect();
-        let flags = allow + &kept.lifecycle.arguments();
+        let allow: String = kept.allow.iter().map(|entry| format!(" --allow {}", shell::quote(entry))).collect();
+        let (script, flags) = (shell::quote(script), allow + &kept.lifecycle.arguments());
         format!("`pulumi package add {} -- {script} --provider-name {}{flags}`", self.plugin.name, kept.name)
     }
 

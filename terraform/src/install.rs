@@ -15,6 +15,7 @@ use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hcl;
 use thiserror::Error;
 
 /// The first line of a generated file. It identifies existing files, so it must not change.
@@ -111,7 +112,7 @@ impl DevOverride {
 
     fn entry(&self) -> Result<(String, String), InstallError> {
         let directory = self.directory.to_str().ok_or_else(|| InstallError::NotUnicode(self.directory.clone()))?;
-        Ok((quoted(&self.address), quoted(directory)))
+        Ok((hcl::quote_for_cli_config(&self.address), hcl::quote_for_cli_config(directory)))
     }
 }
 
@@ -183,12 +184,6 @@ fn entries(text: &str) -> Option<BTreeMap<String, String>> {
     (render(&entries) == text).then_some(entries)
 }
 
-/// Quotes an HCL string.
-fn quoted(text: &str) -> String {
-    let escaped = text.replace('\\', r"\\").replace('"', "\\\"").replace("${", "$${").replace("%{", "%%{");
-    format!("\"{escaped}\"")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -240,10 +235,5 @@ mod tests {
             let error = of_program(other).unwrap_err().to_string();
             assert!(error.contains("rename the executable to terraform-provider-tiny"), "{error}");
         }
-    }
-
-    #[test]
-    fn f63_paths_are_quoted_as_hcl_wants_them() {
-        assert_eq!(quoted(r#"C:\a "b" ${c}"#), r#""C:\\a \"b\" $${c}""#);
     }
 }

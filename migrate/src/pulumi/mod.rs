@@ -7,13 +7,13 @@ pub(crate) mod scratch;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use denobridge_process::shell::Shell;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
 use self::deployment::{Deployment, Entry, STACK_TYPE, name_in};
 use crate::command::Command;
 use crate::rehearsal::Change;
-use crate::shell::Shell;
 use crate::work_folder::changed_meanwhile;
 use crate::{Error, Options, Result};
 

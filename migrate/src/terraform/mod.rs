@@ -12,8 +12,9 @@ pub(crate) mod variables;
 
 use std::path::{Path, PathBuf};
 
+use denobridge_process::shell::Shell;
+
 use crate::command::Command;
-use crate::shell::Shell;
 use crate::work_folder::scratch_folder;
 use crate::{Error, Options, Overrides, Result};
 

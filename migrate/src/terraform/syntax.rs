@@ -6,6 +6,7 @@
 
 use std::path::Path;
 
+use denobridge_core::hcl::escape_templates;
 use denobridge_process::user_file;
 use hcl_edit::Decorate as _;
 use hcl_edit::expr::{Expression, ObjectKey};
@@ -13,7 +14,7 @@ use hcl_edit::parser::{parse_expr, parse_template};
 use hcl_edit::template::{Element, StringTemplate};
 use serde_json::{Map, Value as Json, json};
 
-use crate::code::{quoted, without_templates};
+use crate::code::quoted;
 use crate::{Error, Result};
 
 /// Reads a file in either syntax. Errors quote no text, which may hold a secret.
@@ -193,10 +194,10 @@ fn to_json(expression: &Expression) -> Json {
         Expression::Null(_) => Some(Json::Null),
         Expression::Bool(value) => Some((*value.value()).into()),
         Expression::Number(number) => number.value().to_string().parse().ok().map(Json::Number),
-        Expression::String(text) => Some(without_templates(text).into()),
+        Expression::String(text) => Some(escape_templates(text).into()),
         Expression::Parenthesis(inner) if inner.inner().is_heredoc_template() => Some(to_json(inner.inner())),
         Expression::HeredocTemplate(heredoc) => Some(match literal_text(heredoc.template.iter()) {
-            Some(text) => without_templates(&text).into(),
+            Some(text) => escape_templates(&text).into(),
             None => to_json(&StringTemplate::from_iter(heredoc.template.iter().cloned()).into()),
         }),
         Expression::Array(items) => Some(items.iter().map(to_json).collect()),

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use denobridge_process::files::write_atomically;
+use denobridge_process::shell::Shell;
 
 use super::existing::ExistingProgram;
 use super::packages::Package;
@@ -17,7 +18,6 @@ use crate::program::{Kind, Language, pcl_source};
 use crate::pulumi::deployment::{Deployment, is_default_provider};
 use crate::pulumi::project::{AddedPackage, Project};
 use crate::pulumi::{Settings, Stack, command};
-use crate::shell::Shell;
 use crate::work_folder::{WorkFolder, scratch_folder};
 use crate::{Error, Options, Result};
 

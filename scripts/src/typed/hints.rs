@@ -1,8 +1,9 @@
 //! Hints for errors in a package's scripts. Consumers do not configure script paths or permissions: they grant what the
 //! package requests, or contact its author.
 
-use denobridge_core::Diagnostic;
 use denobridge_core::schema::Attribute;
+use denobridge_core::{Diagnostic, hcl};
+use denobridge_process::shell;
 
 use super::package::PackageScript;
 use super::permissions::{Grant, includes, overlooked};
@@ -80,13 +81,12 @@ impl Adviser {
                 allow.push(flag.clone());
             }
         }
-        let quoted: Vec<String> = allow.iter().map(|flag| serde_json::Value::from(flag.as_str()).to_string()).collect();
-        let (provider, package, list) = (&self.provider, &self.package, quoted.join(", "));
+        let list = allow.iter().map(|flag| hcl::quote(flag)).collect::<Vec<_>>().join(", ");
+        let json = shell::quote(&serde_json::json!({ "allow": allow }).to_string());
+        let (provider, package) = (&self.provider, &self.package);
         format!(
             "hint: grant the permissions in the provider configuration:\n  Terraform, in provider \"{provider}\": \
-             permissions = {{ allow = [{list}] }}\n  Pulumi: pulumi config set {package}:permissions \
-             '{{\"allow\":[{}]}}'",
-            quoted.join(",")
+             permissions = {{ allow = [{list}] }}\n  Pulumi: pulumi config set {package}:permissions {json}"
         )
     }
 

@@ -5,6 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hcl;
 use denobridge_process::user_file;
 use denobridge_registry::{EXECUTABLE_PREFIX, PackageHash, Platform, ProviderAddress, ProviderSearch};
 use denobridge_scripts::scripted::PROVIDER_NAME;
@@ -71,8 +72,8 @@ pub(in crate::cli) fn hidden_mirror_advice(search: &ProviderSearch, mirror: &Pat
     Some(format!(
         "The provider_installation block in {file} does not search this folder. Add the following method to the block, \
          and add the same pattern to `exclude` in its other methods:\n  \
-         filesystem_mirror {{\n    path    = {:?}\n    include = [\"{LOCAL_HOST}/*/*\"]\n  }}",
-        mirror.display().to_string()
+         filesystem_mirror {{\n    path    = {}\n    include = [\"{LOCAL_HOST}/*/*\"]\n  }}",
+        hcl::quote_for_cli_config(&mirror.to_string_lossy())
     ))
 }
 

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
+use denobridge_process::shell::Shell;
 use semver::Version;
 use thiserror::Error;
 
@@ -74,9 +75,7 @@ fn install_file(machine: &Machine, file: &Path, copy: bool) -> Result<String, Ho
 
 /// The line that tells the user how to remove `folders`. The tools treat even an empty folder as an installed plugin.
 fn uninstall_hint<'a>(folders: impl Iterator<Item = &'a Path>) -> String {
-    let command = if cfg!(windows) { "rmdir /s /q" } else { "rm -r" };
-    let folders: String = folders.map(|folder| format!(" \"{}\"", folder.display())).collect();
-    format!("To uninstall: {command}{folders}\n")
+    format!("To uninstall: {}\n", Shell::current().remove_folders(folders))
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use denobridge_integrations::configuration::{
 };
 use denobridge_integrations::process::{self, Client, Limits};
 use denobridge_integrations::protocol::{Host, HostKind, Initialize, PROTOCOL_VERSION, ShutdownReason};
+use denobridge_process::shell;
 use thiserror::Error;
 
 use super::events::{Event, Events, EventsError};
@@ -29,8 +30,9 @@ pub(super) enum CheckError {
     Nothing,
     #[error(
         "found {file}, but automatically discovered files are not trusted to start programs\n\
-         hint: run `denobridge integrations check {file}`, set {VARIABLE} or {GATE}=1, or pass `--no-start` to \
-         only validate the file"
+         hint: run `denobridge integrations check {argument}`, set {VARIABLE} or {GATE}=1, or pass `--no-start` to \
+         only validate the file",
+        argument = shell::quote_path(Path::new(file))
     )]
     Gated { file: String },
     #[error("{0}")]

@@ -7,13 +7,14 @@ use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::{Imports, relative_url};
 use denobridge_deno::library::{self, CONFIG_MODULE, EXPORTS, FOLDER, NAME};
 use denobridge_process::files::{without_dots, write_if_changed};
+use denobridge_process::shell;
 use denobridge_process::user_file;
 use denobridge_scripts::typed::config_type;
 use jsonc_parser::ParseOptions;
 use jsonc_parser::cst::{CstInputValue, CstRootNode};
 use reqwest::Url;
 
-use super::{NewError, shell_word, write_error};
+use super::{NewError, write_error};
 use crate::typed::folder::Manifest;
 
 /// `denobridge new sdk`: brings the copy in `folder` and the import map up to date. Returns the report.
@@ -37,7 +38,7 @@ pub(super) fn provide(folder: &Path) -> Result<String, NewError> {
         "warning: {} is outdated or modified, so the new script may not work with it\n\
          hint: run `denobridge new sdk --dir {}` to overwrite it\n",
         copy.display(),
-        shell_word(folder)
+        shell::quote_path(folder)
     ))
 }
 

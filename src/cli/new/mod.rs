@@ -118,9 +118,3 @@ fn write(path: &Path, text: &str) -> Result<String, NewError> {
 fn write_error(path: &Path) -> impl FnOnce(io::Error) -> NewError {
     move |reason| NewError::Write { path: path.to_owned(), reason }
 }
-
-/// A path as an argument in a printed command.
-fn shell_word(path: &Path) -> String {
-    let path = path.display().to_string();
-    shlex::try_quote(&path).map_or_else(|_| path.clone(), String::from)
-}

@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use super::{LIBRARY_FOLDER, NewError, check_absent, library, shell_word, write};
+use denobridge_process::shell;
+
+use super::{LIBRARY_FOLDER, NewError, check_absent, library, write};
 use crate::typed::{ScriptPackage, type_prefix};
 
 /// Templates, in which NAME stands for the package, PREFIX for the prefix of its Terraform types and VARIABLE for that of
@@ -48,7 +50,7 @@ pub(super) fn create(name: &str, parent: &Path, is_rest: bool) -> Result<String,
     }
     report += &library::provide(&folder)?;
     library::map_name(&folder)?;
-    Ok(format!("{report}\nGo to the package:\n\n    cd {}\n\n{}", shell_word(&folder), fill(steps)))
+    Ok(format!("{report}\nGo to the package:\n\n    cd {}\n\n{}", shell::quote_path(&folder), fill(steps)))
 }
 
 /// Validates the name and returns the prefix of the package's Terraform types.

@@ -2,9 +2,11 @@
 
 use std::path::Path;
 
+use denobridge_core::hcl;
 use denobridge_deno::library::{EXPORTS, FOLDER, NAME};
+use denobridge_process::shell;
 
-use super::{NewError, check_absent, library, shell_word, write};
+use super::{NewError, check_absent, library, write};
 
 /// Templates, in which NAME stands for the script's name, SCRIPT for its path and LIBRARY for the library's folder.
 pub(super) struct Starter {
@@ -49,15 +51,26 @@ impl Starter {
             });
             report += &write(path, &text)?;
         }
-        let path = script.display().to_string().replace('\\', "/");
+        let path = script.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/");
         let path = if folder.is_absolute() || path.starts_with('.') { path } else { format!("./{path}") };
-        let usage = self.usage.replace("NAME", name).replace("SCRIPT", &path);
+        let usage = self.usage(name, &path);
         let command = match by_name {
             // `deno test` looks for the import map in the working directory.
-            true => format!("cd {} && deno test {name}_test.ts", shell_word(folder)),
-            false => format!("deno test {}", shell_word(&test)),
+            true => format!("cd {} && deno test {name}_test.ts", shell::quote_path(folder)),
+            false => format!("deno test {}", shell::quote_path(&test)),
         };
         Ok(format!("{report}\nTest it:\n  {command}\n\n{usage}"))
+    }
+
+    /// The examples for Terraform and Pulumi YAML.
+    fn usage(&self, name: &str, path: &str) -> String {
+        // A JSON string is valid YAML. Pulumi reads `$$` as `$`.
+        let yaml = serde_json::Value::from(path.replace('$', "$$")).to_string();
+        let line = |line: &str| {
+            let literal = if line.contains("path: ") { yaml.clone() } else { hcl::quote(path) };
+            line.split("\"SCRIPT\"").map(|part| part.replace("NAME", name)).collect::<Vec<_>>().join(&literal)
+        };
+        self.usage.split_inclusive('\n').map(line).collect()
     }
 }
 

@@ -7,6 +7,7 @@ use denobridge_core::url::redact_urls;
 use denobridge_core::{Diagnostic, Provider};
 use denobridge_deno::command::Location;
 use denobridge_framework::host::Host;
+use denobridge_process::shell;
 use serde_json::{Value as Json, json};
 
 use super::arguments::{Arguments, Kind};
@@ -21,7 +22,7 @@ use crate::typed::{self, Description, Outcome, PackageScript, ScriptPackage};
 const DEFAULT_NAME: &str = "script";
 
 const PERMISSION_HINT: PermissionHint =
-    PermissionHint(|entry| format!("hint: grant the permission with --allow {entry}"));
+    PermissionHint(|entry| format!("hint: grant the permission with --allow {}", shell::quote(entry)));
 
 /// Returns `None` if the script must run through the generic provider instead.
 pub(super) async fn target(run: &Run<'_>) -> Result<Option<Target>, Failure> {

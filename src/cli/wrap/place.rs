@@ -2,7 +2,9 @@
 
 use std::path::PathBuf;
 
+use denobridge_core::hcl::quote_for_cli_config;
 use denobridge_process::files;
+use denobridge_process::shell::Shell;
 
 use super::{Arguments, WrapError};
 use crate::cli::placement::{self, Placed, provider_path};
@@ -38,26 +40,28 @@ pub(super) fn report(arguments: &Arguments, wrapped: &Wrapped, wrapper: &Wrapper
         Placed::Copied => "a copy of denobridge",
         Placed::AlreadyThere => "already installed",
     };
-    let (address, mirror) = (&wrapped.address, wrapper.mirror.display().to_string());
+    let (address, mirror) = (&wrapped.address, wrapper.mirror.to_string_lossy());
+    let source = quote_for_cli_config(address);
     let (configuration, next) = if arguments.dev {
-        let folder = wrapper.program.parent().unwrap_or(&wrapper.mirror).display().to_string();
-        let configuration = format!(
-            "provider_installation {{\n  dev_overrides {{\n    {address:?} = {folder:?}\n  }}\n  direct {{}}\n}}\n"
-        );
+        let folder = quote_for_cli_config(&wrapper.program.parent().unwrap_or(&wrapper.mirror).to_string_lossy());
+        let configuration =
+            format!("provider_installation {{\n  dev_overrides {{\n    {source} = {folder}\n  }}\n  direct {{}}\n}}\n");
         (
             configuration,
             "`terraform init` is not required. Terraform will warn that a development override is in effect.\n"
                 .to_owned(),
         )
     } else {
+        let path = quote_for_cli_config(&mirror);
+        let lock =
+            Shell::current().command(["terraform", "providers", "lock", &format!("-fs-mirror={mirror}"), address]);
         let configuration = format!(
-            "provider_installation {{\n  filesystem_mirror {{\n    path    = {mirror:?}\n    include = [{address:?}]\n  }}\n  \
-             direct {{\n    exclude = [{address:?}]\n  }}\n}}\n"
+            "provider_installation {{\n  filesystem_mirror {{\n    path    = {path}\n    include = [{source}]\n  }}\n  \
+             direct {{\n    exclude = [{source}]\n  }}\n}}\n"
         );
         let next = format!(
             "Next, run `terraform init`. If .terraform.lock.hcl already lists {address}, add the wrapper's \
-             checksum first, and again after each denobridge upgrade:\n\n  terraform providers lock \
-             -fs-mirror={mirror:?} {address}\n"
+             checksum first, and again after each denobridge upgrade:\n\n  {lock}\n"
         );
         (configuration, next)
     };

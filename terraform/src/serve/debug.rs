@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use denobridge_core::Provider;
 use denobridge_core::call::LogLevel;
+use denobridge_process::shell::Shell;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
@@ -58,9 +59,9 @@ fn reattach(provider_address: &str, version: u32, address: &Address, process: u3
 
 fn instructions(reattach: &str) -> String {
     let set = if cfg!(windows) {
-        format!("\t$env:TF_REATTACH_PROVIDERS='{}'", reattach.replace('\'', "''"))
+        format!("\t$env:TF_REATTACH_PROVIDERS={}", Shell::Pwsh.word(reattach))
     } else {
-        format!("\tTF_REATTACH_PROVIDERS='{}'", reattach.replace('\'', r"'\''"))
+        format!("\tTF_REATTACH_PROVIDERS={}", Shell::Posix.word(reattach))
     };
     format!(
         "The provider is running. To attach Terraform or OpenTofu, set this environment variable:\n\n{set}\n\n\
@@ -85,6 +86,6 @@ mod tests {
     #[test]
     fn the_line_can_be_pasted_into_a_shell() {
         let text = instructions(r#"{"it's":1}"#);
-        assert!(text.contains("\n\tTF_REATTACH_PROVIDERS='{\"it'\\''s\":1}'\n"), "{text}");
+        assert!(text.contains(r#"TF_REATTACH_PROVIDERS="{\"it's\":1}""#), "{text}");
     }
 }

@@ -3,16 +3,34 @@
 use std::path::Path;
 use std::sync::OnceLock;
 
-use denobridge_process::inspect;
+use crate::inspect;
 
+/// Quotes one argument for the user's shell.
+#[must_use]
+pub fn quote(word: &str) -> String {
+    Shell::current().word(word)
+}
+
+/// Quotes a path for the user's shell, so that no command mistakes it for an option.
+#[must_use]
+pub fn quote_path(path: &Path) -> String {
+    Shell::current().path(path)
+}
+
+/// A family of shells with the same quoting rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Shell {
+pub enum Shell {
+    /// sh, bash, dash, ksh and zsh.
     Posix,
+    /// csh and tcsh.
     Csh,
+    /// fish.
     Fish,
+    /// PowerShell 7.
     Pwsh,
     /// Windows PowerShell, which does not escape quotes in the arguments of programs.
     Pwsh5,
+    /// The Windows command prompt.
     Cmd,
 }
 
@@ -42,6 +60,7 @@ impl Shell {
         })
     }
 
+    /// Quotes and joins the words of a command.
     pub fn command<'w>(self, words: impl IntoIterator<Item = &'w str>) -> String {
         words.into_iter().map(|word| self.word(word)).collect::<Vec<_>>().join(" ")
     }
@@ -52,14 +71,37 @@ impl Shell {
             Self::Posix => format!("{name}={} {command}", self.word(value)),
             Self::Csh | Self::Fish => format!("env {name}={} {command}", self.word(value)),
             Self::Pwsh | Self::Pwsh5 => {
-                format!("$env:{name} = '{}'; {command}; $env:{name} = $null", value.replace('\'', "''"))
+                format!("$env:{name} = {}; {command}; $env:{name} = $null", powershell_string(value))
             }
             Self::Cmd => format!("set \"{name}={value}\" & {command} & set \"{name}=\""),
         }
     }
 
-    fn word(self, word: &str) -> String {
-        let is_plain = !word.is_empty() && word.chars().all(|it| it.is_ascii_alphanumeric() || "-_./:=".contains(it));
+    /// The command that deletes `folders` and their contents.
+    pub fn remove_folders<'p>(self, folders: impl IntoIterator<Item = &'p Path>) -> String {
+        let folders = folders.into_iter();
+        let (command, separator, folders): (_, _, Vec<_>) = match self {
+            Self::Pwsh | Self::Pwsh5 => {
+                let folders = folders.map(|folder| powershell_string(&folder.to_string_lossy()));
+                ("Remove-Item -Recurse -LiteralPath", ", ", folders.collect())
+            }
+            Self::Cmd => ("rmdir /s /q", " ", folders.map(|folder| format!("\"{}\"", folder.display())).collect()),
+            Self::Posix | Self::Csh | Self::Fish => ("rm -r", " ", folders.map(|folder| self.path(folder)).collect()),
+        };
+        format!("{command} {}", folders.join(separator))
+    }
+
+    fn path(self, path: &Path) -> String {
+        let path = path.to_string_lossy();
+        if path.starts_with('-') { self.word(&format!("./{path}")) } else { self.word(&path) }
+    }
+
+    /// Quotes one argument.
+    pub fn word(self, word: &str) -> String {
+        // zsh expands a word that starts with `=`.
+        let is_plain = !word.is_empty()
+            && !word.starts_with('=')
+            && word.chars().all(|it| it.is_ascii_alphanumeric() || "-_./:=".contains(it));
         // PowerShell splits an unquoted option at a dot or a colon.
         let is_split = word.starts_with('-') && word.contains(['.', ':']);
         match self {
@@ -68,14 +110,20 @@ impl Shell {
             Self::Posix => shlex::try_quote(word).unwrap_or_default().into_owned(),
             Self::Csh => format!("'{}'", word.replace('\'', r"'\''").replace('!', r"\!")),
             Self::Fish => format!("'{}'", word.replace('\\', r"\\").replace('\'', r"\'")),
-            Self::Pwsh => format!("'{}'", word.replace('\'', "''")),
-            Self::Pwsh5 => format!("'{}'", escape_quotes(word).replace('\'', "''")),
+            Self::Pwsh => powershell_string(word),
+            Self::Pwsh5 => powershell_string(&escape_quotes(word)),
             Self::Cmd => {
                 let trailing = word.len() - word.trim_end_matches('\\').len();
                 format!("\"{}{}\"", escape_quotes(word), "\\".repeat(trailing))
             }
         }
     }
+}
+
+/// PowerShell also ends a string at a typographic quote.
+fn powershell_string(text: &str) -> String {
+    let quotes = ["'", "\u{2018}", "\u{2019}", "\u{201a}", "\u{201b}"];
+    format!("'{}'", quotes.iter().fold(text.to_owned(), |text, quote| text.replace(quote, &quote.repeat(2))))
 }
 
 /// On Windows, the backslashes before a quote are doubled.
@@ -90,6 +138,17 @@ fn escape_quotes(word: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn removes_folders_in_each_shell() {
+        for (shell, expected) in [
+            (Shell::Posix, "rm -r ./-a '$b\u{2019}s'"),
+            (Shell::Pwsh5, "Remove-Item -Recurse -LiteralPath '-a', '$b\u{2019}\u{2019}s'"),
+            (Shell::Cmd, "rmdir /s /q \"-a\" \"$b\u{2019}s\""),
+        ] {
+            assert_eq!(shell.remove_folders(["-a", "$b\u{2019}s"].map(Path::new)), expected);
+        }
+    }
 
     #[test]
     fn quotes_arguments_for_each_shell() {

@@ -12,7 +12,7 @@ printf 'provider_installation {\n  dev_overrides {\n    "brad-jones/denobridge" 
 # Folders of runs are of this case only.
 export TMPDIR=$SANDBOX/tmp
 mkdir "$TMPDIR"
-around() { denobridge run -- "$@"; }
+around() { denobridge run ${ALLOW_UNCHECKED:+--allow-unchecked} -- "$@"; }
 # What the command ends with, and of what it says what matters here.
 brief() {
   local code=0

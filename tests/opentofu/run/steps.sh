@@ -22,6 +22,6 @@ brief tofu apply -json -auto-approve -replace=module.network.time_offset.later
 python3 -c 'import json; [json.loads(line) for line in open("said.txt")]'
 asked
 
-step "destroy plans twice"
+step "destroy has one plan"
 brief tofu destroy -auto-approve -no-color
 asked | grep -A1 'stage\|started\|ended'

@@ -35,7 +35,7 @@ mkdir -p elsewhere
 (cd elsewhere && unset DENOBRIDGE_INTEGRATIONS && denobridge run --integrations ../integrations.toml -- terraform -chdir=.. plan -no-color) | grep -o 'No changes'
 asked | grep -c started
 
-step "destroy plans twice"
+step "destroy has one plan"
 brief terraform destroy -auto-approve -no-color
 asked | grep -A1 'stage\|started\|ended'
 
@@ -57,6 +57,7 @@ denobridge run --integrations lonely.toml -- terraform plan -no-color 2>&1 > /de
 step "each plan of a test is complete before anything is changed for it"
 printf 'run "first" {}\nrun "second" {\n  command = plan\n}\nrun "third" {}\n' > thrice.tftest.hcl
 brief terraform test -no-color
+ALLOW_UNCHECKED=1 brief terraform test -no-color
 asked | grep -A1 'stage\|started\|ended'
 
 # Starts a plan whose integration takes so many seconds, and waits until it is asked. Two variables: the wrapper, the integration.

@@ -53,8 +53,12 @@ pub(super) fn report(arguments: &Arguments, wrapped: &Wrapped, wrapper: &Wrapper
         )
     } else {
         let path = quote_for_cli_config(&mirror);
-        let lock =
-            Shell::current().command(["terraform", "providers", "lock", &format!("-fs-mirror={mirror}"), address]);
+        let option = match Shell::current() {
+            // PowerShell splits an unquoted option at a dot.
+            shell @ (Shell::Pwsh | Shell::Pwsh5) => shell.word(&format!("-fs-mirror={mirror}")),
+            shell => format!("-fs-mirror={}", shell.word(&mirror)),
+        };
+        let lock = format!("terraform providers lock {option} {}", Shell::current().word(address));
         let configuration = format!(
             "provider_installation {{\n  filesystem_mirror {{\n    path    = {path}\n    include = [{source}]\n  }}\n  \
              direct {{\n    exclude = [{source}]\n  }}\n}}\n"

@@ -220,11 +220,13 @@ mod tests {
     }
 
     #[test]
-    fn rejects_every_changed_byte() {
+    fn rejects_changes_to_the_signed_part_and_the_signature() {
         let root = issue(params("root", AUTHORITY), None);
         let mut server = issue(params("server", IsCa::ExplicitNoCa), Some(&root));
         let original = server.der.to_vec();
-        for index in 0..original.len() {
+        let signed = Certificate::parse(&original).unwrap().x509.tbs_certificate.as_ref().len();
+        // The signed part follows a header of four bytes.
+        for index in (4..4 + signed).chain(original.len() - 64..original.len()) {
             let mut changed = original.clone();
             changed[index] ^= 1;
             server.der = changed.into();

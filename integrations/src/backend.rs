@@ -6,10 +6,8 @@ use std::process::Stdio;
 use serde_json::Value as Json;
 
 use crate::configuration::VARIABLE;
-use crate::run::{HostProcess, RUN_VARIABLE, is_test};
-
-/// Prefixes of environment variables that apply to the user's command only.
-const NOT_INHERITED: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
+use crate::run::{HostProcess, is_test};
+use crate::saved_plan::{CommandLine, Flag, NOT_INHERITED};
 
 /// The directory in which `init` stores its results.
 pub(crate) fn data_directory(root: &Path, variable: impl Fn(&str) -> Option<String>) -> PathBuf {
@@ -78,17 +76,14 @@ impl StateSource {
         if is_test(&host.program().unwrap_or_default(), host.arguments()) {
             return None;
         }
-        let flags = state_flags(host.arguments(), &variable);
+        let line = CommandLine::parse(host.arguments(), &variable);
         let configured = Backend::read(&data_directory(root, &variable)).state_file(workspace);
         // Only the local backend uses `-state`.
-        let flag = flags
-            .iter()
-            .rfind(|(name, _)| name == "state")
-            .filter(|(_, path)| configured.is_some() && !path.is_empty());
-        let variables =
-            flags.iter().filter(|(name, _)| name != "state").map(|(name, value)| format!("-{name}={value}"));
+        let flag =
+            line.as_ref().and_then(|line| line.value("state")).filter(|path| configured.is_some() && !path.is_empty());
+        let variables = line.iter().flat_map(|line| &line.flags).filter(|flag| flag.is_variable()).map(Flag::word);
         Some(Self {
-            file: flag.map(|(_, path)| path.into()).or(configured).map(|file| root.join(file)),
+            file: flag.map(PathBuf::from).or(configured).map(|file| root.join(file)),
             is_overridden: flag.is_some(),
             root: root.to_owned(),
             host: host.clone(),
@@ -144,21 +139,4 @@ impl StateSource {
             .map_err(|error| error.to_string())?;
         if output.status.success() { Ok(output.stdout) } else { Err(output.status.to_string()) }
     }
-}
-
-/// The `-state`, `-var` and `-var-file` flags of a command, including those from `TF_CLI_ARGS` variables.
-fn state_flags(arguments: &[String], variable: impl Fn(&str) -> Option<String>) -> Vec<(String, String)> {
-    let subcommand = arguments.iter().find(|word| !word.starts_with('-')).map_or("", String::as_str);
-    let inserted = [format!("TF_CLI_ARGS_{subcommand}"), "TF_CLI_ARGS".to_owned()];
-    let inserted = inserted.iter().filter_map(|name| shlex::split(&variable(name)?)).flatten();
-    let mut words = inserted.chain(arguments.iter().cloned());
-    let mut flags = Vec::new();
-    while let Some(word) = words.next() {
-        let Some(flag) = word.strip_prefix('-').map(|flag| flag.trim_start_matches('-')) else { continue };
-        let (name, value) = flag.split_once('=').map_or((flag, None), |(name, value)| (name, Some(value.to_owned())));
-        if matches!(name, "state" | "var" | "var-file") {
-            flags.extend(value.or_else(|| words.next()).map(|value| (name.to_owned(), value)));
-        }
-    }
-    flags
 }

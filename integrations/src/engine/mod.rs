@@ -24,7 +24,7 @@ use crate::configuration::{Configuration, FailMode, Integration, ReportOptions};
 use crate::process::{Launcher, Limits};
 use crate::protocol::{Action, Event, Host, HostKind, Run, ShutdownReason, StageEvent};
 use crate::redaction::{Known, View};
-use crate::report::ValueLimits;
+use crate::report::{Step, ValueLimits};
 use crate::run::{HostProcess, RunFolder, Verdict};
 use crate::wrapper::{Endpoint, Remote};
 use crate::{Hook, Moment, Subject};
@@ -287,7 +287,11 @@ impl Engine {
     /// Handles an event that cannot be sent. Hard integrations fail closed.
     pub(crate) fn cannot_ask(&self, hook: Hook, provider: &str, subject: &str, reason: &str) -> Outcome {
         let is_asked = |integration: &Integration| {
-            integration.is_for(provider) && integration.hooks.as_ref().is_none_or(|hooks| hooks.contains(&hook))
+            // The request's other hook is skipped too.
+            let is_lost = |other: &Hook| {
+                *other == hook || (hook.subject() == Subject::Instance && Step::of(*other) == Step::of(hook))
+            };
+            integration.is_for(provider) && integration.hooks.as_ref().is_none_or(|hooks| hooks.iter().any(is_lost))
         };
         self.not_asked(hook, is_asked, subject, reason)
     }

@@ -32,8 +32,8 @@ use crate::redaction::View;
 use crate::run::RunFolder;
 
 pub(crate) use limits::ValueLimits;
-pub(crate) use request::next_request;
 use request::request_id;
+pub(crate) use request::{Step, next_request};
 
 /// An integration's response and its effect.
 #[derive(Debug)]

@@ -21,7 +21,7 @@ pub(super) fn request_id(number: u64) -> String {
 
 /// The provider operation that a pair of hooks surrounds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) enum Step {
+pub(crate) enum Step {
     Refresh,
     Plan,
     Apply,
@@ -33,7 +33,7 @@ pub(super) enum Step {
 }
 
 impl Step {
-    pub(super) fn of(hook: Hook) -> Self {
+    pub(crate) fn of(hook: Hook) -> Self {
         match hook {
             Hook::PreRefresh | Hook::PostRefresh => Self::Refresh,
             Hook::PrePlan | Hook::PostPlan => Self::Plan,

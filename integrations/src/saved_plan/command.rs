@@ -17,7 +17,7 @@ use crate::protocol::HostKind;
 use crate::run::{COMMAND_VARIABLE, Place, RUN_VARIABLE};
 
 /// Prefixes of environment variables that apply to the user's command only.
-const NOT_INHERITED: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
+pub(crate) const NOT_INHERITED: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
 
 type Environment = HashMap<OsString, OsString>;
 

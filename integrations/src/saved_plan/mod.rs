@@ -25,8 +25,8 @@ use crate::redaction::Known;
 
 pub(crate) use arguments::Usage;
 pub use arguments::{CommandLine, Flag};
-pub(crate) use command::PlanCommand;
 pub use command::{Invocation, is_terraform};
+pub(crate) use command::{NOT_INHERITED, PlanCommand};
 pub use preview::{PreviewState, PreviewStep};
 
 /// The contents of a plan file, or of a Pulumi preview.

@@ -61,5 +61,5 @@ nowhere pre_apply gate.jsonl
 
 step "a script that plans and applies counts nothing twice"
 guarded 0 sh -c "cd root && $host plan -destroy -out=destroy && $host apply destroy"
-same "$(grep -c 'post_plan.*"action":"delete"' gate.jsonl)" 2 "planned deletions"
+same "$(grep -c 'post_plan.*"action":"delete"' gate.jsonl)" 3 "planned deletions"
 python3 events.py < gate.jsonl | grep -E '^(plan|apply)_stage_complete . '

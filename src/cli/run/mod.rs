@@ -63,7 +63,7 @@ enum RunError {
     Search(#[from] SearchError),
     #[error("{0}")]
     Configuration(#[from] ConfigurationErrors),
-    #[error("failed to set up the run directory: {0}")]
+    #[error("failed to set up the run directory: {0}\nhint: set TMPDIR to a writable directory with free space")]
     Folder(std::io::Error),
     #[error("failed to capture the command's output: {0}")]
     Pipe(std::io::Error),

@@ -86,7 +86,7 @@ pub(super) fn read(log: impl BufRead) -> Result<Vec<Change>, String> {
             "create" => Action::Create,
             "update" => Action::Update,
             "create-replacement" if replaced.contains(&step.urn) => continue,
-            "replace" | "create-replacement" if is_retained => Action::Create,
+            // Even if the old object is retained, the new one may overwrite it.
             "replace" | "create-replacement" => Action::Replace,
             "delete-replaced" if replaced_ids.contains(&object(&step)) => continue,
             "delete" | "delete-replaced" if !is_retained => Action::Delete,
@@ -166,6 +166,12 @@ mod tests {
     fn replacement_is_one_change() {
         let old = || json!({"id": "1"});
         let steps = [("create-replacement", "a", old()), ("replace", "a", old()), ("delete-replaced", "a", old())];
+        assert_eq!(actions(&steps).unwrap(), [("a".to_owned(), Action::Replace)]);
+    }
+
+    #[test]
+    fn replacement_of_a_retained_object_is_a_replacement() {
+        let steps = [("replace", "a", json!({"id": "1", "retainOnDelete": true}))];
         assert_eq!(actions(&steps).unwrap(), [("a".to_owned(), Action::Replace)]);
     }
 

@@ -50,7 +50,8 @@ fn package_of(token: &str) -> &str {
 fn step(change: &Change, provider: &str, type_name: &str, names: Option<&ObjectNames>) -> Result<PreviewStep, String> {
     let convert = |state: Option<&State>, has_outputs: bool, inputs_win: bool| {
         let Some(state) = state else { return Ok(PreviewState::default()) };
-        let mut parts = [state.inputs.as_ref(), state.outputs.as_ref().filter(|_| has_outputs)];
+        let outputs = state.outputs.as_ref().filter(|_| has_outputs).map(|outputs| own_outputs(outputs, state));
+        let mut parts = [state.inputs.as_ref(), outputs.as_ref()];
         if inputs_win {
             parts.reverse();
         }
@@ -77,6 +78,23 @@ fn step(change: &Change, provider: &str, type_name: &str, names: Option<&ObjectN
         planned: convert(change.new.as_ref(), true, true)?,
         requires_replace: change.keys.iter().map(attribute).collect(),
     })
+}
+
+/// Omits an output that the engine made wholly secret because of one entry, so that the input supplies the other entries.
+fn own_outputs(outputs: &Properties, state: &State) -> Properties {
+    let is_explained = |name: &str, output: &Json| {
+        output.as_object().is_some_and(is_secret)
+            && state.inputs.as_ref().and_then(|it| it.get(name)).is_some_and(has_secret)
+    };
+    outputs.iter().filter(|(name, it)| !is_explained(name, it)).map(|(name, it)| (name.clone(), it.clone())).collect()
+}
+
+fn has_secret(json: &Json) -> bool {
+    match json {
+        Json::Object(fields) => is_secret(fields) || fields.values().any(has_secret),
+        Json::Array(items) => items.iter().any(has_secret),
+        _ => false,
+    }
 }
 
 /// The object with Terraform's names. In a plan, the provider may still choose the computed attributes that it lacks.
@@ -117,5 +135,23 @@ fn dynamic(json: &Json) -> Value {
         Json::Array(items) => Value::tuple(items.iter().map(dynamic)),
         Json::String(text) if text == UNKNOWN => unknown(),
         scalar => json::from_json(scalar, &json::implied_type(scalar)).unwrap_or_else(|_| unknown()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use denobridge_integrations::protocol::Action;
+
+    use super::*;
+
+    #[test]
+    fn deletion_shows_the_neighbors_of_a_secret() {
+        let secret = json!({ SIGNATURE_KEY: "1b47061264138c4ac30d75fd1eb44270", "ciphertext": "[secret]" });
+        let old = json!({"inputs": {"tags": {"env": "production", "key": secret}}, "outputs": {"tags": secret}});
+        let (urn, token, old) = (String::new(), String::new(), serde_json::from_value(old).ok());
+        let change = Change { urn, token, action: Action::Delete, old, new: None, keys: Vec::new() };
+        let prior = serde_json::to_value(step(&change, "a", "a:b:C", None).unwrap().prior).unwrap();
+        assert_eq!(prior["known"]["tags"]["env"], "production");
+        assert_eq!(prior["sensitive"]["tags"], json!({"env": null, "key": true}));
     }
 }

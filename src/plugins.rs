@@ -1,5 +1,7 @@
 //! Runs denobridge as a Terraform or Pulumi plugin.
 
+mod records;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +18,6 @@ use thiserror::Error;
 
 use crate::bridged::{Bridge, PluginIdentity};
 use crate::generic_package::generic_resource;
-use crate::integrations::Recording;
 use crate::layers::{Layers, LayersError, layered};
 use crate::packages::{Packages, Unparameterized, VERSION};
 use crate::sidecar::SidecarError;
@@ -24,6 +25,8 @@ use crate::typed::{self, LivePackage, RecordedScripts, Release, ReleaseSource, S
 use crate::wrapped::{self, WrapError, Wrapped};
 
 pub use crate::identity::TERRAFORM_ADDRESS;
+pub(crate) use records::PackageRecord;
+use records::Recording;
 
 /// The names of Pulumi's Go plugin for Terraform providers, which denobridge can replace.
 pub const GO_PLUGIN_NAMES: [&str; 2] = ["terraform-provider", "terraform-bridge"];

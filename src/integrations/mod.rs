@@ -2,7 +2,6 @@
 
 mod launcher;
 mod named;
-mod packages;
 mod refusal;
 
 use std::path::PathBuf;
@@ -26,7 +25,6 @@ use denobridge_process::children::Watcher;
 
 pub use launcher::ProcessLauncher;
 pub(crate) use named::{Named, NamedFiles};
-pub(crate) use packages::{PackageRecord, Recording};
 use refusal::Refusal;
 
 /// The shutdown timeout after the host was killed.

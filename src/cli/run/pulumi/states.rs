@@ -14,7 +14,7 @@ use denobridge_sdk_gen::ObjectNames;
 use serde_json::{Map, Value as Json, json};
 
 use super::events::{Change, State};
-use crate::integrations::PackageRecord;
+use crate::plugins::PackageRecord;
 
 type Properties = Map<String, Json>;
 

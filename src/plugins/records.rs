@@ -14,9 +14,9 @@ use denobridge_registry::Environment;
 use denobridge_sdk_gen::Package;
 use serde::{Deserialize, Serialize};
 
+use super::Source;
 use crate::identity::PluginIdentity;
 use crate::layers::Layers;
-use crate::plugins::Source;
 use crate::typed::Release;
 
 const KIND: &str = "package";

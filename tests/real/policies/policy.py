@@ -3,9 +3,10 @@
 import json
 import os
 import sys
+from typing import Any
 
 
-def decide(params, settings):
+def decide(params: dict[str, Any], settings: dict[str, Any]) -> dict[str, str]:
     if params["resource"]["name"] != "database" or params["action"] not in ("delete", "replace"):
         return {"status": "pass"}
     if settings.get("failure") == "crash":
@@ -13,10 +14,10 @@ def decide(params, settings):
     return {"status": "unsure"} if settings.get("failure") == "nonsense" else {"status": "fail", "message": "protected"}
 
 
-def main():
-    settings = {}
+def main() -> None:
+    settings: dict[str, Any] = {}
     for request in map(json.loads, sys.stdin):
-        result = None
+        result: dict[str, Any] | None = None
         if request["method"] == "initialize":
             settings = request["params"]["settings"]
             result = {"name": "policy", "version": "1", "subscribed_hooks": [settings["hook"]]}

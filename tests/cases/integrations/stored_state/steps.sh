@@ -57,6 +57,6 @@ rm requests.txt
 quiet "$host" plan
 wc -l < requests.txt > limit.txt
 rm requests.txt
-guarded_plan > output.txt 2>&1 && fail "the plan succeeded"
+guarded_plan -input=false > output.txt 2>&1 && fail "the plan succeeded"
 tr '\n' ' ' < output.txt | grep -q 'state pull` failed' || fail "$(cat output.txt)"
 nowhere canary-licence gate.jsonl report

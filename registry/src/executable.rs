@@ -4,8 +4,6 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use denobridge_process::shell;
-
 use crate::environment::Environment;
 use crate::error::InstallError;
 
@@ -121,7 +119,11 @@ fn check_executable(path: &Path) -> Result<(), String> {
     use std::os::unix::fs::PermissionsExt as _;
     let mode = path.metadata().map_err(|error| error.to_string())?.permissions().mode();
     if mode & 0o111 == 0 {
-        return Err(format!("{} is not executable\nhint: run `chmod +x {}`", path.display(), shell::quote_path(path)));
+        return Err(format!(
+            "{} is not executable\nhint: run `chmod +x {}`",
+            path.display(),
+            denobridge_process::shell::quote_path(path)
+        ));
     }
     Ok(())
 }

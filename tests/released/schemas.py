@@ -77,15 +77,17 @@ def openrpc(document: Any, kind: str) -> Iterator[str]:
     yield kind
     for method in document["methods"]:
         path = f"{kind}.{method['name']}"
+        # A script need not send a request, such as `lock`, but must answer those that it receives.
+        is_served = "result" in method and method.get("x-direction") != "script to bridge"
         if "result" in method:
-            yield from inputs.facts(method["result"]["schema"], f"{path}.result")
-            if all(error["code"] != -32601 for error in method.get("errors", [])):
+            yield from (inputs if is_served else outputs).facts(method["result"]["schema"], f"{path}.result")
+            if is_served and all(error["code"] != -32601 for error in method.get("errors", [])):
                 yield f"{kind}{REQUIRES}{method['name']}"
         parameters = {
             "properties": {one["name"]: one["schema"] for one in method["params"]},
             "required": [one["name"] for one in method["params"] if one.get("required")],
         }
-        yield from (outputs if "result" in method else inputs).facts(parameters, f"{path}.params")
+        yield from (outputs if is_served else inputs).facts(parameters, f"{path}.params")
 
 
 def openapi(document: Any) -> Iterator[str]:

@@ -12,15 +12,24 @@ pub struct Export {
     pub source: &'static [u8],
 }
 
-/// The `exports` of `deno.json`.
-pub static EXPORTS: [Export; 6] = [
-    Export { subpath: "", file: "mod.ts", source: include_bytes!("mod.ts") },
-    Export { subpath: "/compat", file: "compat.ts", source: include_bytes!("compat.ts") },
-    Export { subpath: "/integration", file: "integration.ts", source: include_bytes!("integration.ts") },
-    Export { subpath: "/jsocket", file: "jsocket.ts", source: include_bytes!("jsocket.ts") },
-    Export { subpath: "/rest", file: "rest.ts", source: include_bytes!("rest.ts") },
-    Export { subpath: "/testing", file: "testing.ts", source: include_bytes!("testing.ts") },
+macro_rules! export {
+    ($subpath:literal, $file:literal) => {
+        Export { subpath: $subpath, file: $file, source: include_bytes!($file) }
+    };
+}
+
+/// The original entry points. [`ALL_EXPORTS`] also has those that were added later.
+pub static EXPORTS: [Export; 5] = [
+    export!("", "mod.ts"),
+    export!("/compat", "compat.ts"),
+    export!("/integration", "integration.ts"),
+    export!("/jsocket", "jsocket.ts"),
+    export!("/testing", "testing.ts"),
 ];
+
+/// The `exports` of `deno.json`.
+pub static ALL_EXPORTS: &[&Export] =
+    &[&EXPORTS[0], &EXPORTS[1], &EXPORTS[2], &EXPORTS[3], &export!("/rest", "rest.ts"), &EXPORTS[4]];
 
 /// The modules that the entry points import.
 pub static SOURCES: Dir<'static> = include_dir!("$CARGO_MANIFEST_DIR/src");

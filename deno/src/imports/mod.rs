@@ -27,7 +27,7 @@ pub use self::project::Project;
 pub use self::relocate::{Relocation, ResolvedImport};
 use self::scan::Scan;
 use super::command::{self, ConfigurationFile, Location, Mode, Permissions};
-use super::library::{self, EXPORTS, NAME};
+use super::library::{self, ALL_EXPORTS, NAME};
 use denobridge_process::files::write_if_changed;
 
 /// Version requirements that are mapped in advance, for modules that cannot be scanned.
@@ -129,7 +129,7 @@ impl Imports {
         let url = |module: &str| format!("{base}{module}");
         map.redirect(|target| library::module_of(target).map(url));
         for name in VERSIONS.iter().map(|version| format!("jsr:{NAME}{version}")).chain([NAME.to_owned()]) {
-            for export in &EXPORTS {
+            for export in ALL_EXPORTS {
                 map.insert_default(format!("{name}{}", export.subpath), url(export.file));
             }
         }

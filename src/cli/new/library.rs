@@ -5,7 +5,7 @@ use std::{fs, io};
 
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::{Imports, relative_url};
-use denobridge_deno::library::{self, CONFIG_MODULE, EXPORTS, FOLDER, NAME};
+use denobridge_deno::library::{self, ALL_EXPORTS, CONFIG_MODULE, FOLDER, NAME};
 use denobridge_process::files::{without_dots, write_if_changed};
 use denobridge_process::shell;
 use denobridge_process::user_file;
@@ -75,7 +75,7 @@ pub(super) fn map_name(folder: &Path) -> Result<String, NewError> {
     };
     let copy = relative_path(&path, &folder.join(FOLDER))
         .ok_or_else(|| invalid("the file and the library are on different drives".to_owned()))?;
-    let names = EXPORTS.iter().map(|export| (format!("{NAME}{}", export.subpath), export.file));
+    let names = ALL_EXPORTS.iter().map(|export| (format!("{NAME}{}", export.subpath), export.file));
     let used = imports.library_imports().map(|(specifier, file)| (specifier.to_owned(), file));
     let entries = names.chain(used).map(|(specifier, file)| (specifier, format!("{copy}/{file}")));
     let after = with_imports(&before, entries).map_err(invalid)?;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use denobridge_core::hcl;
-use denobridge_deno::library::{EXPORTS, FOLDER, NAME};
+use denobridge_deno::library::{ALL_EXPORTS, FOLDER, NAME};
 use denobridge_process::shell;
 
 use super::{NewError, check_absent, library, write};
@@ -44,7 +44,7 @@ impl Starter {
             report += &library::map_name(folder)?;
         }
         for (path, template) in [(&script, self.script), (&test, self.test)] {
-            let text = EXPORTS.iter().fold(template.replace("NAME", name), |text, export| {
+            let text = ALL_EXPORTS.iter().fold(template.replace("NAME", name), |text, export| {
                 let import =
                     if by_name { format!("{NAME}{}", export.subpath) } else { format!("./{FOLDER}/{}", export.file) };
                 text.replace(&format!("LIBRARY/{}", export.file), &import)

@@ -1,13 +1,11 @@
 //! Finds the state that a Terraform or OpenTofu command uses, in a local file or in a remote backend.
 
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
 
 use serde_json::Value as Json;
 
-use crate::configuration::VARIABLE;
 use crate::run::{HostProcess, is_test};
-use crate::saved_plan::{CommandLine, Flag, NOT_INHERITED};
+use crate::saved_plan::{CommandLine, Flag, query_command};
 
 /// The directory in which `init` stores its results.
 pub(crate) fn data_directory(root: &Path, variable: impl Fn(&str) -> Option<String>) -> PathBuf {
@@ -123,17 +121,10 @@ impl StateSource {
     }
 
     async fn run_pull(&self, program: &Path, flags: &[String]) -> Result<Vec<u8>, String> {
-        let is_inherited = |name: &str| !NOT_INHERITED.iter().any(|prefix| name.starts_with(prefix));
-        let output = tokio::process::Command::new(program)
+        let output = query_command(program, &std::env::vars_os().collect())
             .args(["state", "pull"])
             .args(flags)
             .current_dir(&self.root)
-            .env_clear()
-            .envs(std::env::vars_os().filter(|(name, _)| is_inherited(&name.to_string_lossy())))
-            // A provider that stores the state needs no integrations.
-            .env(VARIABLE, "")
-            .stdin(Stdio::null())
-            .kill_on_drop(true)
             .output()
             .await
             .map_err(|error| error.to_string())?;

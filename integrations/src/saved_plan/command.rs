@@ -17,7 +17,7 @@ use crate::protocol::HostKind;
 use crate::run::{COMMAND_VARIABLE, Place, RUN_VARIABLE};
 
 /// Prefixes of environment variables that apply to the user's command only.
-pub(crate) const NOT_INHERITED: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
+const NOT_INHERITED: [&str; 4] = ["TF_CLI_ARGS", "TF_LOG", "DENOBRIDGE_RECORD", RUN_VARIABLE];
 
 type Environment = HashMap<OsString, OsString>;
 
@@ -139,22 +139,15 @@ impl PlanCommand {
     }
 
     async fn output(&self, subcommand: &[&str], flags: &[String], file: Option<&str>) -> Result<Vec<u8>, String> {
-        let is_inherited = |name: &OsStr| {
-            name == COMMAND_VARIABLE || !NOT_INHERITED.iter().any(|prefix| name.to_string_lossy().starts_with(prefix))
-        };
-        let output = tokio::process::Command::new(&self.program)
+        let output = query_command(&self.program, &self.environment)
+            // Participating providers record themselves in the command's folder.
+            .envs(self.environment.get_key_value(OsStr::new(COMMAND_VARIABLE)))
             .args(self.arguments.chdir.iter().map(|directory| format!("-chdir={directory}")))
             .args(subcommand)
             .args(["-json", "-no-color"])
             .args(flags)
             .args(file.into_iter().flat_map(|file| ["--", file]))
             .current_dir(&self.directory)
-            .env_clear()
-            .envs(self.environment.iter().filter(|(name, _)| is_inherited(name)))
-            // Providers are started for their schemas only, and need no integrations.
-            .env(VARIABLE, "")
-            .stdin(Stdio::null())
-            .kill_on_drop(true)
             .output()
             .await
             .map_err(|error| error.to_string())?;
@@ -163,6 +156,16 @@ impl PlanCommand {
         }
         Err(format!("{}\n{}", output.status, String::from_utf8_lossy(&output.stderr).trim()))
     }
+}
+
+/// Prepares a read-only command of the host, without the settings that apply to the user's command only.
+pub(crate) fn query_command(program: &Path, environment: &Environment) -> tokio::process::Command {
+    let is_inherited = |name: &OsStr| !NOT_INHERITED.iter().any(|prefix| name.to_string_lossy().starts_with(prefix));
+    let mut command = tokio::process::Command::new(program);
+    command.env_clear().envs(environment.iter().filter(|(name, _)| is_inherited(name)));
+    // Providers that start for a schema or to read the state need no integrations.
+    command.env(VARIABLE, "").stdin(Stdio::null()).kill_on_drop(true);
+    command
 }
 
 fn variable(environment: &Environment, name: &str) -> Option<String> {

@@ -26,7 +26,7 @@ use crate::redaction::Known;
 pub(crate) use arguments::Usage;
 pub use arguments::{CommandLine, Flag};
 pub use command::{Invocation, is_terraform};
-pub(crate) use command::{NOT_INHERITED, PlanCommand};
+pub(crate) use command::{PlanCommand, query_command};
 pub use preview::{PreviewState, PreviewStep};
 
 /// The contents of a plan file, or of a Pulumi preview.

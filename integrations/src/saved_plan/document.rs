@@ -184,10 +184,11 @@ impl ResourceChange {
         let actions: Vec<&str> = self.change.actions.iter().map(String::as_str).collect();
         Ok(match actions[..] {
             ["no-op"] => Action::NoOp,
-            ["create"] | ["create", "forget"] | ["forget", "create"] => Action::Create,
+            ["create"] => Action::Create,
             ["update"] => Action::Update,
             ["delete"] => Action::Delete,
-            ["delete", "create"] | ["create", "delete"] => Action::Replace,
+            // Even if the old object is only forgotten, the new one may overwrite it.
+            ["delete" | "forget", "create"] | ["create", "delete" | "forget"] => Action::Replace,
             _ => return Err(format!("the planned action {actions:?} for {} is not supported", self.address)),
         })
     }

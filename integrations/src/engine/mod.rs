@@ -341,6 +341,7 @@ impl Engine {
 
     fn hurry(&self) {
         self.interruption.cancel();
+        self.known.interrupt();
         if let Asking::Wrapper(remote) = &self.asking {
             remote.interrupt();
         }

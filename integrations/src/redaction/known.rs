@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::HashSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use denobridge_core::cty::{Value, ValueKind};
@@ -28,13 +29,14 @@ const LARGE_SECRET: usize = 64 << 10;
 pub struct Known {
     shared: Arc<RwLock<Store>>,
     scope: Option<Arc<RwLock<Store>>>,
+    is_interrupted: Arc<AtomicBool>,
 }
 
 impl Known {
     /// A set for one request. It shares long, declared secrets with `self` and keeps the others to itself.
     #[must_use]
     pub fn scoped(&self) -> Self {
-        Self { shared: Arc::clone(&self.shared), scope: Some(Arc::default()) }
+        Self { scope: Some(Arc::default()), ..self.clone() }
     }
 
     /// Stores the sensitive, write-only and marked parts of a value.
@@ -108,7 +110,7 @@ impl Known {
 
     /// Adds the shared secrets of another process.
     pub(crate) fn import_shared(&self, secrets: Vec<Secret>) {
-        secrets.into_iter().for_each(|secret| add(&self.shared, secret));
+        secrets.into_iter().for_each(|secret| self.add(&self.shared, secret));
     }
 
     /// The secrets that apply only to this request.
@@ -119,8 +121,8 @@ impl Known {
     /// A scoped set for a request of another process.
     pub(crate) fn with_scope(&self, secrets: Vec<Secret>) -> Self {
         let scope = Arc::default();
-        secrets.into_iter().for_each(|secret| add(&scope, secret));
-        Self { shared: Arc::clone(&self.shared), scope: Some(scope) }
+        secrets.into_iter().for_each(|secret| self.add(&scope, secret));
+        Self { scope: Some(scope), ..self.clone() }
     }
 
     pub(super) fn lookup(&self) -> Lookup<'_> {
@@ -135,7 +137,21 @@ impl Known {
             (Evidence::Guessed, false) => None,
         };
         if let Some(store) = store.filter(|_| !text.is_empty()) {
-            add(store, Secret { text, reach });
+            self.add(store, Secret { text, reach });
+        }
+    }
+
+    /// Stops waiting for large secrets to be indexed. If one is abandoned, the set becomes [full](Self::is_full).
+    pub(crate) fn interrupt(&self) {
+        self.is_interrupted.store(true, Ordering::Relaxed);
+    }
+
+    fn add(&self, store: &RwLock<Store>, secret: Secret) {
+        let write = || store.write().unwrap_or_else(PoisonError::into_inner);
+        if secret.text.len() < LARGE_SECRET {
+            store.try_write().unwrap_or_else(|_| blocking(write)).insert(secret);
+        } else {
+            blocking(|| write().insert_large(secret, &self.is_interrupted));
         }
     }
 }
@@ -148,20 +164,6 @@ impl std::fmt::Debug for Known {
 
 fn read(store: &RwLock<Store>) -> RwLockReadGuard<'_, Store> {
     store.try_read().unwrap_or_else(|_| blocking(|| store.read().unwrap_or_else(PoisonError::into_inner)))
-}
-
-fn add(store: &RwLock<Store>, secret: Secret) {
-    let write = || store.write().unwrap_or_else(PoisonError::into_inner);
-    if secret.text.len() < LARGE_SECRET {
-        store.try_write().unwrap_or_else(|_| blocking(write)).insert(secret);
-        return;
-    }
-    blocking(|| {
-        let mut store = write();
-        store.insert(secret);
-        // The first search builds the index.
-        let _ = store.substrings.contains("");
-    });
 }
 
 /// Runs slow work without stalling the runtime, which must keep serving the host's requests to stop and to exit.
@@ -186,6 +188,19 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
+
+    #[test]
+    fn interrupted_indexing_redacts_everything() {
+        let (known, secret) = (Known::default(), "a".repeat(LARGE_SECRET));
+        known.learn_text(&secret);
+        known.interrupt();
+        known.learn_text(&secret);
+        known.learn_text("small secret");
+        assert_eq!(known.scrub("public small secret"), "public (sensitive)");
+        known.learn_text(&"b".repeat(LARGE_SECRET));
+        assert_eq!(known.scrub("public"), "(sensitive)");
+        assert_eq!(known.export_shared(&mut 0).len(), 3);
+    }
 
     #[test]
     fn a_busy_store_does_not_stall_the_runtime() {

@@ -2,6 +2,9 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
 
 use denobridge_core::mask::{Secrets, is_long};
 use serde::{Deserialize, Serialize};
@@ -19,6 +22,9 @@ const ENCODING_FACTOR: usize = 8;
 
 /// A shorter secret hides only values that equal it: the secret `0` must not hide `0.0.0.0/0` from a policy.
 const SHORTEST_SUBSTRING: usize = 4;
+
+/// How often a request that waits for an index checks for an interrupt.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A secret, as the processes of a run exchange it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,6 +70,29 @@ impl Store {
         }
         // The secret that exceeds a limit is recorded too, so that the other processes also fail closed.
         self.journal.push(secret);
+    }
+
+    /// Indexes a secret on another thread. An interrupt abandons that thread and leaves the store full.
+    pub(super) fn insert_large(&mut self, secret: Secret, is_interrupted: &AtomicBool) {
+        if self.is_full() || self.is_secret(&secret.text, secret.reach) {
+            return;
+        }
+        let journal = self.journal.iter().chain([&secret]).cloned().collect();
+        let mut store = std::mem::replace(self, Self { journal, bytes: usize::MAX, ..Self::default() });
+        let (sender, receiver) = mpsc::channel();
+        std::thread::spawn(move || {
+            store.insert(secret);
+            // The first search builds the index.
+            let _ = store.substrings.contains("");
+            let _ = sender.send(store);
+        });
+        while !is_interrupted.load(Ordering::Relaxed) {
+            match receiver.recv_timeout(POLL_INTERVAL) {
+                Ok(store) => return *self = store,
+                Err(RecvTimeoutError::Timeout) => {}
+                Err(RecvTimeoutError::Disconnected) => return,
+            }
+        }
     }
 
     fn index(&mut self, Secret { text, reach }: &Secret) {

@@ -23,9 +23,9 @@ impl Change {
     }
 
     /// Removes every position that the plan marks as sensitive from an event's params, and lists it under `redacted`.
-    pub(crate) fn redact(&self, params: &mut Json) {
+    pub(crate) fn redact(&self, params: &mut Json, secrets: &Known) {
         // The provider does not know the marks, so it cannot recognise copies of the short values.
-        let known = Known::default().scoped();
+        let known = secrets.scoped();
         self.register_secrets(&known);
         if let Some(diagnostics) = params.get_mut("diagnostics").and_then(Json::as_array_mut) {
             let fields = diagnostics.iter_mut().filter_map(Json::as_object_mut).flatten();

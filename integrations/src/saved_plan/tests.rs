@@ -4,7 +4,7 @@ use super::SavedPlan;
 use super::arguments::{Arguments, Usage};
 use super::document::Document;
 use crate::protocol::Action;
-use crate::redaction::path_text;
+use crate::redaction::{Known, path_text};
 
 fn plan_file(line: &str, environment: &[(&str, &str)]) -> Option<(Usage, String)> {
     let variable =
@@ -98,7 +98,7 @@ fn marks_redact_later_events_by_position() {
     assert!(change.matches(Some(Action::Create), &params));
     assert!(!change.matches(Some(Action::Update), &params));
     assert!(!change.matches(None, &json!({"new_state": {"ports": [81]}})));
-    change.redact(&mut params);
+    change.redact(&mut params, &Known::default());
     assert_eq!(params["prior_state"], json!({"id": "old", "tags": {}}));
     assert_eq!(params["new_state"], json!({"id": "new", "tags": {"team": "web"}, "ports": [80, null]}));
     assert_eq!(params["redacted"]["new_state"], json!([r#"tags["later"]"#, r#"tags["pin"]"#, "ports[1]"]));
@@ -111,10 +111,18 @@ fn copies_of_short_marked_values_are_redacted_in_their_own_resource() {
         "diagnostics": [{"summary": "invalid pin 1"}],
         "redacted": {"new_state": []},
     });
-    replacement().changes[0].redact(&mut params);
+    replacement().changes[0].redact(&mut params, &Known::default());
     assert_eq!(params["new_state"], json!({"result": ["(sensitive)", "10"]}));
     assert_eq!(params["diagnostics"][0]["summary"], "invalid pin (sensitive)");
     assert_eq!(params["redacted"]["new_state"], json!(["result[0]"]));
+}
+
+#[test]
+fn forgetting_the_old_object_is_a_replacement() {
+    for actions in [["create", "forget"], ["forget", "create"]] {
+        let plan = decode(&document(&json!({"actions": actions}))).unwrap();
+        assert_eq!(plan.changes[0].action, Some(Action::Replace));
+    }
 }
 
 #[test]

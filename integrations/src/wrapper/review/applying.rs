@@ -95,7 +95,7 @@ fn redact(ask: &mut Ask, changes: &[Arc<Change>], secrets: &Known, configuration
         // The provider derived the label from values.
         ask.label = change.resource.type_name.to_string();
         for (_, params) in ask.messages.iter_mut().enumerate().filter(|(at, _)| !exempt.contains(at)) {
-            change.redact(params);
+            change.redact(params, secrets);
         }
     }
 }

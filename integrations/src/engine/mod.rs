@@ -20,7 +20,7 @@ use denobridge_core::{Call, Diagnostic, Diagnostics};
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
-use crate::configuration::{Configuration, FailMode, Integration, ReportOptions};
+use crate::configuration::{Configuration, FailMode, Integration, ReportOptions, Values};
 use crate::process::{Launcher, Limits};
 use crate::protocol::{Action, Event, Host, HostKind, Run, ShutdownReason, StageEvent};
 use crate::redaction::{Known, View};
@@ -244,6 +244,9 @@ impl Engine {
 
     /// Calls all subscribed integrations. `params` builds the event for a given view.
     pub(crate) async fn ask<P: Serialize>(&self, question: &Question<'_>, params: impl Fn(&View<'_>) -> P) -> Outcome {
+        if let Some(denial) = self.deny_without_values(question) {
+            return denial;
+        }
         match &self.asking {
             Asking::Own(own) => own.ask(question, self.report_view(question), params).await,
             Asking::Wrapper(remote) => {
@@ -251,6 +254,21 @@ impl Engine {
                 answer.unwrap_or_else(|reason| self.unanswered(question, &reason))
             }
         }
+    }
+
+    /// Beyond the limit on secrets, events have no values. A hard integration would accept a change that it cannot see.
+    fn deny_without_values(&self, question: &Question<'_>) -> Option<Outcome> {
+        let hook = question.hook;
+        if hook.subject() != Subject::Instance || Place::of(hook) == Place::Changed || !self.known.is_full() {
+            return None;
+        }
+        let needs_values = |one: &Integration| {
+            one.fail_mode == FailMode::Hard && one.values != Values::None && question.may_concern(one)
+        };
+        let reason = "the run has too many secrets to redact, so events have no values\n\
+                      hint: reduce the size of sensitive values, or set `values = \"none\"` for the integration";
+        let outcome = self.not_asked(hook, needs_values, question.label.text(), reason);
+        outcome.diagnostics.has_errors().then_some(outcome)
     }
 
     /// Sends one provider's stage event. `denobridge run` merges the stages of all providers.

@@ -31,6 +31,7 @@ class Project:
             settings = {"rules": [{"name": "keep", "prevent_destroy": True, "message": "protected"}]}
         else:
             program = {"command": [sys.executable, str(Path(__file__).with_name("policy.py"))]}
+            settings["temporary"] = str(self.temporary)
         integration = program | {"name": "policy", "fail_mode": mode, "timeout": "120s", "settings": settings}
         (self.directory / "policy.json").write_text(json.dumps({"integration": [integration]}))
 

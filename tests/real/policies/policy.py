@@ -2,15 +2,21 @@
 
 import json
 import os
+import shutil
 import sys
+from pathlib import Path
 from typing import Any
 
 
 def decide(params: dict[str, Any], settings: dict[str, Any]) -> dict[str, str]:
-    if params["resource"]["name"] != "database" or params["action"] not in ("delete", "replace"):
+    if params["resource"]["name"] != "database" or params.get("action") in ("create", "update", "no-op"):
         return {"status": "pass"}
     if settings.get("failure") == "crash":
         sys.exit(3)
+    if settings.get("failure") == "storage":
+        # No process can save a decision after this.
+        for directory in Path(settings["temporary"]).glob("denobridge-runs-*/*"):
+            shutil.rmtree(directory)
     return {"status": "unsure"} if settings.get("failure") == "nonsense" else {"status": "fail", "message": "protected"}
 
 

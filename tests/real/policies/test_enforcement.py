@@ -37,7 +37,7 @@ def test_denied_change_applies_nothing(open_project, host, sends_events):
     policies += [{"name": "test", "hook": hook} for hook in ("post-plan", "pre-apply")]
     failures = [
         {"name": "test", "hook": random.choice(["post-plan", "pre-apply"]), "failure": failure}
-        for failure in ("crash", "nonsense")
+        for failure in ("crash", "nonsense", "storage")
     ]
     cases = [*itertools.product(CHANGES, policies[:2])]
     cases += [(change, random.choice(policies[2:])) for change in CHANGES]

@@ -47,3 +47,7 @@ pub use plugin::{OwnPackage, Plugin, plugin};
 pub use recording::Player;
 pub use server::{Ending, Options, PulumiServer, ServeError, serve_packages};
 pub use translate::similar;
+
+/// Part of the warning about a lost object. `denobridge run` looks for it in the engine's events.
+#[doc(hidden)]
+pub const NOT_IN_SAVED_PLAN: &str = "no longer exists, and the saved plan does not allow creating it";

@@ -140,7 +140,9 @@ impl<'v> Search<'_, 'v> {
     fn is_secret_as_a_whole(&mut self, value: &'v Value) -> bool {
         if value.marks() == Marks::WITHHELD {
             // The elements of a set have no marks of their own.
-            if matches!(value.kind(), ValueKind::String(_) | ValueKind::Number(_) | ValueKind::Set(..)) {
+            let is_leaf = matches!(value.kind(), ValueKind::String(_) | ValueKind::Number(_) | ValueKind::Set(..));
+            // A JSON document mixes a secret with its neighbours.
+            if is_leaf && !value.as_str().is_some_and(|text| text.starts_with(['{', '['])) {
                 each_leaf(value, &mut |leaf| (self.found)(leaf, Reach::Nobody, Evidence::Guessed));
             }
             return false;

@@ -95,7 +95,6 @@ impl Document {
         changes.sort_by_key(|change| change.resource.deposed_key.is_none());
         let configurations = self.configuration["provider_config"].as_object().into_iter().flat_map(Map::values);
         let providers = configurations.filter_map(|provider| provider["full_name"].as_str().map(Arc::from));
-        let declared = self.configuration["root_module"]["variables"].as_object();
         Ok(SavedPlan {
             version: self.terraform_version.clone(),
             providers: providers.chain(changes.iter().map(|change| Arc::clone(&change.resource.provider))).collect(),
@@ -103,8 +102,19 @@ impl Document {
             invocations: self.action_invocations.iter().map(|it| it.decode(schemas)).collect::<Result<_, _>>()?,
             other_values: self.other_values(),
             types: schemas.type_names(),
-            // A plan omits the values of ephemeral variables.
-            needs_variables: declared.into_iter().flatten().any(|(name, _)| !self.variables.contains_key(name)),
+            needs_variables: self.may_omit_variables(),
+        })
+    }
+
+    /// A plan omits the value of an ephemeral variable. The JSON format does not mark one, and shows its default instead.
+    fn may_omit_variables(&self) -> bool {
+        let version =
+            self.terraform_version.iter().flat_map(|version| version.split('.')).map_while(|part| part.parse().ok());
+        // Older versions have no ephemeral variables, and reject variable flags with a plan file.
+        let accepts_flags = version.take(2).collect::<Vec<u32>>()[..] >= [1, 10][..];
+        let mut declared = self.configuration["root_module"]["variables"].as_object().into_iter().flatten();
+        declared.any(|(name, declaration)| {
+            self.variables.get(name).is_none_or(|variable| accepts_flags && variable["value"] == declaration["default"])
         })
     }
 

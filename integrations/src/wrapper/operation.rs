@@ -397,7 +397,7 @@ impl RunStages {
             (self.tell)(&Diagnostic::warning(
                 format!("[{}] was not enforced: no provider in its scope connected during this run", absent.name),
                 "hint: check that the integration's `scope` is correct, that the providers are wrapped, and that the command \
-                 does not clear environment variables",
+                 does not clear environment variables. To check every provider in `plan`, pass `-out`",
             ));
         }
     }

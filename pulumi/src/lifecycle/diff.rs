@@ -8,6 +8,7 @@ use denobridge_sdk_gen::PropertyPath;
 use super::prior::Prior;
 use super::recovery::{Current, UNTAINT};
 use super::{EngineRequest, ignored, unknowns};
+use crate::NOT_IN_SAVED_PLAN;
 use crate::deployment::objects::Stage;
 use crate::deployment::{DeleteFirst, Refresh};
 use crate::errors::Failure;
@@ -96,7 +97,7 @@ impl EngineRequest {
                 self.mark_unverified(edit.outputs);
                 self.mark_deleted(edit.outputs);
                 self.warn_once(&format!(
-                    "{name:?} no longer exists, and the saved plan does not allow creating it.\n\
+                    "{name:?} {NOT_IN_SAVED_PLAN}.\n\
                      hint: run `pulumi up` on this machine to create it, or `pulumi up --refresh` on another"
                 ));
                 return Ok(Diff { response: no_changes(), deletes_first: None });

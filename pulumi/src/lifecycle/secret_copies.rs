@@ -62,7 +62,10 @@ impl SecretInputs {
             return value.clone();
         }
         if value.children().next().is_none() {
-            return value.clone().with_marks(Marks::SECRET);
+            // Every string in a secret JSON document would count as a secret.
+            let is_container =
+                value.as_str().is_some_and(|text| text.starts_with(['{', '[']) && !self.whole.contains(text));
+            return value.clone().with_marks(if is_container { Marks::WITHHELD } else { Marks::SECRET });
         }
         let marked =
             with_elements(value, children(name, value).map(|(name, child)| self.mark_copies(name, child)).collect());

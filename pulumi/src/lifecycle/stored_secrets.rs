@@ -104,7 +104,11 @@ impl EngineRequest {
 
     /// Moves the mark of each secret collection in a stored state to the secrets inside it.
     pub(super) fn with_marks_narrowed(&self, state: Value, old_inputs: &PropertyMap) -> Value {
-        let is_candidate = |output: &Value| !output.marks().is_empty() && output.children().next().is_some();
+        let is_marked_collection = |value: &Value| !value.marks().is_empty() && value.children().next().is_some();
+        // Pulumi stores a list of at most one block as that block, which then has the mark.
+        let is_candidate = |output: &Value| {
+            is_marked_collection(output) || matches!(output.as_elements(), Some([block]) if is_marked_collection(block))
+        };
         let Some(schema) = self.schema().ok().filter(|_| state.children().any(is_candidate)) else { return state };
         let (config, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
         let (plain, own) = (PlainInputs::of(&config), SecretInputs::of_resource(&config));
@@ -148,6 +152,12 @@ mod tests {
     fn server_values_are_withheld() {
         let marks = marks_of(&[("key", "a canary"), ("region", "north"), ("subnet", "public")]);
         assert_eq!(marks, (Marks::WITHHELD, vec![Marks::SECRET, Marks::WITHHELD, Marks::NONE]));
+    }
+
+    #[test]
+    fn document_with_a_secret_is_only_withheld() {
+        let marks = marks_of(&[("key", r#"{"key":"canary","subnet":"public"}"#)]);
+        assert_eq!(marks, (Marks::NONE, vec![Marks::WITHHELD]));
     }
 
     #[test]

@@ -41,14 +41,14 @@ const REMOTE: &str = "the backend may run it remotely, and did not return a plan
 pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
     let Some(line) = CommandLine::parse(&guard.words(), shim::variable) else { return guard.pass().await };
     let has_plan = line.operand.as_ref().is_some_and(|file| !file.is_empty());
-    match line.subcommand.as_str() {
-        "plan" if writes_file(&line) => write_plan(guard).await,
-        "apply" | "destroy" if has_plan => apply_file(guard).await,
+    match line.subcommand.clone().as_str() {
+        "plan" if writes_file(&line) => write_plan(guard, line).await,
+        "apply" | "destroy" if has_plan => apply_file(guard, line).await,
         _ if !guard.rules.enforces => guard.pass().await,
         "apply" | "destroy" if guard.rules.allows_unchecked && is_remote(&line) => {
             guard.refuse("the backend may run it remotely").await
         }
-        "apply" | "destroy" => plan_and_apply(guard, &line).await,
+        "apply" | "destroy" => plan_and_apply(guard, line).await,
         "test" => guard.refuse("`test` applies plans that it does not save").await,
         _ => guard.pass().await,
     }
@@ -72,9 +72,40 @@ fn is_remote(line: &CommandLine) -> bool {
     matches!(stored["backend"]["type"].as_str(), Some("remote" | "cloud"))
 }
 
-async fn write_plan(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
+/// Copies the variable files that can be read only once, such as `<(sops -d FILE)`, because several commands read them.
+/// Returns whether it changed a flag.
+async fn copy_piped_variables(guard: &mut Guard<'_>, session: &Session, line: &mut CommandLine) -> Result<bool, Stop> {
+    let (root, mut has_changed) = (root_module(line).to_owned(), false);
+    for (index, flag) in line.flags.iter_mut().enumerate().filter(|(_, flag)| flag.name == "var-file") {
+        let source = root.join(flag.value.as_deref().unwrap_or_default());
+        if !source.metadata().is_ok_and(|file| !file.is_file() && !file.is_dir()) {
+            continue;
+        }
+        // The extension selects the syntax.
+        let copy = session.folder.path().join(format!("{index}-{}", source.file_name().unwrap_or_default().display()));
+        flag.value = Some(copy.display().to_string());
+        let (sender, copied) = tokio::sync::oneshot::channel();
+        std::thread::spawn(move || sender.send(std::fs::read(source).and_then(|text| std::fs::write(copy, text))));
+        let copied = guard.unless_interrupted(copied).await?.unwrap_or_else(|error| Err(io::Error::other(error)));
+        copied.map_err(|error| failed(&format!("failed to copy a variable file: {error}")))?;
+        has_changed = true;
+    }
+    Ok(has_changed)
+}
+
+/// The user's command, for one that writes or applies a plan file.
+async fn with_plan_file(guard: &mut Guard<'_>, session: &Session, mut line: CommandLine) -> Result<Command, Stop> {
+    if !copy_piped_variables(guard, session, &mut line).await? {
+        return Ok(guard.original(Some(session)));
+    }
+    let mut command = step(guard, session, &line, &line.subcommand, |_| true);
+    command.args(line.operand);
+    Ok(command)
+}
+
+async fn write_plan(guard: &mut Guard<'_>, line: CommandLine) -> Result<Ended, Stop> {
     let mut session = guard.begin().await?;
-    let command = guard.original(Some(&session));
+    let command = with_plan_file(guard, &session, line).await?;
     let subject = Subject::PlanFile(Invocation::from(&command));
     let ended = guard.finish(command, guard.pipe).await?;
     if matches!(ended, Ended::With(0 | HAS_CHANGES)) && !guard.check(&mut session, &subject).await?.is_accepted {
@@ -83,15 +114,17 @@ async fn write_plan(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
     Ok(ended)
 }
 
-async fn apply_file(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
+async fn apply_file(guard: &mut Guard<'_>, line: CommandLine) -> Result<Ended, Stop> {
     let mut session = guard.begin().await?;
-    let command = guard.original(Some(&session));
+    let command = with_plan_file(guard, &session, line).await?;
     guard.admit(&mut session, &Subject::PlanFile(Invocation::from(&command))).await?;
     Ok(guard.finish(command, guard.pipe).await?)
 }
 
-async fn plan_and_apply(guard: &mut Guard<'_>, line: &CommandLine) -> Result<Ended, Stop> {
+async fn plan_and_apply(guard: &mut Guard<'_>, mut line: CommandLine) -> Result<Ended, Stop> {
     let mut session = guard.begin().await?;
+    copy_piped_variables(guard, &session, &mut line).await?;
+    let line = &line;
     if let Some(flag) = line.flags.iter().find(|flag| PLAN_FLAGS.contains(&flag.name.as_str())) {
         return Err(failed(&format!("`{}` has no flag -{}", line.subcommand, flag.name)));
     }

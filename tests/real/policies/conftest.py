@@ -116,3 +116,10 @@ def open_project(session):
         yield lambda program, sends_events=True: (PulumiProject if program == "pulumi" else TerraformProject)(
             workspace, program, sends_events
         )
+
+
+@pytest.fixture
+def vault_project(session):
+    types = ["auth_backend", "approle_auth_backend_role", "mount", "kv_secret_v2", "policy"]
+    with Workspace(session, [f"vault_{name}" for name in types]) as workspace:
+        yield PulumiProject(workspace, "pulumi", True)

@@ -120,6 +120,26 @@ def test_private_plan_behaves_like_one_command(open_project, host):
     assert summaries == ["plan", "destroy"]
 
 
+@pytest.mark.parametrize("host", HOSTS[:2])
+def test_apply_receives_ephemeral_variables(open_project, host):
+    project = open_project(host, False)
+    project.use_policy("test", hook="post-plan")
+    (project.directory / "main.tf").write_text("""
+        variable "key" {
+          ephemeral = true
+          default   = "default"
+        }
+        resource "terraform_data" "a" {
+          triggers_replace = timestamp()
+          provisioner "local-exec" { command = "printf ${var.key} > key.txt" }
+        }
+    """)
+    for flag, stdin, expected in (("-var=key=flag", "", "flag"), ("-var-file=/dev/stdin", 'key = "pipe"', "pipe")):
+        result = project.run(host, *project.apply, flag, stdin=stdin)
+        assert result.returncode == 0, result.stdout + result.stderr
+        assert (project.directory / "key.txt").read_text() == expected
+
+
 def test_soft_policy_leaves_the_command_unchanged(open_project):
     project = open_project("terraform", False)
     create(project)

@@ -133,7 +133,16 @@ impl CommandLine {
     }
 
     pub(super) fn preview_flags(&self) -> impl Iterator<Item = String> {
-        let kept = self.flags.iter().filter(|(name, _)| !NOT_PREVIEWED.contains(&name.as_str()));
+        self.flags_except(&NOT_PREVIEWED)
+    }
+
+    /// The same command without its forced replacements.
+    pub(super) fn without_replacements(&self) -> Vec<String> {
+        self.operands.iter().cloned().chain(self.flags_except(&["replace"])).collect()
+    }
+
+    fn flags_except(&self, names: &[&str]) -> impl Iterator<Item = String> {
+        let kept = self.flags.iter().filter(|(name, _)| !names.contains(&name.as_str()));
         kept.map(|(name, value)| {
             value.as_ref().map_or_else(|| format!("--{name}"), |value| format!("--{name}={value}"))
         })

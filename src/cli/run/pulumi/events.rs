@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::io::BufRead;
 
 use denobridge_integrations::protocol::Action;
+use denobridge_pulumi::NOT_IN_SAVED_PLAN;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value as Json};
@@ -139,7 +140,15 @@ pub(super) fn plan_failure(log: impl BufRead) -> Option<PlanFailure> {
         return Some(PlanFailure::UnneededSteps);
     }
     let is_violation = |error: &String| ["violates plan", "by the plan"].iter().any(|text| error.contains(text));
-    errors.iter().any(|error| is_unneeded(error) || is_violation(error)).then_some(PlanFailure::Violation)
+    // After any other error, the steps that depend on the failed one are missing too.
+    errors.iter().any(is_violation).then_some(PlanFailure::Violation)
+}
+
+/// Whether a provider found an object that a replacement has removed, and that the update plan kept it from creating.
+pub(super) fn has_lost_objects(log: impl BufRead) -> bool {
+    let mut events = serde_json::Deserializer::from_reader(log).into_iter::<Json>().map_while(Result::ok);
+    events
+        .any(|event| event["diagnosticEvent"]["message"].as_str().is_some_and(|text| text.contains(NOT_IN_SAVED_PLAN)))
 }
 
 /// Identifies the existing object of a step.
@@ -167,6 +176,13 @@ mod tests {
         let old = || json!({"id": "1"});
         let steps = [("create-replacement", "a", old()), ("replace", "a", old()), ("delete-replaced", "a", old())];
         assert_eq!(actions(&steps).unwrap(), [("a".to_owned(), Action::Replace)]);
+    }
+
+    #[test]
+    fn provider_error_is_not_a_plan_failure() {
+        let error = |message| json!({"diagnosticEvent": {"severity": "error", "message": message}}).to_string();
+        let log = error("role already exists") + &error("expected resource operations for b");
+        assert_eq!(plan_failure(log.as_bytes()), None);
     }
 
     #[test]

@@ -3,6 +3,7 @@
 mod arguments;
 mod events;
 mod states;
+mod update_plan;
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -33,8 +34,8 @@ pub(super) async fn run(guard: &mut Guard<'_>) -> Result<Ended, Stop> {
     match operands[..] {
         ["up" | "update" | "destroy" | "down" | "dn", ..] if is_set("remote") => guard.refuse("it runs remotely").await,
         ["destroy" | "down" | "dn", ..] if is_set("preview-only") => guard.pass().await,
-        ["up" | "update"] => update(guard, &line, false, is_set("json")).await,
-        ["destroy" | "down" | "dn"] => update(guard, &line, true, is_set("json")).await,
+        ["up" | "update"] => up(guard, &line, is_set("json")).await,
+        ["destroy" | "down" | "dn"] => Ok(update(guard, &line, guard.arguments, true, is_set("json")).await?.ended),
         ["up" | "update" | "destroy" | "down" | "dn", operand, ..] => {
             guard.refuse(&format!("a preview does not accept the argument {operand:?}")).await
         }
@@ -49,7 +50,33 @@ fn option_variable(flag: &str) -> String {
     format!("PULUMI_OPTION_{}", flag.to_uppercase().replace('-', "_"))
 }
 
-async fn update(guard: &mut Guard<'_>, line: &CommandLine, destroys: bool, is_json: bool) -> Result<Ended, Stop> {
+/// The result of one preview and its update.
+struct Update {
+    ended: Ended,
+    has_lost_objects: bool,
+}
+
+/// Without an update plan, one update would also create the objects that its replacements remove. Here, a second one does.
+async fn up(guard: &mut Guard<'_>, line: &CommandLine, is_json: bool) -> Result<Ended, Stop> {
+    let first = update(guard, line, guard.arguments, false, is_json).await?;
+    // Without its `--target-replace`, the command would apply to more resources.
+    if first.ended != Ended::With(0) || !first.has_lost_objects || line.value("target-replace").is_some() {
+        return Ok(first.ended);
+    }
+    show("denobridge run: a replacement removed other objects, so a second update creates them again");
+    let words = line.without_replacements();
+    let arguments: Vec<OsString> = words.iter().map(Into::into).collect();
+    Ok(update(guard, &CommandLine::parse(&words), &arguments, false, is_json).await?.ended)
+}
+
+async fn update(
+    guard: &mut Guard<'_>,
+    line: &CommandLine,
+    arguments: &[OsString],
+    destroys: bool,
+    is_json: bool,
+) -> Result<Update, Stop> {
+    let only = |ended| Update { ended, has_lost_objects: false };
     let mut session = guard.begin().await?;
     // The engine then fails any step that the preview lacks. A destroy follows from the state alone.
     let has_plan = line.value("plan").is_some() || shim::variable(&option_variable("plan")).is_some();
@@ -72,16 +99,20 @@ async fn update(guard: &mut Guard<'_>, line: &CommandLine, destroys: bool, is_js
     if ended != Ended::With(0) {
         let _ = output.map(|output| io::copy(&mut File::open(output)?, &mut io::stderr()));
         show("denobridge run: nothing was changed, because the preview failed");
-        return Ok(ended);
+        return Ok(only(ended));
     }
 
     let steps = match guard.unless_interrupted(steps(&session, &log)).await? {
         Ok(steps) => steps,
-        Err(reason) => return guard.refuse(&format!("failed to read the preview: {reason}")).await,
+        Err(reason) => return guard.refuse(&format!("failed to read the preview: {reason}")).await.map(only),
     };
+    if let Some(plan) = &plan {
+        update_plan::allow_repairs(plan, &steps).map_err(RunError::Folder)?;
+    }
     guard.admit(&mut session, &Subject::Preview { destroys, steps }).await?;
-    let mut command = guard.original(Some(&session));
-    let Some(plan) = plan else { return Ok(guard.finish(command, None).await?) };
+    let mut command = guard.command(Some(&session));
+    command.args(arguments);
+    let Some(plan) = plan else { return Ok(only(guard.finish(command, None).await?)) };
     command.arg(flag("plan", &plan));
     let log = match line.value("event-log") {
         Some(own) => Path::new(line.value("cwd").unwrap_or(".")).join(own),
@@ -91,19 +122,22 @@ async fn update(guard: &mut Guard<'_>, line: &CommandLine, destroys: bool, is_js
             log
         }
     };
-    let ended = guard.finish(command, None).await?;
-    let failure = File::open(log).ok().filter(|_| matches!(ended, Ended::With(1..)));
+    let mut ended = guard.finish(command, None).await?;
+    let failure = File::open(&log).ok().filter(|_| matches!(ended, Ended::With(1..)));
     match failure.and_then(|log| events::plan_failure(io::BufReader::new(log))) {
         Some(PlanFailure::UnneededSteps) => {
             show(
                 "denobridge run: the update is complete. The errors above only name previewed steps that it did not need",
             );
-            return Ok(Ended::With(0));
+            ended = Ended::With(0);
         }
         Some(PlanFailure::Violation) => show(PLAN_HINT),
         None => {}
     }
-    Ok(ended)
+    Ok(Update {
+        ended,
+        has_lost_objects: File::open(log).is_ok_and(|log| events::has_lost_objects(io::BufReader::new(log))),
+    })
 }
 
 async fn steps(session: &Session, log: &Path) -> Result<Vec<PreviewStep>, String> {

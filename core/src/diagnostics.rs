@@ -45,6 +45,15 @@ impl Diagnostic {
     }
 }
 
+impl std::fmt::Display for Diagnostic {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let separator = if self.summary.is_empty() || self.detail.is_empty() { "" } else { ": " };
+        write!(f, "{}{separator}{}", self.summary, self.detail)
+    }
+}
+
+impl std::error::Error for Diagnostic {}
+
 /// Diagnostics in the order they occurred.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Diagnostics(Vec<Diagnostic>);

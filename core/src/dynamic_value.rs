@@ -44,7 +44,7 @@ impl DynamicValue {
             Self::Absent => Vec::new(),
             Self::MessagePack(bytes) => cty::msgpack::valid_attributes(bytes, object),
             Self::Json(bytes) => {
-                let json: serde_json::Value = serde_json::from_str(&cty::utf8::repaired(bytes)).unwrap_or_default();
+                let json = cty::json::parse(cty::utf8::repaired(bytes).as_bytes()).unwrap_or_default();
                 let decoded = object.attributes.iter().filter_map(|(name, ty)| {
                     Some((Arc::clone(name), cty::json::from_json(json.get(&**name)?, ty).ok()?))
                 });

@@ -87,7 +87,7 @@ impl Secrets {
     pub fn add_json(&mut self, json: &Json) {
         match json {
             Json::String(text) => self.add_text(text),
-            Json::Number(number) => self.insert(number.as_str()),
+            Json::Number(number) => self.insert(&number.to_string()),
             Json::Array(items) => items.iter().for_each(|item| self.add_json(item)),
             Json::Object(fields) => fields.values().for_each(|field| self.add_json(field)),
             Json::Null | Json::Bool(_) => {}
@@ -185,7 +185,7 @@ impl Secrets {
     pub fn mask_json(&self, json: Json) -> Json {
         match json {
             Json::String(text) => Json::String(self.mask(&text).into_owned()),
-            Json::Number(number) => match self.mask(number.as_str()) {
+            Json::Number(number) => match self.mask(&number.to_string()) {
                 Cow::Borrowed(_) => Json::Number(number),
                 Cow::Owned(masked) => Json::String(masked),
             },

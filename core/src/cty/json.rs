@@ -15,6 +15,9 @@ use super::value::normalize;
 use super::{Number, NumberError, ObjectType, Path, PathStep, Type, Value, ValueKind, canonical, type_json};
 use crate::limits::MAX_DEPTH;
 
+#[doc(hidden)]
+pub use super::json_numbers::{number, parse};
+
 /// A JSON encoding or decoding error.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{}{message}", super::msgpack::at(path))]
@@ -38,7 +41,7 @@ impl From<Failure> for JsonError {
 /// Fails if the input is invalid for `ty` or exceeds [`crate::limits`].
 pub fn decode(bytes: &[u8], ty: &Type) -> Result<Value, JsonError> {
     // The parser's message has a position and quotes at most one character.
-    let json: Json = serde_json::from_str(&super::utf8::repaired(bytes))
+    let json: Json = parse(super::utf8::repaired(bytes).as_bytes())
         .map_err(|error| Failure::new(format!("invalid JSON: {error}")))?;
     from_json(&json, ty)
 }
@@ -110,7 +113,7 @@ fn read_bool(json: &Json) -> Result<Value, Failure> {
 
 fn read_number(json: &Json) -> Result<Value, Failure> {
     let number: Result<Number, NumberError> = match json {
-        Json::Number(number) => number.as_str().parse(),
+        Json::Number(number) => number.to_string().parse(),
         Json::String(text) => text.parse(),
         _ => Err(NumberError::NotANumber),
     };
@@ -121,7 +124,7 @@ fn read_number(json: &Json) -> Result<Value, Failure> {
 fn read_string(json: &Json) -> Result<Value, Failure> {
     match json {
         Json::String(text) => Ok(Value::string(text)),
-        Json::Number(number) => Ok(Value::string(number.as_str())),
+        Json::Number(number) => Ok(Value::string(number.to_string())),
         Json::Bool(value) => Ok(Value::string(if *value { "true" } else { "false" })),
         _ => Err(Failure::new("string is required")),
     }
@@ -199,7 +202,7 @@ fn write(value: &Value, ty: &Type, depth: usize) -> Result<Json, Failure> {
         (ValueKind::Null(_), _) => return Ok(Json::Null),
         (ValueKind::Bool(value), Type::Bool) => return Ok(Json::Bool(*value)),
         (ValueKind::String(text), Type::String) => return Ok(Json::from(&**text)),
-        (ValueKind::Number(number), Type::Number) => return write_number(number),
+        (ValueKind::Number(number), Type::Number) => return Ok(self::number(number)),
         _ => {}
     }
     let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
@@ -222,16 +225,6 @@ fn write(value: &Value, ty: &Type, depth: usize) -> Result<Json, Failure> {
         (ValueKind::Object(attributes), Type::Object(object)) => write_object(attributes, object, depth),
         _ => Err(kind_mismatch(value, ty)),
     }
-}
-
-fn write_number(number: &Number) -> Result<Json, Failure> {
-    if let Some(integer) = number.to_i64() {
-        return Ok(Json::from(integer));
-    }
-    // The text of a number is always JSON, so this cannot fail.
-    let number: serde_json::Number =
-        number.to_string().parse().map_err(|_| Failure::new("the number cannot be represented in JSON"))?;
-    Ok(Json::Number(number))
 }
 
 fn write_elements<'v>(items: impl Iterator<Item = (&'v Value, &'v Type)>, depth: usize) -> Result<Json, Failure> {

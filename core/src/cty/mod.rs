@@ -8,6 +8,7 @@ mod conform;
 pub mod convert;
 mod failure;
 pub mod json;
+mod json_numbers;
 mod marks;
 pub mod msgpack;
 mod number;

@@ -69,7 +69,7 @@ fn different(recorded: &Json, now: &Json, path: &str) -> Difference {
 
 fn is_same(recorded: &Json, now: &Json) -> bool {
     let number = |json: &Json| match json {
-        Json::Number(number) => number.as_str().parse::<Number>().ok(),
+        Json::Number(number) => number.to_string().parse::<Number>().ok(),
         _ => None,
     };
     recorded == now || number(recorded).is_some_and(|one| Some(one) == number(now))

@@ -136,7 +136,7 @@ impl Known {
     }
 
     fn is_secret_number(&self, number: &serde_json::Number) -> bool {
-        number.as_str().parse().is_ok_and(|number| self.numbers.contains_key(&number))
+        number.to_string().parse().is_ok_and(|number| self.numbers.contains_key(&number))
     }
 
     fn text(&mut self, secret: &str) -> String {
@@ -177,7 +177,7 @@ impl Known {
             Json::Null => {}
             Json::Bool(value) => *value = *self.first_bool.get_or_insert(*value) != *value,
             Json::Number(number) => {
-                if let Ok(secret) = number.as_str().parse() {
+                if let Ok(secret) = number.to_string().parse() {
                     *json = self.number(secret).into();
                 }
             }
@@ -256,7 +256,7 @@ impl Known {
                 let candidates = text.match_indices(PREFIX).map(|(start, _)| &text[start..]);
                 candidates.filter_map(|rest| rest.get(..placeholder_length(rest)?)).for_each(add);
             }
-            Json::Number(number) => add(number.as_str()),
+            Json::Number(number) => add(&number.to_string()),
             Json::Array(items) => items.iter().for_each(|item| self.collect_short(item, found)),
             Json::Object(fields) => fields.values().for_each(|field| self.collect_short(field, found)),
             Json::Null | Json::Bool(_) => {}
@@ -292,7 +292,8 @@ impl Known {
                 *text = self.long.apply(short, text, |_| false);
             }
             Json::Number(number) => {
-                let digits = number.as_str().trim_end_matches(".0");
+                let digits = number.to_string();
+                let digits = digits.trim_end_matches(".0");
                 if (is_long(digits) || short.has(digits))
                     && let Some(placeholder) = digits.parse().ok().and_then(|number| self.numbers.get(&number))
                 {

@@ -48,7 +48,7 @@ fn unmasked(value: &Value, ty: &Type, placeholders: &Placeholders) -> Json {
             Err(_) => json!({"$unknown": true}),
         },
         ValueKind::Bool(value) => (*value).into(),
-        ValueKind::Number(number) => serde_json::from_str(&number.to_string()).unwrap_or(Json::Null),
+        ValueKind::Number(number) => crate::cty::json::number(number),
         ValueKind::String(text) => (&**text).into(),
         ValueKind::List(_, items) | ValueKind::Set(_, items) => {
             items.iter().map(|item| part(item, ty.element())).collect()

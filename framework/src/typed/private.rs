@@ -28,10 +28,11 @@ pub(super) fn store<P: Private>(private: &P, data: &mut PrivateData, type_name: 
     let unwritable = |reason: String| {
         Diagnostic::error(format!("Failed to store the private state of {type_name}"), format!("{reason}."))
     };
-    let json = serde_json::to_value(private).map_err(|error| unwritable(error.to_string()))?;
+    // A `Value` cannot hold every integer, so it serves only to compare.
+    let json = serde_json::to_value(private).ok();
     let before = data.get::<serde_json::Value>(KEY).ok().flatten();
-    if before.as_ref() == Some(&json) || (before.is_none() && json.is_null()) {
+    if json.is_some_and(|json| json == before.unwrap_or_default()) {
         return Ok(());
     }
-    data.set(KEY, &json).map_err(|error| unwritable(error.to_string()))
+    data.set(KEY, private).map_err(|error| unwritable(error.to_string()))
 }

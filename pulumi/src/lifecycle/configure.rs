@@ -8,7 +8,6 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning;
 use denobridge_core::provider::ConfigureProviderRequest;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
-use serde_json::Value as Json;
 
 use super::check::{Checked, failure, secret_inputs};
 use super::detailed_diff::{Change, DetailedDiff};
@@ -264,7 +263,7 @@ fn native_form(value: &PropertyValue, shape: &Shape) -> Result<PropertyValue, &'
 }
 
 fn from_json_text(text: &str) -> Result<PropertyValue, &'static str> {
-    let value: Json = serde_json::from_str(text).map_err(|_| "expected valid JSON")?;
+    let value = denobridge_core::cty::json::parse(text.as_bytes()).map_err(|_| "expected valid JSON")?;
     json::decode_value(value).map_err(|_| "the JSON contains an invalid Pulumi property value")
 }
 

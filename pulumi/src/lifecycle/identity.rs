@@ -90,7 +90,7 @@ impl EngineRequest {
         if !self.package.served.conventions.reads_identities_in_ids() {
             return Ok(None);
         }
-        let Ok(Json::Object(given)) = serde_json::from_str::<Json>(id) else { return Ok(None) };
+        let Ok(Json::Object(given)) = json::parse(id.as_bytes()) else { return Ok(None) };
         let value = identity_of(schema, given).map_err(|problem| {
             self.failed(&[format!("failed to parse the JSON import ID as a resource identity: {problem}")])
         })?;
@@ -102,7 +102,7 @@ fn identity_of(schema: &IdentitySchema, mut given: Map<String, Json>) -> Result<
     let mut attributes = Vec::new();
     for attribute in &schema.attributes {
         let camel = camel_case(&attribute.name);
-        let said = given.shift_remove(&*attribute.name).or_else(|| given.shift_remove(&camel));
+        let said = given.remove(&*attribute.name).or_else(|| given.remove(&camel));
         let value = match said.filter(|said| !said.is_null()) {
             Some(said) => json::from_json(&said, &attribute.ty)
                 .ok()

@@ -80,8 +80,9 @@ fn from_wire(value: WireValue) -> Json {
             let mut entries: Map<_, _> =
                 object.fields.into_iter().map(|(name, value)| (name, from_wire(value))).collect();
             if is_secret(&entries)
-                && let Some(value) = entries.shift_remove("value")
+                && let Some(value) = entries.get_mut("value").map(Json::take)
             {
+                entries.retain(|name, _| name != "value");
                 entries.insert(PLAINTEXT.to_owned(), value.to_string().into());
             }
             Json::Object(entries)

@@ -84,7 +84,7 @@ impl Records<'_> {
             !digits.is_number()
         });
         if numbers.is_empty() {
-            record.shift_remove("numbers");
+            record.retain(|name, _| name != "numbers");
         }
     }
 

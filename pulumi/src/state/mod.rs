@@ -151,9 +151,10 @@ pub fn is_ours(properties: &PropertyMap) -> bool {
 fn record(properties: &PropertyMap, name: &str) -> Result<Option<Map<String, Json>>, StateError> {
     match properties.get(name).map(PropertyValue::plain) {
         None | Some(PropertyValue::Null) => Ok(None),
-        Some(PropertyValue::String(text)) => {
-            serde_json::from_str(text).map(Some).map_err(|_| StateError::Meta("expected a JSON object"))
-        }
+        Some(PropertyValue::String(text)) => match denobridge_core::cty::json::parse(text.as_bytes()) {
+            Ok(Json::Object(record)) => Ok(Some(record)),
+            _ => Err(StateError::Meta("expected a JSON object")),
+        },
         Some(_) => Err(StateError::Meta("expected a string")),
     }
 }

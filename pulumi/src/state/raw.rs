@@ -85,7 +85,7 @@ pub(super) fn natural(property: &PropertyValue) -> Json {
 
 /// Converts a double using its shortest decimal representation, without an exponent.
 pub(super) fn number(double: f64) -> Json {
-    inputs::exact(double).and_then(|number| serde_json::from_str(&number.to_string()).ok()).unwrap_or(Json::Null)
+    inputs::exact(double).map_or(Json::Null, |number| json::number(&number))
 }
 
 /// Serializes JSON.

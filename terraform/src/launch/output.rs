@@ -186,9 +186,8 @@ fn entry(line: &str) -> Option<Entry> {
     let Value::Object(mut entry) = line.starts_with('{').then(|| serde_json::from_str(line).ok())?? else {
         return None;
     };
-    entry.shift_remove("@level");
-    let message = entry.shift_remove("@message")?.as_str()?.to_owned();
-    entry.shift_remove("@timestamp");
+    let message = entry.get("@message")?.as_str()?.to_owned();
+    entry.retain(|name, _| !matches!(name.as_str(), "@level" | "@message" | "@timestamp"));
     let fields = entry.into_iter().map(|(name, value)| {
         let value = match value {
             Value::String(text) => text,

@@ -92,7 +92,7 @@ pub(super) fn parse_json(raw: &RawState, what: &str) -> Result<Json, Diagnostic>
         };
         return Err(unreadable(reason.to_owned()));
     }
-    serde_json::from_slice(&raw.json).map_err(|error| {
+    json::parse(&raw.json).map_err(|error| {
         unreadable(format!("The stored data is not valid JSON: line {}, column {}.", error.line(), error.column()))
     })
 }
@@ -129,7 +129,7 @@ pub(crate) fn fitted(json: Json, ty: &Type) -> Json {
                 .attributes
                 .iter()
                 .map(|(name, ty)| {
-                    let value = stored.swap_remove(&**name).unwrap_or(Json::Null);
+                    let value = stored.remove(&**name).unwrap_or(Json::Null);
                     (name.to_string(), fitted(value, ty))
                 })
                 .collect(),

@@ -204,10 +204,10 @@ fn rounded(raw: &Json, exact: &mut bool) -> PropertyValue {
         Json::Bool(value) => PropertyValue::Bool(*value),
         Json::String(text) => PropertyValue::String(text.clone()),
         Json::Number(number) => {
-            let double = number.as_str().parse::<f64>().ok().filter(|double| double.is_finite());
+            let double = number.to_string().parse::<f64>().ok().filter(|double| double.is_finite());
             *exact &= double.is_some_and(|double| raw::number(double) == *raw);
             // A number outside the range of doubles becomes a string, which providers accept as a number.
-            double.map_or_else(|| PropertyValue::from(number.as_str()), PropertyValue::Number)
+            double.map_or_else(|| PropertyValue::String(number.to_string()), PropertyValue::Number)
         }
         Json::Array(items) => PropertyValue::Array(items.iter().map(|item| rounded(item, exact)).collect()),
         Json::Object(entries) => {
@@ -219,9 +219,8 @@ fn rounded(raw: &Json, exact: &mut bool) -> PropertyValue {
 fn replaced(content: &PropertyValue) -> Result<Json, DeltaError> {
     match member(content, TEXT)?.map(PropertyValue::plain) {
         None => Ok(member(content, "raw")?.map_or(Json::Null, raw::natural)),
-        Some(PropertyValue::String(text)) => {
-            serde_json::from_str(text).map_err(|_| DeltaError::new(DeltaProblem::Form("`replace`")))
-        }
+        Some(PropertyValue::String(text)) => denobridge_core::cty::json::parse(text.as_bytes())
+            .map_err(|_| DeltaError::new(DeltaProblem::Form("`replace`"))),
         Some(_) => form("`replace`"),
     }
 }

@@ -49,12 +49,22 @@ pub(super) fn records(value: &Value, outputs: &PropertyMap, names: &ObjectNames,
     }
     clear.write(&mut meta);
     sensitive.write(&mut sensitive_meta);
-    let mut records = PropertyMap::from([(META.to_owned(), PropertyValue::String(Json::Object(meta).to_string()))]);
+    let mut records = PropertyMap::from([(META.to_owned(), PropertyValue::String(text(meta)))]);
     if !sensitive_meta.is_empty() {
-        let record = PropertyValue::String(Json::Object(sensitive_meta).to_string());
+        let record = PropertyValue::String(text(sensitive_meta));
         records.insert(SENSITIVE_META.to_owned(), record.into_secret());
     }
     records
+}
+
+/// Serializes a record. The text is the same whether or not `serde_json` preserves the order of insertion.
+fn text(record: Map<String, Json>) -> String {
+    const ORDER: [&str; 7] =
+        ["form", "schemaVersion", "identity", "identitySchemaVersion", "private", "types", "numbers"];
+    let mut fields = Vec::from_iter(record);
+    fields.sort_by_key(|(name, _)| ORDER.iter().position(|known| known == name));
+    let fields: Vec<String> = fields.into_iter().map(|(name, value)| format!("{}:{value}", Json::from(name))).collect();
+    format!("{{{}}}", fields.join(","))
 }
 
 /// Reads a stored state. Missing records use default values.

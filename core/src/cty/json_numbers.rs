@@ -1,0 +1,78 @@
+//! Exact numbers in `serde_json` values.
+//!
+//! Cargo applies a dependency's features to the whole program, and `arbitrary_precision` breaks ordinary serde code. The
+//! crates that a provider depends on therefore work with and without that feature. Without it, a number that `serde_json`
+//! would round is held as a string of its digits, which type-directed decoding reads as a number.
+
+use std::borrow::Cow;
+use std::sync::LazyLock;
+
+use serde_json::Value as Json;
+
+use super::Number;
+
+static KEEPS_DIGITS: LazyLock<bool> =
+    LazyLock::new(|| "0.10".parse::<serde_json::Number>().is_ok_and(|number| number.to_string() == "0.10"));
+
+/// Parses JSON without rounding. A number that `serde_json` cannot hold becomes a string of its digits.
+///
+/// # Errors
+/// Fails if the text is not valid JSON.
+pub fn parse(text: &[u8]) -> Result<Json, serde_json::Error> {
+    if *KEEPS_DIGITS { serde_json::from_slice(text) } else { serde_json::from_slice(&quote_numbers(text, is_rounded)) }
+}
+
+/// Converts a number without rounding. If `serde_json` cannot hold it, the result is a string of its digits.
+#[must_use]
+pub fn number(number: &Number) -> Json {
+    if let Some(integer) = number.to_i64() {
+        return integer.into();
+    }
+    let digits = number.to_string();
+    let is_exact = |held: &serde_json::Number| *KEEPS_DIGITS || held.to_string().parse().as_ref() == Ok(number);
+    // `serde_json` may parse a double's shortest digits as the neighbouring double.
+    let double = || serde_json::Number::from_f64(number.to_f64()).filter(is_exact);
+    digits.parse().ok().filter(is_exact).or_else(double).map_or(Json::String(digits), Json::Number)
+}
+
+fn is_rounded(literal: &str) -> bool {
+    match literal.parse::<serde_json::Number>() {
+        Ok(held) => held.is_f64() && held.to_string().parse::<Number>() != literal.parse(),
+        Err(_) => literal.parse().is_ok_and(f64::is_infinite),
+    }
+}
+
+/// Puts quotes around the selected number literals.
+fn quote_numbers(text: &[u8], is_selected: fn(&str) -> bool) -> Cow<'_, [u8]> {
+    let (mut quoted, mut copied, mut position, mut in_string) = (Vec::new(), 0, 0, false);
+    while let Some(rest @ [byte, ..]) = text.get(position..) {
+        position += match byte {
+            b'\\' => 2,
+            b'-' | b'0'..=b'9' if !in_string => {
+                let length = rest.iter().take_while(|byte| byte.is_ascii_digit() || b"+-.eE".contains(byte)).count();
+                if str::from_utf8(&rest[..length]).is_ok_and(is_selected) {
+                    quoted.extend([&text[copied..position], b"\"", &rest[..length], b"\""].concat());
+                    copied = position + length;
+                }
+                length
+            }
+            _ => {
+                in_string ^= *byte == b'"';
+                1
+            }
+        };
+    }
+    if copied == 0 { text.into() } else { [&quoted, &text[copied..]].concat().into() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn quotes_only_selected_literals() {
+        let quoted = quote_numbers(br#"{"1.5\"2.5\\":[-1.5e+3,7,true],"b":0.25} "#, |literal| literal.contains('.'));
+        assert_eq!(&*quoted, br#"{"1.5\"2.5\\":["-1.5e+3",7,true],"b":"0.25"} "#);
+        assert_eq!(&*quote_numbers(b"\"\\", |_| true), b"\"\\");
+    }
+}

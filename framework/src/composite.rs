@@ -25,7 +25,7 @@
 //! impl DataSource for Lookup {
 //!     type Model = Setting;
 //!
-//!     async fn read(&self, _: &Context, _: Asked<'_, Setting>) -> Result<Setting, Failure> {
+//!     async fn read(&self, _: &Context, _: ConfigRequest<'_, Setting>) -> Result<Setting, Failure> {
 //!         Ok(Setting { value: self.0.into() })
 //!     }
 //! }
@@ -34,7 +34,7 @@
 //! impl EphemeralResource for Lookup {
 //!     type Model = Setting;
 //!
-//!     async fn open(&self, _: &Context, _: Opening<'_, Self>) -> Result<Setting, Failure> {
+//!     async fn open(&self, _: &Context, _: OpenRequest<'_, Self>) -> Result<Setting, Failure> {
 //!         Ok(Setting { value: self.0.into() })
 //!     }
 //! }

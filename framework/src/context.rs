@@ -2,6 +2,7 @@
 
 use std::any::Any;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use denobridge_core::Call;
 use denobridge_core::cty::Value;
@@ -79,6 +80,32 @@ impl Context {
     #[must_use]
     pub fn call(&self) -> &Call {
         &self.call
+    }
+
+    /// Calls `poll` with growing pauses until it returns a value, for example until a new object is ready. `goal`
+    /// completes the phrase "waiting for".
+    ///
+    /// # Errors
+    /// Fails if `poll` fails, or as soon as the operation times out or is cancelled.
+    pub async fn wait_for<T, F>(&self, goal: &str, mut poll: impl FnMut() -> F) -> Result<T, Failure>
+    where
+        F: Future<Output = Result<Option<T>, Failure>>,
+    {
+        let polling = async {
+            let mut pause = Duration::from_millis(100);
+            loop {
+                if let Some(value) = poll().await? {
+                    return Ok(value);
+                }
+                tokio::time::sleep(pause).await;
+                pause = (pause * 2).min(Duration::from_secs(5));
+            }
+        };
+        self.call.cancellation().run_until_cancelled(polling).await.unwrap_or_else(|| {
+            let has_expired = self.call.deadline().is_some_and(|deadline| deadline <= Instant::now());
+            let event = if has_expired { "timed out" } else { "was cancelled" };
+            Err(Failure::new("", format!("The operation {event} while waiting for {goal}.")))
+        })
     }
 
     /// Returns the component's type name, such as `example_thing`.

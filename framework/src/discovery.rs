@@ -21,8 +21,8 @@
 //! impl DataSource for Hosts {
 //!     type Model = Host;
 //!
-//!     async fn read(&self, _: &Context, asked: Asked<'_, Host>) -> Result<Host, Failure> {
-//!         Ok(Host { address: "127.0.0.1".into(), ..asked.config })
+//!     async fn read(&self, _: &Context, request: ConfigRequest<'_, Host>) -> Result<Host, Failure> {
+//!         Ok(Host { address: "127.0.0.1".into(), ..request.config })
 //!     }
 //! }
 //!

@@ -1,11 +1,13 @@
 //! Converts panics in component handlers to diagnostics.
 
 use std::any::Any;
-use std::future::Future;
-use std::panic::AssertUnwindSafe;
+use std::future::{Future, poll_fn};
+use std::pin::pin;
+use std::task::Poll;
 
 use denobridge_core::Diagnostic;
-use futures::FutureExt;
+
+use crate::panics;
 
 /// Names a running handler in diagnostics, as in "Failed to create example_thing".
 #[derive(Clone, Copy, Debug)]
@@ -39,11 +41,12 @@ impl HandlerLabel<'_> {
 
 /// Runs a handler and converts a panic to a diagnostic.
 pub(crate) async fn guarded<T>(operation: HandlerLabel<'_>, handler: impl Future<Output = T>) -> Result<T, Diagnostic> {
-    // After a panic, partially updated data is either behind the handler's poisoned locks or dropped here.
-    AssertUnwindSafe(handler)
-        .catch_unwind()
-        .await
-        .map_err(|panic| operation.error(format_args!("The provider panicked: {}", message_of(&*panic))))
+    let mut handler = pin!(handler);
+    poll_fn(|context| match panics::catch(|| handler.as_mut().poll(context)) {
+        Ok(poll) => poll.map(Ok),
+        Err(panic) => Poll::Ready(Err(operation.error(panic))),
+    })
+    .await
 }
 
 pub(crate) fn message_of(panic: &(dyn Any + Send)) -> &str {

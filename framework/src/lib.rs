@@ -2,10 +2,12 @@
 //!
 //! Import the [`prelude`], derive a [`model::Model`], implement a trait such as [`typed::Resource`], and register it
 //! with a [`ProviderBuilder`]. The [`typed`] module has a short example, and `examples/minimal` is a complete plugin.
+//! The `denobridge-plugin` crate serves and packages a provider.
 //!
 //! | Module | Purpose |
 //! |---|---|
 //! | [`typed`], [`model`] | Component traits whose values are Rust structs |
+//! | [`validators`] | Common field validators |
 //! | [`erased`] | Object-safe component traits for run-time schemas, such as those of scripts |
 //! | [`provider`] | Builds the [`denobridge_core::Provider`] that decodes, validates and dispatches requests |
 //! | [`schema`], [`plan`] | Schema builders, schema validation and plan modification |
@@ -35,6 +37,7 @@ pub mod host;
 pub mod hub;
 pub mod instances;
 pub mod model;
+mod panics;
 pub mod plan;
 pub mod prelude;
 pub mod private;
@@ -43,6 +46,7 @@ pub mod schema;
 mod server;
 pub mod typed;
 pub mod validate;
+pub mod validators;
 
 pub use blocking::blocking;
 pub use composite::Composite;

@@ -1,21 +1,29 @@
 //! Plan modification. The framework transforms the host's proposed new state in this order:
 //!
-//! 1. Apply defaults and set write-only attributes to null.
-//! 2. If the plan differs from the prior state, mark unconfigured computed attributes as unknown and apply each
-//!    [`PlanModifier`].
+//! 1. Apply defaults and `use_state_for_unknown`, ignore changes of spelling, and set write-only attributes to null.
+//! 2. If the plan differs from the prior state in more than its timeouts, find the changes that force replacement, mark
+//!    unconfigured computed attributes as unknown and apply each [`PlanModifier`].
 //! 3. Call the resource's `modify_plan`.
 //! 4. Sort and deduplicate the paths that require replacement.
 
-mod defaults;
+mod equality;
+mod fallbacks;
 mod generated;
+pub(crate) mod parts;
+mod replacement;
 mod unknowns;
 
-use denobridge_core::cty::{Path, PathStep, Value};
-use denobridge_core::planning::{same_value, write_only_nulled};
-use denobridge_core::schema::{AttributeType, Block};
+use std::sync::Arc;
 
+use denobridge_core::cty::{Path, Value};
+use denobridge_core::planning::{same_value, write_only_nulled};
+use denobridge_core::schema::Block;
+
+pub(crate) use equality::with_requested_spelling;
+pub(crate) use fallbacks::with_defaults;
 pub use generated::config_of;
 
+use crate::model::FieldRules;
 use crate::private::PrivateData;
 
 /// Modifies the plan for one attribute.
@@ -55,14 +63,31 @@ pub struct PlanEdit {
 /// The schema information that planning needs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rules {
-    block: std::sync::Arc<Block>,
-    modifiers: std::sync::Arc<[PlanModifier]>,
+    block: Arc<Block>,
+    modifiers: Arc<[PlanModifier]>,
+    pub fields: Arc<FieldRules>,
 }
 
 impl Rules {
-    pub fn new(block: &Block, mut modifiers: Vec<PlanModifier>) -> Self {
-        annotated_replacements(block, &mut modifiers);
-        Self { block: std::sync::Arc::new(block.clone()), modifiers: modifiers.into() }
+    pub fn new(block: &Block, modifiers: Vec<PlanModifier>) -> Self {
+        Self::with_fields(block, modifiers, FieldRules::default())
+    }
+
+    pub fn with_fields(block: &Block, modifiers: Vec<PlanModifier>, fields: FieldRules) -> Self {
+        Self {
+            block: Arc::new(block.clone()),
+            modifiers: modifiers.into(),
+            fields: Arc::new(fields.with_schema(block)),
+        }
+    }
+
+    /// Whether two states differ in their timeouts and in nothing else.
+    pub fn changes_only_timeouts(&self, prior: &Value, planned: &Value) -> bool {
+        let timeouts = self.fields.timeouts().and_then(|name| Some((name, prior.attribute(name)?)));
+        timeouts.is_some_and(|(name, timeouts)| {
+            !same_value(prior, planned)
+                && same_value(prior, &planned.clone().with_attribute(Arc::clone(name), timeouts.clone()))
+        })
     }
 }
 
@@ -102,13 +127,22 @@ impl PlanEdit {
             (true, false) => PlanKind::Create,
             (false, false) => PlanKind::Update,
         };
-        let planned = write_only_nulled(&rules.block, &defaults::filled(&rules.block, &proposed, &config));
+        let planned =
+            write_only_nulled(&rules.block, &fallbacks::apply(&rules.fields, Some(&prior), &config, &proposed));
         let mut edit =
             Self { kind, config, prior, private, planned, requires_replace: Vec::new(), rules: rules.clone() };
-        if edit.has_changes() {
+        if edit.has_changes() && !rules.changes_only_timeouts(&edit.prior, &edit.planned) {
+            if kind == PlanKind::Update {
+                edit.requires_replace = replacement::paths(&rules.fields, &edit.prior, &edit.planned);
+            }
             edit.expect_changes();
         }
         edit
+    }
+
+    /// The name of the timeouts attribute or block.
+    pub(crate) fn timeouts(&self) -> Option<&Arc<str>> {
+        self.rules.fields.timeouts()
     }
 
     /// The planned state and the sorted paths that require replacement.
@@ -173,9 +207,8 @@ impl PlanEdit {
         if self.planned.is_null() {
             return;
         }
-        let unknown = unknowns::computed_unknown(&self.rules.block, &self.planned, &self.config);
-        self.planned = defaults::filled(&self.rules.block, &unknown, &self.config);
-        for modifier in &*std::sync::Arc::clone(&self.rules.modifiers) {
+        self.planned = unknowns::computed_unknown(&self.rules.block, &self.planned, &self.config);
+        for modifier in &*Arc::clone(&self.rules.modifiers) {
             self.apply_modifier(modifier);
         }
     }
@@ -220,26 +253,6 @@ fn is_in_unknown(value: &Value, path: &Path) -> bool {
         }
     }
     false
-}
-
-/// Collects attributes with the `replaces` annotation that have a fixed path: at the root or in single nested
-/// attributes.
-fn annotated_replacements(block: &Block, modifiers: &mut Vec<PlanModifier>) {
-    fn walk(attributes: &[denobridge_core::schema::Attribute], path: &mut Path, found: &mut Vec<PlanModifier>) {
-        for attribute in attributes {
-            path.push(PathStep::Attribute(std::sync::Arc::clone(&attribute.name)));
-            if attribute.annotations.as_ref().is_some_and(|annotations| annotations.replaces) {
-                found.push(PlanModifier::RequiresReplace(path.clone()));
-            }
-            if let AttributeType::Nested(nested) = &attribute.ty
-                && nested.nesting == denobridge_core::schema::Nesting::Single
-            {
-                walk(&nested.attributes, path, found);
-            }
-            path.pop();
-        }
-    }
-    walk(&block.attributes, &mut Path::root(), modifiers);
 }
 
 #[cfg(test)]

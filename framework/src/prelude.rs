@@ -7,12 +7,23 @@ pub use denobridge_framework_macros::{
 };
 
 pub use crate::context::Context;
-pub use crate::explained;
-pub use crate::model::{Model, ModelValue, Secret, Tf, ToValue};
+pub use crate::model::{Model, ModelValue, Secret, StringEnum, Tf, ToValue};
 pub use crate::plan::PlanKind;
 pub use crate::provider::{BuildError, ProviderBuilder};
 pub use crate::typed::{
-    Action, Asked, Capability, Change, Closing, Configuration, DataSource, EphemeralResource, Failure, Find, Function,
-    FunctionFailure, Identity, Invocation, ListResource, Moves, Opening, Outcome, Planned, Planning, Removed, Renewing,
-    Resource, Search, Sought, StateStore, Stored, Upgrades,
+    Action, Capability, CloseRequest, ConfigRequest, ConfigureRequest, CreateRequest, DataSource, DeleteRequest,
+    EphemeralResource, Failure, Function, FunctionFailure, Identity, ImportByIdentityRequest, ImportRequest,
+    InvokeRequest, ListRequest, ListResource, ListResult, ModifyPlanRequest, Moves, OpenRequest, Outcome, ReadRequest,
+    RenewRequest, Resource, StateStore, UpdateRequest, Upgrades,
+};
+pub use crate::validators;
+
+// Released names.
+#[doc(hidden)]
+pub use crate::{
+    explained,
+    typed::{
+        Asked, Change, Closing, Configuration, Find, Invocation, Opening, Planned, Planning, Removed, Renewing, Search,
+        Sought, Stored,
+    },
 };

@@ -17,6 +17,7 @@ use crate::erased::{
 };
 use crate::hub::{Component, Hub, Registration};
 use crate::instances::Lifecycle;
+use crate::model::FieldRules;
 use crate::schema::SchemaProblem;
 use crate::server::Server;
 
@@ -29,6 +30,13 @@ pub(crate) type Defer = Box<dyn Fn(&Value) -> Option<Deferred> + Send + Sync>;
 
 pub(crate) type Configure =
     Box<dyn Fn(ConfigureContext) -> Pin<Box<dyn Future<Output = Configured> + Send>> + Send + Sync>;
+
+/// The behaviour of the model that declares the provider configuration.
+#[derive(Clone)]
+pub(crate) struct ConfigModel {
+    pub rules: FieldRules,
+    pub check: fn(&Value) -> Diagnostics,
+}
 
 /// The request for [`ProviderBuilder::configure`].
 #[derive(Clone, Debug)]
@@ -120,6 +128,7 @@ fn listed(problems: &[SchemaProblem]) -> String {
 pub struct ProviderBuilder {
     pub(crate) name: String,
     pub(crate) config_schema: Schema,
+    pub(crate) config_model: Option<ConfigModel>,
     pub(crate) meta_schema: Option<Schema>,
     pub(crate) validate: Option<Validate>,
     pub(crate) configure: Option<Configure>,
@@ -150,6 +159,7 @@ impl ProviderBuilder {
         Self {
             name: name.into(),
             config_schema: Schema::default(),
+            config_model: None,
             meta_schema: None,
             validate: None,
             configure: None,

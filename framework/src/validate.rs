@@ -1,6 +1,7 @@
 //! Validates a configuration against a schema. Unknown values are skipped until apply.
 
 use denobridge_core::cty::{Path, PathStep, Value};
+use denobridge_core::planning::same_value;
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedBlock, Nesting};
 use denobridge_core::{Diagnostic, Diagnostics};
 
@@ -35,7 +36,7 @@ fn in_attributes(attributes: &[Attribute], value: &Value, path: &mut Path, found
             (Some(_), _) if attribute.computed && !attribute.optional && !attribute.required => {
                 found.push(read_only(path));
             }
-            (Some(value), _) if !allowed(attribute, value) => found.push(not_allowed(attribute, path)),
+            (Some(value), _) if !allowed(attribute, value) => found.push(not_allowed(attribute, value, path)),
             (Some(value), AttributeType::Nested(nested)) => {
                 each_object(nested.nesting, value, path, &mut |object, path| {
                     in_attributes(&nested.attributes, object, path, found);
@@ -90,16 +91,78 @@ fn each_object(nesting: Nesting, value: &Value, path: &mut Path, visit: &mut dyn
     }
 }
 
-/// Whether the value is allowed or unknown.
 fn allowed(attribute: &Attribute, value: &Value) -> bool {
-    let values = attribute.annotations.as_ref().map(|annotations| &annotations.enum_values);
-    values.is_none_or(|values| values.is_empty() || !value.is_wholly_known() || values.contains(value))
+    attribute.annotations.as_ref().is_none_or(|annotations| is_allowed(&annotations.enum_values, value))
 }
 
-fn not_allowed(attribute: &Attribute, path: &Path) -> Diagnostic {
-    let values = attribute.annotations.iter().flat_map(|annotations| &annotations.enum_values);
-    let names: Vec<String> = values.map(|value| format!("{value:?}")).collect();
-    Diagnostic::error("Value not allowed", format!("\"{path}\" must be one of {}.", names.join(", "))).at(path.clone())
+/// Whether a value, or each element of a collection, is null, unknown or one of `allowed`. An empty list allows all.
+pub(crate) fn is_allowed(allowed: &[Value], value: &Value) -> bool {
+    if restricts_elements(allowed, value) {
+        return value.children().all(|element| is_allowed(allowed, element));
+    }
+    allowed.is_empty()
+        || value.is_null()
+        || !value.is_wholly_known()
+        || allowed.iter().any(|allowed| same_value(allowed, value))
+}
+
+fn restricts_elements(allowed: &[Value], value: &Value) -> bool {
+    !allowed.is_empty() && value.ty().is_collection() && allowed.iter().all(|allowed| allowed.ty() != value.ty())
+}
+
+/// Describes the allowed values, after an attribute's name.
+pub(crate) fn allowed_values(allowed: &[Value], value: &Value) -> String {
+    let names: Vec<String> = allowed.iter().map(|value| format!("{value:?}")).collect();
+    let verb = if restricts_elements(allowed, value) { "contain only" } else { "be one of" };
+    format!("must {verb} {}", names.join(", "))
+}
+
+fn not_allowed(attribute: &Attribute, value: &Value, path: &Path) -> Diagnostic {
+    let allowed = attribute.annotations.as_ref().map_or(&[][..], |annotations| &annotations.enum_values);
+    Diagnostic::error("Value not allowed", format!("\"{path}\" {}.", allowed_values(allowed, value))).at(path.clone())
+}
+
+/// Warns about a deprecated component, and about the deprecated attributes and blocks that its configuration sets.
+pub(crate) fn deprecations(block: &Block, config: &Value) -> Diagnostics {
+    let mut found = Diagnostics::new();
+    found.extend(block.deprecation.iter().map(|message| Diagnostic::warning("Deprecated", message)));
+    deprecated_parts(&block.attributes, &block.blocks, config, &mut Path::root(), &mut found);
+    found
+}
+
+fn deprecated_parts(
+    attributes: &[Attribute],
+    blocks: &[NestedBlock],
+    object: &Value,
+    path: &mut Path,
+    found: &mut Diagnostics,
+) {
+    let attributes = attributes.iter().map(|attribute| {
+        let nested = match &attribute.ty {
+            AttributeType::Nested(nested) => Some((nested.nesting, &nested.attributes[..], &[][..])),
+            AttributeType::Plain(_) => None,
+        };
+        (&attribute.name, attribute.deprecation.as_ref(), nested)
+    });
+    let is_present =
+        |nested: &&NestedBlock| object.attribute(&nested.name).is_some_and(|it| it.children().next().is_some());
+    let blocks = blocks.iter().filter(is_present).map(|NestedBlock { name, nesting, block, .. }| {
+        (name, block.deprecation.as_ref(), Some((*nesting, &block.attributes[..], &block.blocks[..])))
+    });
+    for (name, deprecation, nested) in attributes.chain(blocks) {
+        let Some(value) = object.attribute(name).filter(|value| !value.is_null() && value.is_known()) else { continue };
+        path.push(PathStep::Attribute(name.clone()));
+        if let Some(message) = deprecation {
+            let detail = format!("\"{path}\" is deprecated. {message}");
+            found.push(Diagnostic::warning("Deprecated argument", detail.trim_end()).at(path.clone()));
+        }
+        if let Some((nesting, attributes, blocks)) = nested {
+            each_object(nesting, value, path, &mut |object, path| {
+                deprecated_parts(attributes, blocks, object, path, found)
+            });
+        }
+        path.pop();
+    }
 }
 
 fn missing(path: &Path) -> Diagnostic {

@@ -40,6 +40,8 @@ def document_cached(arguments: list[str], directory: Path, cache: Path) -> None:
 def main() -> None:
     arguments = [argument for argument in sys.argv[1:] if argument != "--test"]
     arguments += ["-Zunstable-options", "--output-format=json", "--cap-lints=allow"]
+    # Released names stay available after they leave the documentation.
+    arguments.append("--document-hidden-items")
     selected = os.environ.get("RUSTDOC_JSON_CRATES")
     if selected and option_values(arguments, "--crate-name")[0] not in selected.split(","):
         return

@@ -5,6 +5,7 @@ use quote::{format_ident, quote};
 use syn::{Error, ImplItem, ItemImpl, Result, parse_quote};
 
 use crate::arguments::Arguments;
+use crate::request;
 
 /// A component kind that is defined by a trait `impl`.
 pub struct Kind {
@@ -33,6 +34,9 @@ pub fn expand(kind: &Kind, arguments: &Arguments, mut item: ItemImpl) -> Result<
     if of_trait.is_none_or(|segment| segment.ident != kind.of_trait) {
         let message = format!("this attribute must be applied to an `impl {} for …` block", kind.of_trait);
         return Err(Error::new_spanned(&item.self_ty, message));
+    }
+    if kind.of_trait == "Resource" {
+        request::adapt(&mut item);
     }
     fill_in(kind, &mut item);
     let marker = marker(kind, arguments, &item)?;

@@ -3,7 +3,8 @@
 use proc_macro2::{Span, TokenStream};
 use quote::quote;
 use syn::meta::ParseNestedMeta;
-use syn::{Attribute, Error, Expr, ExprArray, ExprLit, Lit, LitInt, LitStr, Meta, Path, Result};
+use syn::punctuated::Punctuated;
+use syn::{Attribute, Error, Expr, ExprArray, ExprLit, Lit, LitInt, LitStr, Meta, Result, Token};
 
 /// A description and its format.
 #[derive(Default)]
@@ -68,7 +69,16 @@ pub struct Options {
     pub sensitive: bool,
     pub write_only: bool,
     pub default: Option<Expr>,
-    pub checks: Vec<Path>,
+    pub validators: Vec<Expr>,
+    pub element_validators: Vec<Expr>,
+    pub key_validators: Vec<Expr>,
+    /// The variant of `support::Relation`, and the other attributes.
+    pub relations: Vec<(&'static str, Vec<LitStr>)>,
+    pub equal: Option<Expr>,
+    pub replace_if: Option<Expr>,
+    /// Environment variables, in order of precedence.
+    pub variables: Vec<LitStr>,
+    pub timeouts: bool,
     pub one_of: Option<ExprArray>,
     pub blocks: Option<Nesting>,
     pub nested: Option<Nesting>,
@@ -95,7 +105,8 @@ impl Options {
             "computed" => self.computed = true,
             "description" => self.description = Description { text: text(meta)?.value(), markdown: false },
             "deprecated" => self.deprecated = Some(text(meta)?.value()),
-            _ => return Err(meta.error("unknown struct option; expected `computed`, `description` or `deprecated`")),
+            "timeouts" => self.timeouts = true,
+            word => return Err(meta.error(unknown_option(word, STRUCT_OPTIONS))),
         }
         Ok(())
     }
@@ -105,12 +116,21 @@ impl Options {
             "required" => self.required = true,
             "optional" => self.optional = true,
             "computed" => self.computed = true,
-            "keep" => self.keep = true,
-            "replace" => self.replace = true,
+            "use_state_for_unknown" | "keep" => self.keep = true,
+            "requires_replace" | "replace" => self.replace = true,
+            "requires_replace_if" => self.replace_if = Some(function(meta)?),
+            "equal" => self.equal = Some(function(meta)?),
+            "env" => self.variables.push(text(meta)?),
             "sensitive" => self.sensitive = true,
             "write_only" => self.write_only = true,
             "default" => self.default = Some(meta.value()?.parse()?),
-            "check" => self.checks.push(text(meta)?.parse()?),
+            "validate" | "check" => self.validators.push(function(meta)?),
+            "validate_each" => self.element_validators.push(function(meta)?),
+            "validate_keys" => self.key_validators.push(function(meta)?),
+            "conflicts_with" => self.relations.push(("ConflictsWith", names(meta)?)),
+            "also_requires" => self.relations.push(("AlsoRequires", names(meta)?)),
+            "exactly_one_of" => self.relations.push(("ExactlyOneOf", names(meta)?)),
+            "at_least_one_of" => self.relations.push(("AtLeastOneOf", names(meta)?)),
             "one_of" => self.one_of = Some(meta.value()?.parse()?),
             "blocks" => self.blocks = Some(Nesting::parse(&text(meta)?, &BLOCKS)?),
             "nested" => self.nested = Some(Nesting::parse(&text(meta)?, &NESTED)?),
@@ -119,7 +139,7 @@ impl Options {
             "name" => self.name = Some(text(meta)?.value()),
             "description" => self.description = Description { text: text(meta)?.value(), markdown: false },
             "deprecated" => self.deprecated = Some(text(meta)?.value()),
-            _ => return Err(meta.error("unknown field option; see the documentation of `#[derive(Model)]`")),
+            word => return Err(meta.error(unknown_option(word, FIELD_OPTIONS))),
         }
         Ok(())
     }
@@ -127,10 +147,25 @@ impl Options {
     /// Rejects conflicting options at compile time instead of at provider startup.
     pub fn refuse_contradictions(&self, span: Span) -> Result<()> {
         let refuse = |message: &str| Err(Error::new(span, message));
+        if self.replace && self.replace_if.is_some() {
+            return refuse("use either `requires_replace` or `requires_replace_if`");
+        }
         if self.blocks.is_some() {
-            let flags = [self.required, self.optional, self.keep, self.replace, self.sensitive, self.write_only];
-            if flags.contains(&true) || self.default.is_some() || self.one_of.is_some() || self.nested.is_some() {
-                return refuse("attribute options cannot be used with `blocks`; use `min` and `max` to require blocks");
+            if self.required || self.optional {
+                return refuse("a block is neither `required` nor `optional`; use `min` and `max` to require blocks");
+            }
+            let attribute_options = [
+                ("use_state_for_unknown", self.keep),
+                ("sensitive", self.sensitive),
+                ("write_only", self.write_only),
+                ("default", self.default.is_some()),
+                ("one_of", self.one_of.is_some()),
+                ("nested", self.nested.is_some()),
+                ("equal", self.equal.is_some()),
+                ("env", !self.variables.is_empty()),
+            ];
+            if let Some((option, _)) = attribute_options.iter().find(|(_, is_set)| *is_set) {
+                return refuse(&format!("`{option}` cannot be used with `blocks`; set it on the block's attributes"));
             }
             return Ok(());
         }
@@ -155,9 +190,51 @@ impl Options {
             }
         }
         if self.keep && !self.computed {
-            return refuse("`keep` requires `computed`");
+            return refuse("`use_state_for_unknown` requires `computed`");
+        }
+        if self.computed && !self.variables.is_empty() {
+            return refuse("a setting with `env` cannot be `computed`");
         }
         Ok(())
+    }
+}
+
+const STRUCT_OPTIONS: &[&str] = &["computed", "deprecated", "description", "timeouts"];
+
+const FIELD_OPTIONS: &[&str] = &[
+    "also_requires",
+    "at_least_one_of",
+    "blocks",
+    "computed",
+    "conflicts_with",
+    "default",
+    "deprecated",
+    "description",
+    "env",
+    "equal",
+    "exactly_one_of",
+    "max",
+    "min",
+    "name",
+    "nested",
+    "one_of",
+    "optional",
+    "required",
+    "requires_replace",
+    "requires_replace_if",
+    "sensitive",
+    "use_state_for_unknown",
+    "validate",
+    "validate_each",
+    "validate_keys",
+    "write_only",
+];
+
+fn unknown_option(word: &str, known: &[&str]) -> String {
+    let distances = known.iter().map(|option| (strsim::damerau_levenshtein(word, option), option));
+    match distances.min().filter(|(distance, _)| *distance <= 2) {
+        Some((_, option)) => format!("unknown option `{word}`; did you mean `{option}`?"),
+        None => format!("unknown option `{word}`; expected one of: {}", known.join(", ")),
     }
 }
 
@@ -177,6 +254,22 @@ fn word(meta: &ParseNestedMeta<'_>) -> String {
 
 fn text(meta: &ParseNestedMeta<'_>) -> Result<LitStr> {
     meta.value()?.parse()
+}
+
+/// An expression for a function, or its path in a string.
+fn function(meta: &ParseNestedMeta<'_>) -> Result<Expr> {
+    match meta.value()?.parse()? {
+        Expr::Lit(ExprLit { lit: Lit::Str(path), .. }) => path.parse(),
+        expression => Ok(expression),
+    }
+}
+
+/// A list of attribute names, such as `["a", "b"]`.
+fn names(meta: &ParseNestedMeta<'_>) -> Result<Vec<LitStr>> {
+    let input = meta.value()?;
+    let content;
+    syn::bracketed!(content in input);
+    Ok(Punctuated::<LitStr, Token![,]>::parse_terminated(&content)?.into_iter().collect())
 }
 
 /// Returns the doc comment without the leading space of each line.

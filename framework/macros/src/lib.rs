@@ -2,10 +2,13 @@
 //! generated code refers to that crate.
 
 mod arguments;
+mod behavior;
 mod component;
+mod enumeration;
 mod field;
 mod function;
 mod model;
+mod request;
 
 use proc_macro::TokenStream;
 use syn::{DeriveInput, ItemFn, ItemImpl, parse_macro_input};
@@ -13,27 +16,22 @@ use syn::{DeriveInput, ItemFn, ItemImpl, parse_macro_input};
 use arguments::Arguments;
 use component::Kind;
 
-/// Derives a schema and value conversions for a struct. The struct can describe a component, a nested block or a nested
-/// attribute. Doc comments become Markdown descriptions.
+/// Derives a schema and value conversions. A struct can describe a component, a nested block or a nested attribute, and
+/// its doc comments become Markdown descriptions. An enum without fields becomes a string with a fixed set of values.
 ///
-/// Fields accept these options in `#[tf(…)]`:
+/// `docs/reference/rust-models.md` in the repository describes every `#[tf(…)]` option:
 ///
-/// | Option | Effect |
+/// | Purpose | Field options |
 /// |---|---|
-/// | `required`, `optional`, `computed` | Whether the configuration or the provider sets the value. Defaults to optional. |
-/// | `default = …` | Planned when the configuration omits the attribute. Implies optional and computed. |
-/// | `keep` | Plans the prior value of a computed attribute instead of an unknown value. |
-/// | `replace` | Changing the value forces replacement. |
-/// | `sensitive`, `write_only` | Hides the value in output, or omits it from plan and state, respectively. |
-/// | `check = "function"` | A repeatable validator, `fn(&T) -> Result<(), impl Display>`. The message follows the attribute name and must not contain secrets. |
-/// | `one_of = […]` | Restricts the allowed values. |
-/// | `blocks = "list"` | Declares nested blocks: `list`, `set`, `map`, `single` or `group`. `min` and `max` limit their count. |
-/// | `nested = "set"` | Overrides the nesting mode: `list`, `set`, or `object` for a plain object type. |
-/// | `name = "…"` | Overrides the attribute name. |
-/// | `description = "…"` | Sets a plain-text description. |
-/// | `deprecated = "…"` | Deprecates the attribute with this message. |
+/// | Who sets the value | `required`, `optional`, `computed`, `default`, `env` |
+/// | Secrets | `sensitive`, `write_only` |
+/// | Plans | `use_state_for_unknown`, `requires_replace`, `requires_replace_if`, `equal` |
+/// | Values | `validate`, `validate_each`, `validate_keys`, `one_of` |
+/// | Relations | `conflicts_with`, `also_requires`, `exactly_one_of`, `at_least_one_of` |
+/// | Nesting | `blocks`, `min`, `max`, `nested` |
+/// | Names and documentation | `name`, `description`, `deprecated` |
 ///
-/// The struct accepts `deprecated = "…"`, `description = "…"` and, for blocks that the provider may set, `computed`.
+/// A struct accepts `description`, `deprecated`, `computed` and `timeouts`. An enum's variant accepts `name`.
 #[proc_macro_derive(Model, attributes(tf))]
 pub fn model(input: TokenStream) -> TokenStream {
     model::expand(&parse_macro_input!(input as DeriveInput)).unwrap_or_else(syn::Error::into_compile_error).into()
@@ -48,7 +46,8 @@ fn component(kind: &Kind, arguments: TokenStream, item: TokenStream) -> TokenStr
 }
 
 /// Completes an `impl Resource`. Sets `UPDATES` and `GENERATES_CONFIG` according to whether `update` and
-/// `generate_config` are implemented. `Private` and `Identity` default to `()`.
+/// `generate_config` are implemented. `Private` and `Identity` default to `()`. Lets `create`, `update`, `import` and
+/// `import_by_identity` take `CreateRequest`, `UpdateRequest`, `ImportRequest` and `ImportByIdentityRequest`.
 ///
 /// - `name = "…"` registers the resource for `ProviderBuilder::discover` under this type name.
 /// - `new = …` constructs the resource, or a `Result` of it, instead of `Default`. Requires `name`.
@@ -57,7 +56,7 @@ fn component(kind: &Kind, arguments: TokenStream, item: TokenStream) -> TokenStr
 pub fn resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let kind = Kind {
         nothing_unless_written: &["Private", "Identity"],
-        written: &[("UPDATES", "update"), ("GENERATES_CONFIG", "generate_config")],
+        written: &[("UPDATES", "update"), ("GENERATES_CONFIG", "generate_config"), ("HAS_IDENTITY_METHOD", "identity")],
         ..Kind::plain("Resource", "resource")
     };
     component(&kind, arguments, item)

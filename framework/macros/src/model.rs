@@ -4,30 +4,35 @@ use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
-use syn::{Data, DeriveInput, Error, Fields, Ident, Result, Type};
+use syn::{Data, DeriveInput, Error, Expr, Fields, Ident, Result, Type};
 
 use crate::field::{Nesting, Options};
+use crate::{behavior, enumeration};
 
-struct Field<'f> {
+pub struct Field<'f> {
     ident: &'f Ident,
-    ty: &'f Type,
-    name: String,
-    options: Options,
+    pub ty: &'f Type,
+    pub name: String,
+    pub options: Options,
 }
 
 pub fn expand(input: &DeriveInput) -> Result<TokenStream> {
     if let Some(parameter) = input.generics.params.first() {
         return Err(Error::new(parameter.span(), "`Model` cannot be derived for generic types"));
     }
+    if let Data::Enum(data) = &input.data {
+        return enumeration::expand(input, data);
+    }
     let fields = fields(input)?;
+    behavior::check_relations(&fields)?;
     let options = Options::read(&input.attrs, true)?;
     let ident = &input.ident;
     let promises = fields.iter().map(promises);
-    let values = values(ident, &fields);
+    let values = values(ident, &fields, options.timeouts);
     let definition = definition(ident, &fields, &options);
     Ok(quote! {
         const _: () = {
-            use ::denobridge_framework::model::{Checks, Model, ModelError, ModelValue, Shape, ToValue, support};
+            use ::denobridge_framework::model::{Checks, FieldRules, Model, ModelError, ModelValue, Shape, ToValue, support};
             use support::denobridge_core::cty::{Type, Value};
             use support::denobridge_core::schema::Nesting;
 
@@ -40,7 +45,7 @@ pub fn expand(input: &DeriveInput) -> Result<TokenStream> {
 
 fn fields(input: &DeriveInput) -> Result<Vec<Field<'_>>> {
     let Data::Struct(data) = &input.data else {
-        return Err(Error::new(input.span(), "`Model` can only be derived for structs"));
+        return Err(Error::new(input.span(), "`Model` can only be derived for structs and enums"));
     };
     let Fields::Named(fields) = &data.fields else {
         return Err(Error::new(input.span(), "`Model` can only be derived for structs with named fields"));
@@ -113,25 +118,26 @@ fn held(field: &Field<'_>) -> TokenStream {
 }
 
 /// Generates the conversion and validation code.
-fn values(ident: &Ident, fields: &[Field<'_>]) -> TokenStream {
+fn values(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) -> TokenStream {
     let writes = fields.iter().map(|field| {
         let (name, field_ident, held) = (&field.name, field.ident, held(field));
         quote!((#name, support::write(&self.#field_ident, #held)))
     });
     let reads = fields.iter().map(|field| {
         let (name, field_ident) = (&field.name, field.ident);
-        quote!(#field_ident: support::field(object, #name)?)
-    });
-    let checks = fields.iter().map(|field| {
-        let (name, ty) = (&field.name, field.ty);
-        let own = field.options.checks.iter().map(|check| {
-            quote! {
-                &|known: &<#ty as ModelValue>::Known| -> ::core::result::Result<(), ::std::string::String> {
-                    #check(known).map_err(|reason| ::std::string::ToString::to_string(&reason))
-                }
+        match &field.options.default {
+            Some(default) => {
+                let default = default_value(default);
+                quote!(#field_ident: support::field_or(object, #name, || #default)?)
             }
-        });
-        quote!(support::check_field::<#ty>(value, #name, checks, &[#(#own),*]);)
+            None => quote!(#field_ident: support::field(object, #name)?),
+        }
+    });
+    let checks = fields.iter().map(behavior::checks);
+    let rules = fields.iter().map(|field| {
+        let (name, rules) =
+            (&field.name, behavior::rules(field, field.options.blocks.is_none().then(|| attribute(field))));
+        quote!((#name, #rules))
     });
     let has_blocks = fields.iter().any(|field| field.options.blocks.is_some());
     quote! {
@@ -156,6 +162,11 @@ fn values(ident: &Ident, fields: &[Field<'_>]) -> TokenStream {
                 ::core::clone::Clone::clone(TYPE.get_or_init(|| Self::shape().ty()))
             }
 
+            fn rules() -> FieldRules {
+                static RULES: ::std::sync::OnceLock<FieldRules> = ::std::sync::OnceLock::new();
+                ::core::clone::Clone::clone(RULES.get_or_init(|| FieldRules::model(::std::vec![#(#rules),*], #is_timeouts)))
+            }
+
             fn from_value(value: &Value) -> ::core::result::Result<Self, ModelError> {
                 let object = support::object(value, Self::ty)?;
                 let _ = object;
@@ -175,7 +186,10 @@ fn values(ident: &Ident, fields: &[Field<'_>]) -> TokenStream {
 }
 
 fn definition(ident: &Ident, fields: &[Field<'_>], options: &Options) -> TokenStream {
-    let attributes = fields.iter().filter(|field| field.options.blocks.is_none()).map(attribute);
+    let attributes = fields.iter().filter(|field| field.options.blocks.is_none()).map(|field| {
+        let (attribute, variables) = (attribute(field), &field.options.variables);
+        quote!(support::with_environment(#attribute, &[#(#variables),*]))
+    });
     let blocks = fields.iter().filter(|field| field.options.blocks.is_some()).map(block);
     let name = ident.to_string();
     let description = options.description.call();
@@ -206,18 +220,29 @@ fn attribute(field: &Field<'_>) -> TokenStream {
         (options.required, quote!(.required())),
         (options.optional, quote!(.optional())),
         (options.computed, quote!(.computed())),
-        (options.keep, quote!(.keep())),
-        (options.replace, quote!(.replace())),
+        (options.keep, quote!(.use_state_for_unknown())),
+        (options.replace, quote!(.requires_replace())),
         (options.sensitive, quote!(.sensitive())),
         (options.write_only, quote!(.write_only())),
     ];
     let flags = flags.into_iter().filter(|(set, _)| *set).map(|(_, call)| call);
-    let default = options.default.iter().map(|value| quote!(.default(#value)));
     let one_of = options.one_of.iter().map(|values| quote!(.one_of(#values)));
     let description = options.description.call();
     let deprecated = options.deprecated.iter().map(|text| quote!(.deprecated(#text)));
-    quote! {
-        support::attribute::<#ty>(#name, #held) #(#flags)* #(#default)* #(#one_of)* #description #(#deprecated)*
+    let attribute = quote!(support::attribute::<#ty>(#name, #held) #(#flags)* #(#one_of)* #description #(#deprecated)*);
+    match options.default.as_ref().map(default_value) {
+        Some(default) => quote!(support::with_default(#attribute, #default)),
+        None => attribute,
+    }
+}
+
+fn default_value(default: &Expr) -> TokenStream {
+    match default {
+        Expr::Array(array) => {
+            let elements = array.elems.iter().map(default_value);
+            quote!(Value::tuple([#(#elements),*]))
+        }
+        _ => quote!(support::value(#default)),
     }
 }
 

@@ -17,7 +17,7 @@ pub(super) fn page(documentation: &Documentation, subject: &Subject<'_>, problem
     sections.extend(writer.description().as_deref().map(contained));
     sections.extend(writer.examples(problems));
     match subject.content {
-        Content::Schema(content) => sections.push(schema::markdown(&content.block)),
+        Content::Schema(content) => sections.push(schema::markdown(&content.block, subject.kind == PageKind::Resource)),
         Content::Function(signature) => sections.push(function::markdown(subject.name, signature)),
     }
     if subject.kind == PageKind::Resource {

@@ -14,8 +14,8 @@ const ABOUT_WRITE_ONLY: &str =
     "https://developer.hashicorp.com/terraform/language/resources/ephemeral#write-only-arguments";
 
 /// Renders a component's Schema section.
-pub(super) fn markdown(block: &Block) -> String {
-    let mut writer = Writer { text: "## Schema\n\n".to_owned() };
+pub(super) fn markdown(block: &Block, is_resource: bool) -> String {
+    let mut writer = Writer { text: "## Schema\n\n".to_owned(), is_resource };
     writer.children(&[], block.attributes.iter().map(Child::Attribute).chain(block.blocks.iter().map(Child::Block)));
     let text = writer.text.trim_end();
     format!("{text}\n")
@@ -189,6 +189,8 @@ impl<'s> Below<'s> {
 
 struct Writer {
     text: String,
+    /// Other components may share a resource's model, but are never replaced.
+    is_resource: bool,
 }
 
 impl Writer {
@@ -215,7 +217,7 @@ impl Writer {
                 let nested =
                     content.map(|content| Below::new(child.anchor_prefix(), parents, child.name(), content, section));
                 let link = nested.as_ref().map(Below::link).unwrap_or_default();
-                let _ = writeln!(self.text, "{}{link}", item(child, is_root, section));
+                let _ = writeln!(self.text, "{}{link}", item(child, is_root, section, self.is_resource));
                 below.extend(nested);
             }
             self.text.push('\n');
@@ -261,10 +263,10 @@ impl Writer {
     }
 }
 
-fn item(child: Child<'_>, is_root: bool, section: Section) -> String {
+fn item(child: Child<'_>, is_root: bool, section: Section, is_resource: bool) -> String {
     let (marks, description, deprecation) = match child {
         Child::Attribute(attribute) => {
-            (attribute_marks(attribute), attribute_description(attribute, is_root), &attribute.deprecation)
+            (attribute_marks(attribute), attribute_description(attribute, is_root, is_resource), &attribute.deprecation)
         }
         Child::Block(block) => {
             (block_marks(block, section), block.block.description.text.trim().to_owned(), &block.block.deprecation)
@@ -322,12 +324,12 @@ fn nesting(nesting: Nesting) -> &'static str {
     }
 }
 
-fn attribute_description(attribute: &Attribute, is_root: bool) -> String {
+fn attribute_description(attribute: &Attribute, is_root: bool, is_resource: bool) -> String {
     let mut text = attribute.description.text.trim().to_owned();
     if is_root && is_undescribed_id(attribute) {
         text.push_str("Identifies the object.");
     }
-    let known = attribute.annotations.iter().flat_map(|annotations| facts(annotations, attribute));
+    let known = attribute.annotations.iter().flat_map(|annotations| facts(annotations, attribute, is_resource));
     for fact in known {
         if !text.is_empty() {
             text.push(' ');
@@ -338,7 +340,7 @@ fn attribute_description(attribute: &Attribute, is_root: bool) -> String {
 }
 
 /// Describes an attribute's annotations. Sensitive defaults are omitted.
-fn facts(annotations: &Annotations, attribute: &Attribute) -> Vec<String> {
+fn facts(annotations: &Annotations, attribute: &Attribute, is_resource: bool) -> Vec<String> {
     let literal = |value: &denobridge_core::cty::Value| {
         let json = json::to_json(value, &value.ty()).map(|json| json.to_string());
         json.map(|json| format!("`{json}`")).ok()
@@ -347,7 +349,9 @@ fn facts(annotations: &Annotations, attribute: &Attribute) -> Vec<String> {
     let mut facts = Vec::new();
     let allowed: Vec<String> = annotations.enum_values.iter().filter_map(literal).collect();
     if !allowed.is_empty() {
-        facts.push(format!("One of {}.", allowed.join(", ")));
+        let is_of_elements = ty.is_collection() && annotations.enum_values.iter().all(|value| value.ty() != ty);
+        let subject = if is_of_elements { "Each element is one" } else { "One" };
+        facts.push(format!("{subject} of {}.", allowed.join(", ")));
     }
     let union: Vec<String> = annotations.union_of.iter().map(types::in_words).collect();
     if !union.is_empty() && ty == Type::Dynamic {
@@ -355,7 +359,7 @@ fn facts(annotations: &Annotations, attribute: &Attribute) -> Vec<String> {
     }
     let default = annotations.default.as_ref().filter(|default| !attribute.sensitive && !default.is_null());
     facts.extend(default.and_then(literal).map(|default| format!("Default: {default}.")));
-    if annotations.replaces {
+    if annotations.replaces && is_resource {
         facts.push("A change replaces the resource.".to_owned());
     }
     facts

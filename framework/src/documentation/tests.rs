@@ -89,7 +89,7 @@ fn the_default_of_a_secret_is_not_shown() {
         annotations: Some(Arc::new(annotations)),
         ..Attribute::new("key", Type::String)
     };
-    let text = schema::markdown(&Block { attributes: vec![key], ..Block::default() });
+    let text = schema::markdown(&Block { attributes: vec![key], ..Block::default() }, true);
     assert_eq!(text, "## Schema\n\n### Optional\n\n- `key` (String, Sensitive)\n");
 }
 

@@ -8,6 +8,7 @@ use denobridge_core::schema::Schema;
 use tokio::sync::mpsc;
 
 use crate::context::Context;
+use crate::model::FieldRules;
 use crate::schema::SchemaProblem;
 
 /// An operation with side effects and no state, such as a reboot. See [`crate::typed::Action`] for the typed API.
@@ -15,6 +16,12 @@ use crate::schema::SchemaProblem;
 pub trait ErasedAction: Send + Sync {
     /// Returns the schema. Called when the provider is built.
     fn schema(&self) -> Schema;
+
+    /// Returns the rules that a model declares.
+    #[doc(hidden)]
+    fn field_rules(&self) -> FieldRules {
+        FieldRules::default()
+    }
 
     /// Reports additional schema errors. See [`super::ErasedResource::schema_problems`].
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {

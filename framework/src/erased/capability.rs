@@ -6,11 +6,19 @@ use denobridge_core::Diagnostics;
 use denobridge_core::cty::Value;
 use denobridge_core::schema::Block;
 
+use crate::model::FieldRules;
+
 /// An optional group of components whose settings are merged into the provider configuration. If the capability is not
 /// configured, its components remain in the schema but fail with an error that names the missing settings.
 pub trait ErasedCapability: Send + Sync {
     /// Returns the attributes and blocks to add to the provider configuration.
     fn settings(&self) -> Block;
+
+    /// Returns the rules that a model declares.
+    #[doc(hidden)]
+    fn field_rules(&self) -> FieldRules {
+        FieldRules::default()
+    }
 
     /// Validates the provider configuration after schema validation succeeds. Values may be unknown.
     fn validate(&self, config: &Value) -> Diagnostics {

@@ -9,6 +9,7 @@ use denobridge_core::provider::Deferred;
 use denobridge_core::schema::Schema;
 
 use crate::context::Context;
+use crate::model::FieldRules;
 use crate::private::PrivateData;
 use crate::schema::SchemaProblem;
 
@@ -17,6 +18,12 @@ use crate::schema::SchemaProblem;
 pub trait ErasedEphemeralResource: Send + Sync {
     /// Returns the schema. Called when the provider is built.
     fn schema(&self) -> Schema;
+
+    /// Returns the rules that a model declares.
+    #[doc(hidden)]
+    fn field_rules(&self) -> FieldRules {
+        FieldRules::default()
+    }
 
     /// Reports additional schema errors. See [`super::ErasedResource::schema_problems`].
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {

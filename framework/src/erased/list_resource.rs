@@ -7,6 +7,7 @@ use denobridge_core::schema::Schema;
 use tokio::sync::mpsc;
 
 use crate::context::Context;
+use crate::model::FieldRules;
 use crate::schema::SchemaProblem;
 
 /// Lists existing objects of the managed resource with the same name, which must have an identity.
@@ -14,6 +15,12 @@ use crate::schema::SchemaProblem;
 pub trait ErasedListResource: Send + Sync {
     /// Returns the schema. Called when the provider is built.
     fn schema(&self) -> Schema;
+
+    /// Returns the rules that a model declares.
+    #[doc(hidden)]
+    fn field_rules(&self) -> FieldRules {
+        FieldRules::default()
+    }
 
     /// Reports additional schema errors. See [`super::ErasedResource::schema_problems`].
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {

@@ -8,6 +8,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 
 use super::upgrades::StateUpgrades;
 use crate::context::Context;
+use crate::model::FieldRules;
 use crate::plan::{PlanEdit, PlanModifier};
 use crate::private::PrivateData;
 use crate::schema::SchemaProblem;
@@ -19,6 +20,12 @@ use crate::schema::SchemaProblem;
 pub trait ErasedResource: Send + Sync {
     /// Returns the schema. Called when the provider is built.
     fn schema(&self) -> Schema;
+
+    /// Returns the rules that a model declares.
+    #[doc(hidden)]
+    fn field_rules(&self) -> FieldRules {
+        FieldRules::default()
+    }
 
     /// Reports additional schema errors, such as a mismatch with a model. Called when the provider is built. Any
     /// problem fails the build.

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use denobridge_core::cty::Value;
-use denobridge_core::planning::rules::{self, Rule};
+use denobridge_core::cty::{Path, Value};
+use denobridge_core::planning::rules::{self, Rule, Violation};
 use denobridge_core::planning::{Action, unknowns_as_null, unset_computed_blocks};
 use denobridge_core::provider::ApplyResourceChangeRequest;
 
@@ -138,6 +138,14 @@ impl ResourceHost<'_> {
         if change.action != Action::Delete && !response.diagnostics.has_errors() && violations.is_empty() {
             let broken = rules::apply_result(block, change.planned, &actual);
             violations.extend(broken.into_iter().filter(|_| !response.legacy_type_system));
+        }
+        if let Some((schema, identity)) = self.identity.zip(identity.as_ref()) {
+            let required = schema.attributes.iter().filter(|attribute| attribute.required_for_import);
+            let missing = required.filter(|attribute| identity.attribute(&attribute.name).is_none_or(Value::is_null));
+            violations.extend(missing.map(|attribute| {
+                let message = format!("the required identity attribute \"{}\" is null", attribute.name);
+                Violation::new(Rule::Identity, Path::root(), message)
+            }));
         }
         let failed = response.diagnostics.has_errors() || !violations.is_empty();
         let secret_kept = violations.iter().any(|violation| violation.rule == Rule::WriteOnly);

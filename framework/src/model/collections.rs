@@ -1,20 +1,14 @@
 //! Lists, sets, maps and tuples.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::hash::{BuildHasher, Hash};
+use std::sync::Arc;
 
-use denobridge_core::cty::{PathStep, Type, Value, ValueKind};
+use denobridge_core::cty::{PathStep, Type, Value};
 use denobridge_core::schema::Nesting;
 
-use super::{Checks, ModelError, ModelProblem, ModelValue, Shape, ToValue};
-
-/// The elements of a known list, set or tuple, each with the step that leads to it.
-fn elements(value: &Value) -> Option<Vec<(PathStep, &Value)>> {
-    let items = value.as_elements()?;
-    Some(match value.kind() {
-        ValueKind::Set(..) => items.iter().map(|item| (PathStep::Element(Box::new(item.clone())), item)).collect(),
-        _ => (0..).map(PathStep::Index).zip(items).collect(),
-    })
-}
+use super::{Checks, FieldRules, ModelError, ModelProblem, ModelValue, Shape, ToValue};
+use crate::plan::parts::parts;
 
 /// Increments the collection depth.
 const fn one_more(models: Option<u8>) -> Option<u8> {
@@ -24,127 +18,69 @@ const fn one_more(models: Option<u8>) -> Option<u8> {
     }
 }
 
-fn read_all<T: ModelValue, C: FromIterator<T>>(value: &Value, ty: impl FnOnce() -> Type) -> Result<C, ModelError> {
-    let Some(elements) = elements(value) else { return Err(ModelError::mismatch(value, ty())) };
-    elements.into_iter().map(|(step, item)| T::from_value(item).map_err(|error| error.within(step))).collect()
+fn read_elements<T: ModelValue, C: FromIterator<T>>(value: &Value, ty: fn() -> Type) -> Result<C, ModelError> {
+    value.as_elements().ok_or_else(|| ModelError::mismatch(value, ty()))?;
+    parts(value).into_iter().map(|(step, item)| T::from_value(item).map_err(|error| error.within(step))).collect()
 }
 
-fn check_all<T: ModelValue>(value: &Value, checks: &mut Checks) {
-    for (step, item) in elements(value).unwrap_or_default() {
-        checks.at(step, |checks| T::check(item, checks));
-    }
+fn read_entries<T: ModelValue, C: FromIterator<(String, T)>>(value: &Value, ty: fn() -> Type) -> Result<C, ModelError> {
+    let entries = value.as_entries().ok_or_else(|| ModelError::mismatch(value, ty()))?;
+    let read = |key: &Arc<str>, item| T::from_value(item).map_err(|error| error.within(PathStep::Key(Arc::clone(key))));
+    entries.iter().map(|(key, item)| Ok((key.to_string(), read(key, item)?))).collect()
 }
 
-impl<T: ModelValue> ToValue for Vec<T> {
-    fn to_value(&self) -> Value {
-        Value::list(T::ty(), self.iter().map(ToValue::to_value))
-    }
-}
-
-/// A list; with `nested = "set"` or `blocks = "set"` a set.
-impl<T: ModelValue> ModelValue for Vec<T> {
-    type Known = Self;
-
-    const HAS_BLOCKS: bool = T::HAS_BLOCKS;
-    const MODELS: Option<u8> = one_more(T::MODELS);
-    const SENSITIVE: bool = T::SENSITIVE;
-
-    fn shape() -> Shape {
-        T::shape().collected(Nesting::List)
-    }
-
-    fn ty() -> Type {
-        Type::list(T::ty())
-    }
-
-    fn from_value(value: &Value) -> Result<Self, ModelError> {
-        read_all(value, Self::ty)
-    }
-
-    fn known(&self) -> Option<&Self> {
-        Some(self)
-    }
-
-    fn check(value: &Value, checks: &mut Checks) {
-        check_all::<T>(value, checks);
-    }
-}
-
-impl<T: ModelValue + Ord> ToValue for BTreeSet<T> {
-    fn to_value(&self) -> Value {
-        Value::set(T::ty(), self.iter().map(ToValue::to_value))
-    }
-}
-
-impl<T: ModelValue + Ord> ModelValue for BTreeSet<T> {
-    type Known = Self;
-
-    const HAS_BLOCKS: bool = T::HAS_BLOCKS;
-    const MODELS: Option<u8> = one_more(T::MODELS);
-    const SENSITIVE: bool = T::SENSITIVE;
-
-    fn shape() -> Shape {
-        T::shape().collected(Nesting::Set)
-    }
-
-    fn ty() -> Type {
-        Type::set(T::ty())
-    }
-
-    fn from_value(value: &Value) -> Result<Self, ModelError> {
-        read_all(value, Self::ty)
-    }
-
-    fn known(&self) -> Option<&Self> {
-        Some(self)
-    }
-
-    fn check(value: &Value, checks: &mut Checks) {
-        check_all::<T>(value, checks);
-    }
-}
-
-impl<T: ModelValue> ToValue for BTreeMap<String, T> {
-    fn to_value(&self) -> Value {
-        Value::map(T::ty(), self.iter().map(|(key, item)| (key, item.to_value())))
-    }
-}
-
-impl<T: ModelValue> ModelValue for BTreeMap<String, T> {
-    type Known = Self;
-
-    const HAS_BLOCKS: bool = T::HAS_BLOCKS;
-    const MODELS: Option<u8> = one_more(T::MODELS);
-    const SENSITIVE: bool = T::SENSITIVE;
-
-    fn shape() -> Shape {
-        T::shape().collected(Nesting::Map)
-    }
-
-    fn ty() -> Type {
-        Type::map(T::ty())
-    }
-
-    fn from_value(value: &Value) -> Result<Self, ModelError> {
-        let Some(entries) = value.as_entries() else { return Err(ModelError::mismatch(value, Self::ty())) };
-        entries
-            .iter()
-            .map(|(key, item)| match T::from_value(item) {
-                Ok(item) => Ok((key.to_string(), item)),
-                Err(error) => Err(error.within(PathStep::Key(key.clone()))),
-            })
-            .collect()
-    }
-
-    fn known(&self) -> Option<&Self> {
-        Some(self)
-    }
-
-    fn check(value: &Value, checks: &mut Checks) {
-        for (key, item) in value.as_entries().into_iter().flatten() {
-            checks.at(PathStep::Key(key.clone()), |checks| T::check(item, checks));
+macro_rules! collections {
+    ($([$($generics:tt)*] $collection:ty: $nesting:ident, $read:ident, |$this:ident| $write:expr;)*) => {$(
+        impl<$($generics)*> ToValue for $collection {
+            fn to_value(&self) -> Value {
+                let $this = self.iter();
+                $write
+            }
         }
-    }
+
+        impl<$($generics)*> ModelValue for $collection {
+            type Known = Self;
+
+            const HAS_BLOCKS: bool = T::HAS_BLOCKS;
+            const MODELS: Option<u8> = one_more(T::MODELS);
+            const SENSITIVE: bool = T::SENSITIVE;
+
+            fn shape() -> Shape {
+                T::shape().collected(Nesting::$nesting)
+            }
+
+            fn ty() -> Type {
+                Nesting::$nesting.wrap(T::ty())
+            }
+
+            fn rules() -> FieldRules {
+                FieldRules::collection(T::rules())
+            }
+
+            fn from_value(value: &Value) -> Result<Self, ModelError> {
+                $read(value, Self::ty)
+            }
+
+            fn known(&self) -> Option<&Self> {
+                Some(self)
+            }
+
+            fn check(value: &Value, checks: &mut Checks) {
+                parts(value).into_iter().for_each(|(step, item)| checks.at(step, |checks| T::check(item, checks)));
+            }
+        }
+    )*};
+}
+
+collections! {
+    [T: ModelValue] Vec<T>: List, read_elements, |items| Value::list(T::ty(), items.map(T::to_value));
+    [T: ModelValue + Ord] BTreeSet<T>: Set, read_elements, |items| Value::set(T::ty(), items.map(T::to_value));
+    [T: ModelValue + Eq + Hash, S: BuildHasher + Default] HashSet<T, S>:
+        Set, read_elements, |items| Value::set(T::ty(), items.map(T::to_value));
+    [T: ModelValue] BTreeMap<String, T>:
+        Map, read_entries, |entries| Value::map(T::ty(), entries.map(|(key, item)| (key, item.to_value())));
+    [T: ModelValue, S: BuildHasher + Default] HashMap<String, T, S>:
+        Map, read_entries, |entries| Value::map(T::ty(), entries.map(|(key, item)| (key, item.to_value())));
 }
 
 macro_rules! tuples {
@@ -185,6 +121,18 @@ macro_rules! tuples {
 
                 fn known(&self) -> Option<&Self> {
                     Some(self)
+                }
+
+                fn rules() -> FieldRules {
+                    FieldRules { fields: [$((stringify!($index).into(), $part::rules())),+].into(), ..FieldRules::default() }
+                }
+
+                fn check(value: &Value, checks: &mut Checks) {
+                    $(
+                        if let Some(item) = value.step(&PathStep::Index($index)) {
+                            checks.at(PathStep::Index($index), |checks| $part::check(item, checks));
+                        }
+                    )+
                 }
             }
         )*

@@ -6,11 +6,13 @@ use thiserror::Error;
 
 /// An error from converting a value to a model.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("{}{problem}", place(.steps))]
+#[error("{}{}", place(.steps), self.reason())]
 pub struct ModelError {
     /// The path in reverse order. It is built while unwinding, so successful conversions do not pay for it.
     steps: Vec<PathStep>,
     problem: ModelProblem,
+    /// Replaces the text of `problem`.
+    reason: Option<Box<str>>,
 }
 
 /// The cause of a conversion error. Never includes a value.
@@ -50,7 +52,20 @@ impl ModelError {
     /// Creates an error with an empty path.
     #[must_use]
     pub fn new(problem: ModelProblem) -> Self {
-        Self { steps: Vec::new(), problem }
+        Self { steps: Vec::new(), problem, reason: None }
+    }
+
+    /// Creates an error for a string that has the right type but an invalid content.
+    pub(super) fn invalid_string(reason: String) -> Self {
+        Self::new(ModelProblem::Type { wanted: Type::String, found: Type::String }).with_reason(reason)
+    }
+
+    pub(super) fn with_reason(self, reason: String) -> Self {
+        Self { reason: Some(reason.into()), ..self }
+    }
+
+    fn reason(&self) -> String {
+        self.reason.as_deref().map_or_else(|| self.problem.to_string(), str::to_owned)
     }
 
     /// Creates an error for a `value` that is null, unknown or not of type `wanted`.

@@ -6,14 +6,14 @@
 //! /// A server.
 //! #[derive(Model)]
 //! struct Server {
-//!     /// Its id.
-//!     #[tf(computed, keep)]
+//!     /// The server's ID.
+//!     #[tf(computed, use_state_for_unknown)]
 //!     id: Tf<String>,
-//!     /// What people call it.
-//!     #[tf(required, replace, check = "short")]
+//!     /// The server's name.
+//!     #[tf(required, requires_replace, validate = short)]
 //!     name: String,
 //!     #[tf(default = 1)]
-//!     count: i64,
+//!     replicas: i64,
 //!     #[tf(write_only)]
 //!     password: Option<Secret<String>>,
 //!     #[tf(blocks = "list", max = 5)]
@@ -31,28 +31,17 @@
 //! }
 //!
 //! let schema = Server::schema(0);
-//! assert!(schema.block.attribute("count").unwrap().computed);
+//! # use denobridge_framework::schema::{SchemaKind, check};
+//! # assert_eq!(check("server", SchemaKind::Resource, &schema), []);
+//! assert!(schema.block.attribute("replicas").unwrap().computed);
 //! assert!(schema.block.attribute("password").unwrap().sensitive);
 //!
-//! let server = Server { id: Tf::unknown(), name: "web".into(), count: 1, password: None, disk: vec![] };
+//! let server = Server { id: Tf::unknown(), name: "web".into(), replicas: 1, password: None, disk: vec![] };
 //! let again = Server::from_value(&server.to_value()).unwrap();
-//! assert_eq!((again.name.as_str(), again.count), ("web", 1));
+//! assert_eq!((again.name.as_str(), again.replicas), ("web", 1));
 //! ```
 //!
-//! Rust types map to Terraform types as follows:
-//!
-//! | Rust | Terraform |
-//! |---|---|
-//! | `String`, `bool` | string, bool |
-//! | [`Number`](denobridge_core::cty::Number) | number, exact |
-//! | `i64`, `i32`, `u64`, `u32`, `u16`, `f64` | number; out-of-range values are errors |
-//! | `Vec`, `BTreeSet`, `BTreeMap<String, _>` | list, set, map |
-//! | tuples of up to four elements | tuple |
-//! | a [`Model`] | nested attributes, or a block |
-//! | [`Value`] | dynamic |
-//! | `Option<T>` | T or null |
-//! | [`Tf<T>`] | T, null or unknown |
-//! | [`Secret<T>`] | T, sensitive |
+//! `docs/reference/rust-models.md` in the repository lists the field types and options.
 //!
 //! The derive checks at compile time that optional fields can be null and computed fields can be unknown. If a
 //! conversion fails at run time, the [`ModelError`] contains the attribute path.
@@ -60,12 +49,16 @@
 mod checks;
 mod collections;
 mod error;
+mod field_checks;
 mod primitives;
+mod rules;
 mod secret;
 mod shape;
+mod strings;
 #[doc(hidden)]
 pub mod support;
 mod tf;
+mod timeouts;
 
 use denobridge_core::Diagnostics;
 use denobridge_core::cty::{Type, Value};
@@ -74,9 +67,15 @@ use denobridge_core::schema::Schema;
 pub use checks::Checks;
 pub use denobridge_framework_macros::Model;
 pub use error::{ModelError, ModelProblem};
+#[doc(hidden)]
+pub use rules::FieldRules;
+pub(crate) use rules::{Environment, Kind, Replacement};
 pub use secret::Secret;
 pub use shape::Shape;
+pub(crate) use strings::parse_duration;
+pub use strings::{CaseInsensitive, DurationString, JsonString};
 pub use tf::Tf;
+pub use timeouts::{ReadTimeouts, Timeouts};
 
 use crate::schema::{BlockDefinition, SchemaDefinition};
 
@@ -89,7 +88,7 @@ pub trait ToValue {
 /// A type that can be a field of a [`Model`].
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no Terraform type, so it cannot be a field of a model",
-    note = "supported types are String, bool, Number, i64, i32, u64, u32, u16, f64, Vec, BTreeSet, BTreeMap<String, _>, \
+    note = "supported types are String, bool, Number, integers, f64, Vec, sets, maps with String keys, \
          tuples, Option, Tf, Secret, cty::Value and types with #[derive(Model)]"
 )]
 pub trait ModelValue: ToValue + Sized {
@@ -115,6 +114,13 @@ pub trait ModelValue: ToValue + Sized {
         Self::shape().ty()
     }
 
+    /// Returns the behaviour that the schema cannot express.
+    #[doc(hidden)]
+    #[must_use]
+    fn rules() -> FieldRules {
+        FieldRules::default()
+    }
+
     /// Converts a value to this type.
     ///
     /// # Errors
@@ -128,6 +134,21 @@ pub trait ModelValue: ToValue + Sized {
     fn check(value: &Value, checks: &mut Checks) {
         let _ = (value, checks);
     }
+}
+
+/// An enum whose variants are strings. `#[derive(Model)]` implements it.
+pub trait StringEnum: Sized {
+    /// The string of each variant.
+    const VALUES: &'static [&'static str];
+
+    /// Returns this variant's string.
+    fn as_str(&self) -> &'static str;
+
+    /// Returns the variant for a string, such as one from an API response.
+    ///
+    /// # Errors
+    /// Fails if no variant has this string.
+    fn parse(text: &str) -> Result<Self, ModelError>;
 }
 
 /// A struct that represents a component or a nested object. Implement it with `#[derive(Model)]`.

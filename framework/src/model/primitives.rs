@@ -2,7 +2,7 @@
 
 use denobridge_core::cty::{Number, Type, Value};
 
-use super::{ModelError, ModelProblem, ModelValue, Shape, ToValue};
+use super::{FieldRules, Kind, ModelError, ModelProblem, ModelValue, Shape, ToValue};
 
 impl ToValue for &str {
     fn to_value(&self) -> Value {
@@ -96,6 +96,10 @@ macro_rules! integers {
                     Shape::Plain(Type::Number)
                 }
 
+                fn rules() -> FieldRules {
+                    FieldRules::of(Kind::Integer)
+                }
+
                 fn from_value(value: &Value) -> Result<Self, ModelError> {
                     let number = number(value)?;
                     if !number.is_integer() {
@@ -122,7 +126,7 @@ macro_rules! integers {
     };
 }
 
-integers!(i64 as i64, i32 as i64, u64 as u64, u32 as i64, u16 as i64);
+integers!(i64 as i64, i32 as i64, u64 as u64, u32 as i64, u16 as i64, i16 as i64, u8 as i64, i8 as i64);
 
 impl ToValue for f64 {
     /// Terraform has no infinity or NaN. They convert to unknown values, which state rejects with an error that names

@@ -2,9 +2,12 @@
 
 use denobridge_core::cty::{Marks, Type, Value};
 
-use super::{Checks, ModelError, ModelValue, Shape, ToValue};
+use super::{Checks, FieldRules, ModelError, ModelValue, Shape, ToValue};
 
-/// A value that is redacted from logs, diagnostics and debug output. Its attribute is automatically sensitive.
+/// A sensitive field. Its attribute is sensitive, and its debug output hides the value.
+///
+/// Logs and diagnostics are redacted for the values of sensitive attributes, including settings that come from
+/// `#[tf(env = "…")]`. Wrapping any other value in a `Secret` does not redact it there.
 ///
 /// ```
 /// use denobridge_framework::model::Secret;
@@ -69,6 +72,10 @@ impl<T: ModelValue> ModelValue for Secret<T> {
 
     fn ty() -> Type {
         T::ty()
+    }
+
+    fn rules() -> FieldRules {
+        FieldRules { is_sensitive: true, ..T::rules() }
     }
 
     fn from_value(value: &Value) -> Result<Self, ModelError> {

@@ -1,13 +1,12 @@
 //! Helpers for macro-generated code. Do not call them directly.
 
-use std::sync::Arc;
-
-use denobridge_core::cty::{PathStep, Type, Value, ValueKind};
+use denobridge_core::cty::{PathStep, Type, Value, ValueKind, convert};
 use denobridge_core::schema::Nesting;
 
-use super::{Checks, ModelError, ModelProblem, ModelValue};
+use super::{Kind, ModelError, ModelProblem, ModelValue, Shape, ToValue};
 use crate::schema::{AttributeDefinition, BlockDefinition, NestedBlockDefinition};
 
+pub use super::field_checks::{Collection, Relation, check_elements, check_field, check_keys, check_one_of};
 pub use denobridge_core;
 
 /// Overrides the nesting mode of a field.
@@ -29,19 +28,70 @@ pub fn attribute<F: ModelValue>(name: &'static str, held: As) -> AttributeDefini
         As::Nesting(nesting) => F::shape().nested_as(nesting),
         As::Plain => F::shape().plain(),
     };
-    let mut definition = AttributeDefinition::new(name, shape.into_attribute_type());
-    definition.sensitive = F::SENSITIVE;
+    let rules = F::rules();
+    // The parts of a plain type have no flags of their own.
+    let sensitive = F::SENSITIVE || (matches!(shape, Shape::Plain(_)) && rules.has_sensitive_part());
+    let mut definition =
+        AttributeDefinition { sensitive, ..AttributeDefinition::new(name, shape.into_attribute_type()) };
+    match rules.innermost_kind() {
+        Kind::Integer => definition.annotations.whole_number = true,
+        Kind::Enum(values) => definition.annotations.enum_values = values.iter().map(Value::string).collect(),
+        _ => {}
+    }
     definition
+}
+
+/// Converts a default.
+#[allow(clippy::needless_pass_by_value)] // accepts any expression, such as a string literal
+pub fn value(default: impl ToValue) -> Value {
+    default.to_value()
+}
+
+/// Sets an attribute's default. A sequence becomes the attribute's kind of collection.
+#[must_use]
+pub fn with_default(definition: AttributeDefinition, default: Value) -> AttributeDefinition {
+    let ty = definition.clone().build().implied_type();
+    let converted = match default.as_elements() {
+        Some([]) if matches!(ty, Type::Map(_)) => ty.element().map(|element| Value::map::<&str>(element.clone(), [])),
+        Some(_) => convert::convert(&default, &ty).ok(),
+        None => None,
+    };
+    definition.default(converted.unwrap_or(default))
+}
+
+/// Makes a setting optional if it has environment variables, and documents them. The schema loses the default, because
+/// a Pulumi SDK would send it and so override the variables.
+#[must_use]
+pub fn with_environment(mut definition: AttributeDefinition, variables: &[&str]) -> AttributeDefinition {
+    if variables.is_empty() {
+        return definition;
+    }
+    let mut text = format!("Defaults to the environment variable `{}`", variables.join("` or `"));
+    if let Some(default) = definition.default.take().filter(|_| !definition.sensitive) {
+        text += &format!(", then to `{default:?}`");
+    }
+    text += if definition.required { ". Required if that is not set." } else { "." };
+    definition.description.text = format!("{} {text}", definition.description.text).trim_start().to_owned();
+    AttributeDefinition { required: false, ..definition }
 }
 
 /// The definition of a nested block for a field of type `F`. The derive makes sure that `F` holds models.
 #[must_use]
 pub fn block<F: ModelValue>(name: &'static str, nesting: Nesting) -> NestedBlockDefinition {
-    let content = match F::shape() {
-        super::Shape::Models(_, content) => *content,
-        super::Shape::Plain(_) => BlockDefinition::default(),
+    let mut content = match F::shape() {
+        Shape::Models(_, content) => *content,
+        Shape::Plain(_) => BlockDefinition::default(),
     };
+    if F::SENSITIVE {
+        mark_sensitive(&mut content);
+    }
     NestedBlockDefinition::new(name, nesting, content)
+}
+
+/// Only attributes can be sensitive.
+fn mark_sensitive(block: &mut BlockDefinition) {
+    block.attributes.iter_mut().for_each(|attribute| attribute.sensitive = true);
+    block.blocks.iter_mut().for_each(|nested| mark_sensitive(&mut nested.content));
 }
 
 /// Returns the object to read fields from.
@@ -67,6 +117,22 @@ pub fn field<F: ModelValue>(object: &Value, name: &'static str) -> Result<F, Mod
     read.map_err(|error| error.within(PathStep::Attribute(name.into())))
 }
 
+/// Like [`field`], but a type that cannot be null gets the field's default.
+///
+/// # Errors
+/// Fails if the attribute is missing or cannot be converted.
+pub fn field_or<F: ModelValue>(
+    object: &Value,
+    name: &'static str,
+    default: impl FnOnce() -> Value,
+) -> Result<F, ModelError> {
+    if F::HOLDS_NULL || !object.attribute(name).is_some_and(Value::is_null) {
+        return field(object, name);
+    }
+    let definition = with_default(attribute::<F>(name, As::Itself), default());
+    field(&Value::object(definition.default.map(|default| (name, default))), name)
+}
+
 /// Converts a field to a value with the schema's collection kind.
 pub fn write<F: ModelValue>(field: &F, held: As) -> Value {
     let value = field.to_value();
@@ -84,25 +150,20 @@ pub fn write<F: ModelValue>(field: &F, held: As) -> Value {
     written.with_marks(marks)
 }
 
-/// A field validator.
-pub type Check<F> = dyn Fn(&<F as ModelValue>::Known) -> Result<(), String>;
+/// Compares two values as the field's type. Returns `None` if a conversion fails.
+pub fn compare<F: ModelValue>(
+    left: &Value,
+    right: &Value,
+    compare: impl FnOnce(Option<&F::Known>, Option<&F::Known>) -> bool,
+) -> Option<bool> {
+    let read = |value: &Value| Option::<F>::from_value(value).ok();
+    let (left, right) = (read(left)?, read(right)?);
+    Some(compare(ModelValue::known(&left), ModelValue::known(&right)))
+}
 
-/// Runs the check functions of one field, and those of the models in it.
-pub fn check_field<F: ModelValue>(object: &Value, name: &'static str, checks: &mut Checks, own: &[&Check<F>]) {
-    let Some(value) = object.attribute(name) else { return };
-    checks.at(PathStep::Attribute(Arc::from(name)), |checks| {
-        F::check(value, checks);
-        if own.is_empty() || value.is_null() || !value.is_wholly_known() {
-            return;
-        }
-        match F::from_value(value) {
-            Ok(field) => {
-                let refusals = field.known().into_iter().flat_map(|known| own.iter().map(move |check| check(known)));
-                for reason in refusals.filter_map(Result::err) {
-                    checks.refuse(&reason);
-                }
-            }
-            Err(error) => checks.unfit(error),
-        }
-    });
+/// The error for a string that matches no variant of an enum.
+#[must_use]
+pub fn unknown_variant(values: &[&str]) -> ModelError {
+    let values: Vec<Value> = values.iter().map(Value::string).collect();
+    ModelError::invalid_string(format!("the value {}", crate::validate::allowed_values(&values, &Value::string(""))))
 }

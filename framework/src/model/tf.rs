@@ -2,9 +2,12 @@
 
 use denobridge_core::cty::{Refinement, Value, ValueKind};
 
-use super::{Checks, ModelError, ModelProblem, ModelValue, Shape, ToValue};
+use super::{Checks, FieldRules, ModelError, ModelProblem, ModelValue, Shape, ToValue};
 
 /// A value that may be null or unknown.
+///
+/// A collection or model with an unknown part is unknown as a whole, unless that part has its own `Tf`, as in
+/// `Tf<Vec<Tf<String>>>`.
 ///
 /// ```
 /// use denobridge_framework::model::Tf;
@@ -53,7 +56,18 @@ impl<T> Tf<T> {
     /// Returns a value that the operation requires.
     ///
     /// # Errors
-    /// Fails if the value is null or unknown. The error names `attribute`.
+    /// Fails if the value is null or unknown. The error has the source location of this call.
+    #[track_caller]
+    pub fn require(&self) -> Result<&T, ModelError> {
+        let location = std::panic::Location::caller();
+        self.known().ok_or_else(|| {
+            let problem = if self.is_null() { ModelProblem::Null } else { ModelProblem::Unknown };
+            let reason = format!("{problem}, but the provider requires it at {location}");
+            ModelError::new(problem).with_reason(reason)
+        })
+    }
+
+    #[doc(hidden)]
     pub fn need(&self, attribute: &str) -> Result<&T, ModelError> {
         let problem = match self {
             Self::Known(value) => return Ok(value),
@@ -133,12 +147,21 @@ impl<T: ModelValue> ModelValue for Tf<T> {
         T::ty()
     }
 
+    fn rules() -> FieldRules {
+        T::rules()
+    }
+
     fn from_value(value: &Value) -> Result<Self, ModelError> {
         Ok(match value.kind() {
             ValueKind::Null(_) => Self::Null,
             ValueKind::Unknown(_, None) => Self::unknown(),
             ValueKind::Unknown(_, Some(refinement)) => Self::Unknown((**refinement).clone()),
-            _ => Self::Known(T::from_value(value)?),
+            _ => match T::from_value(value) {
+                Err(error) if *error.problem() == ModelProblem::Unknown => {
+                    Self::Unknown(Refinement { not_null: true, ..Refinement::default() })
+                }
+                known => Self::Known(known?),
+            },
         })
     }
 
@@ -172,6 +195,10 @@ impl<T: ModelValue> ModelValue for Option<T> {
 
     fn ty() -> denobridge_core::cty::Type {
         T::ty()
+    }
+
+    fn rules() -> FieldRules {
+        T::rules()
     }
 
     fn from_value(value: &Value) -> Result<Self, ModelError> {

@@ -1,9 +1,9 @@
 //! Generates a configuration from state.
 
-use denobridge_core::cty::{Value, ValueKind};
+use denobridge_core::cty::Value;
 use denobridge_core::schema::{Attribute, AttributeType, Block, Nesting};
 
-use super::unknowns::replace_children;
+use super::parts::map_parts;
 
 /// Derives a configuration from state by clearing read-only, write-only and optional deprecated attributes.
 #[must_use]
@@ -36,11 +36,8 @@ fn attributes(attributes: &[Attribute], object: &Value) -> Value {
 }
 
 fn each(nesting: Nesting, value: &Value, change: &dyn Fn(&Value) -> Value) -> Value {
-    match (nesting, value.kind()) {
-        (Nesting::Single | Nesting::Group, _) => change(value),
-        (_, ValueKind::Set(element, items)) => {
-            Value::set(element.clone(), items.iter().map(change)).with_marks(value.marks())
-        }
-        _ => replace_children(value, |_, child| change(child)),
+    match nesting {
+        Nesting::Single | Nesting::Group => change(value),
+        _ => map_parts(value, |_, child| change(child)),
     }
 }

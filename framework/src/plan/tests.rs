@@ -172,7 +172,7 @@ fn what_is_computed_in_an_element_of_a_set_is_unknown_until_it_has_a_value() {
 }
 
 #[test]
-fn a_default_in_a_set_that_is_not_known_yet_is_not_promised() {
+fn default_applies_in_a_partly_unknown_set() {
     let parts = vec![
         attribute("port", Type::Number, |a| a.required = true),
         attribute("handle", Type::String, |a| {
@@ -199,7 +199,7 @@ fn a_default_in_a_set_that_is_not_known_yet_is_not_promised() {
     };
     let edit = PlanEdit::start(&Rules::new(&block, Vec::new()), input);
     let unknown = || Value::unknown(Type::String);
-    let planned = [Value::number(80), Value::unknown(Type::Number)].map(|port| rule(port, unknown(), unknown()));
+    let planned = [Value::number(80), Value::unknown(Type::Number)].map(|port| rule(port, text("d"), unknown()));
     assert_eq!(edit.planned(), &of(planned.into()));
 }
 
@@ -216,7 +216,7 @@ fn what_replaces_does_so_while_what_it_is_in_is_unknown() {
     let disk_type = Type::object([("size", Type::Number)]);
     let with = |disk: Value| Value::object([("disk", disk)]);
     for (disk, expected) in [
-        (Value::unknown(disk_type.clone()), vec!["disk.size"]),
+        (Value::unknown(disk_type.clone()), vec!["disk"]),
         (Value::object([("size", Value::unknown(Type::Number))]), vec!["disk.size"]),
         (Value::object([("size", Value::number(2))]), vec!["disk.size"]),
         (Value::object([("size", Value::number(1))]), vec![]),
@@ -233,7 +233,7 @@ fn what_replaces_does_so_while_what_it_is_in_is_unknown() {
     // What is neither there nor was there is no reason to replace: core refuses a path to it.
     // What may come to be there is one.
     let (block, nothing) = (Rules::new(&block, Vec::new()), with(Value::null(disk_type.clone())));
-    for (now, expected) in [(nothing.clone(), vec![]), (with(Value::unknown(disk_type)), vec!["disk.size"])] {
+    for (now, expected) in [(nothing.clone(), vec![]), (with(Value::unknown(disk_type)), vec!["disk"])] {
         let (config, prior, proposed) = (now.clone(), nothing.clone(), now);
         let mut edit = PlanEdit::start(&block, PlanInput { config, prior, proposed, private: PrivateData::default() });
         edit.expect_changes();

@@ -3,6 +3,8 @@
 use denobridge_core::cty::{PathStep, Type, Value, ValueKind};
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
 
+use super::parts::map_parts;
+
 /// Marks unconfigured computed attributes as unknown. Set elements cannot be matched with configured ones, so only
 /// their null attributes become unknown, or all of them if the set is not fully known.
 pub(super) fn computed_unknown(block: &Block, planned: &Value, config: &Value) -> Value {
@@ -25,7 +27,13 @@ fn in_attributes(attributes: &[Attribute], planned: &Value, config: &Value) -> V
     }
     attributes.iter().fold(planned.clone(), |planned, attribute| {
         let configured = config.attribute(&attribute.name).filter(|value| !value.is_null());
+        let default = attribute.annotations.as_ref().and_then(|annotations| annotations.default.as_ref());
         let changed = match (&attribute.ty, configured) {
+            (_, None) if default.is_some() => {
+                let current = planned.attribute(&attribute.name).filter(|value| !value.is_null());
+                let Some(value) = current.or(default) else { return planned };
+                value.clone()
+            }
             (_, None) if attribute.computed => {
                 // The proposed state already contains the prior value.
                 if keeps_state(attribute) && planned.attribute(&attribute.name).is_some_and(|value| !value.is_null()) {
@@ -65,7 +73,7 @@ fn in_objects(nesting: Nesting, planned: &Value, config: &Value, change: &dyn Fn
         }
         (Nesting::Set, _) => planned.clone(),
         (Nesting::Single | Nesting::Group, _) => change(planned, config),
-        (Nesting::List | Nesting::Map, _) => replace_children(planned, |step, child| match config.step(step) {
+        (Nesting::List | Nesting::Map, _) => map_parts(planned, |step, child| match config.step(step) {
             Some(config) => change(child, config),
             None => child.clone(),
         }),
@@ -86,33 +94,5 @@ fn with_parts(object: &Value) -> Value {
 /// The value with its part at `steps` replaced; unchanged where there is no such part.
 pub(super) fn with_part(value: &Value, steps: &[PathStep], part: Value) -> Value {
     let Some((first, rest)) = steps.split_first() else { return part.with_marks(value.marks()) };
-    replace_children(
-        value,
-        |step, child| {
-            if step == first { with_part(child, rest, part.clone()) } else { child.clone() }
-        },
-    )
-}
-
-pub(super) fn replace_children(value: &Value, mut change: impl FnMut(&PathStep, &Value) -> Value) -> Value {
-    let mut item =
-        |(index, item): (usize, &Value)| change(&PathStep::Index(i64::try_from(index).unwrap_or(i64::MAX)), item);
-    let replaced = match value.kind() {
-        ValueKind::List(element, items) => {
-            Value::list(element.clone(), items.iter().enumerate().map(&mut item).collect::<Vec<_>>())
-        }
-        ValueKind::Tuple(items) => Value::tuple(items.iter().enumerate().map(&mut item).collect::<Vec<_>>()),
-        ValueKind::Map(element, entries) => Value::map(
-            element.clone(),
-            entries.iter().map(|(key, item)| (key, change(&PathStep::Key(key.clone()), item))).collect::<Vec<_>>(),
-        ),
-        ValueKind::Object(attributes) => Value::object(
-            attributes
-                .iter()
-                .map(|(name, item)| (name.clone(), change(&PathStep::Attribute(name.clone()), item)))
-                .collect::<Vec<_>>(),
-        ),
-        _ => return value.clone(),
-    };
-    replaced.with_marks(value.marks())
+    map_parts(value, |step, child| if step == first { with_part(child, rest, part.clone()) } else { child.clone() })
 }

@@ -193,7 +193,7 @@ impl Checker<'_> {
         }
         for value in &annotations.enum_values {
             let found = value.ty();
-            if !found.conforms_to(&wanted) {
+            if !std::iter::successors(Some(&wanted), |ty| ty.element()).any(|ty| found.conforms_to(ty)) {
                 self.found(SchemaFault::EnumType { wanted: wanted.clone(), found });
             }
         }

@@ -116,16 +116,28 @@ impl AttributeDefinition {
 
     /// Forces replacement when the value changes.
     #[must_use]
-    pub fn replace(mut self) -> Self {
+    pub fn requires_replace(mut self) -> Self {
         self.replace = true;
         self
     }
 
+    #[doc(hidden)]
+    #[must_use]
+    pub fn replace(self) -> Self {
+        self.requires_replace()
+    }
+
     /// Plans the prior value instead of an unknown value.
     #[must_use]
-    pub fn keep(mut self) -> Self {
+    pub fn use_state_for_unknown(mut self) -> Self {
         self.keep = true;
         self
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn keep(self) -> Self {
+        self.use_state_for_unknown()
     }
 
     /// Sets a plain-text description.
@@ -149,7 +161,7 @@ impl AttributeDefinition {
         self
     }
 
-    /// Restricts the allowed values.
+    /// Restricts the allowed values, or the elements of a collection.
     #[must_use]
     pub fn one_of<V: ToValue>(mut self, values: impl IntoIterator<Item = V>) -> Self {
         self.annotations.enum_values = values.into_iter().map(|value| value.to_value()).collect();

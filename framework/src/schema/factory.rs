@@ -27,6 +27,14 @@ macro_rules! attributes_of_a_type {
     };
 }
 
+/// A number attribute that is an integer in Pulumi SDKs. Terraform has no integer type, so it accepts any number.
+#[must_use]
+pub fn integer(name: impl Into<Arc<str>>) -> AttributeDefinition {
+    let mut definition = number(name);
+    definition.annotations.whole_number = true;
+    definition
+}
+
 attributes_of_a_type! {
     /// A string attribute.
     string() = Type::String;

@@ -67,8 +67,8 @@ pub enum SchemaFault {
         /// The type of the allowed value.
         found: Type,
     },
-    /// `keep` is set on an attribute that is not computed.
-    #[error("`keep` can only be set on computed attributes")]
+    /// `use_state_for_unknown` is set on an attribute that is not computed.
+    #[error("`use_state_for_unknown` can only be set on computed attributes")]
     KeepsWithoutComputed,
     /// Write-only and computed.
     #[error("an attribute cannot be both write-only and computed")]

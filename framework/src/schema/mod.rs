@@ -10,8 +10,8 @@
 //! use denobridge_framework::schema::{list_block, number, resource, string};
 //!
 //! let server = resource([
-//!     string("id").computed().keep(),
-//!     string("name").required().replace().describe("What people call it."),
+//!     string("id").computed().use_state_for_unknown(),
+//!     string("name").required().requires_replace().describe("The server's name."),
 //!     number("size").default(1),
 //! ])
 //! .block(list_block("disk", [string("path").required()]).at_most(5))
@@ -28,17 +28,19 @@ mod definition;
 mod factory;
 mod fault;
 mod lint;
+mod options;
 mod value;
 
 pub use check::{SchemaKind, check, check_identity, is_reserved};
 pub use definition::{AttributeDefinition, BlockDefinition, NestedBlockDefinition, SchemaDefinition, TypeDefinition};
 pub use factory::{
-    attribute, bool, data_source, dynamic, group_block, identity, list, list_block, map, map_block, nested_list,
-    nested_map, nested_set, nested_single, number, object, provider, resource, set, set_block, single_block, string,
-    tuple,
+    attribute, bool, data_source, dynamic, group_block, identity, integer, list, list_block, map, map_block,
+    nested_list, nested_map, nested_set, nested_single, number, object, provider, resource, set, set_block,
+    single_block, string, tuple,
 };
 pub use fault::{SchemaFault, SchemaProblem};
 pub use lint::{Advice, SchemaAdvice, lint};
+pub(crate) use options::{Usage, check_options};
 pub use value::check_value;
 
 #[cfg(test)]

@@ -53,11 +53,11 @@ struct Disk {
 }
 
 fn by_functions() -> Schema {
-    let port = || number("port").required();
+    let port = || integer("port").required();
     resource([
         string("id").computed().keep().markdown("Its id."),
         string("name").required().replace().markdown("What people call it."),
-        number("count_of").default(1).describe("How many."),
+        integer("count_of").default(1).describe("How many."),
         string("password").write_only().sensitive(),
         string("size").one_of(["small", "large"]).deprecated("Use count_of."),
         map("tags", Type::String),
@@ -79,7 +79,7 @@ fn by_definitions() -> Schema {
     let plain = |name: &str, ty: Type| AttributeDefinition::new(name, TypeDefinition::Plain(ty));
     let markdown =
         |text: &str| denobridge_core::schema::Description { text: text.to_owned(), kind: DescriptionKind::Markdown };
-    let port = || AttributeDefinition { required: true, ..plain("port", Type::Number) };
+    let port = || AttributeDefinition { required: true, ..integer("port") };
     let content = |attributes: Vec<AttributeDefinition>| BlockDefinition { attributes, ..BlockDefinition::default() };
     let part = NestedBlockDefinition::new("part", Nesting::Group, content(vec![port()]));
     let path = AttributeDefinition { required: true, ..plain("path", Type::String) };
@@ -108,7 +108,7 @@ fn by_definitions() -> Schema {
             AttributeDefinition {
                 default: Some(Value::number(1)),
                 description: "How many.".into(),
-                ..plain("count_of", Type::Number)
+                ..integer("count_of")
             },
             AttributeDefinition { write_only: true, sensitive: true, ..plain("password", Type::String) },
             size,

@@ -25,7 +25,9 @@ pub(super) async fn validate(
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };
-        Ok::<_, Diagnostic>(server.checked(call, type_name, &entry.schema.block, &config, validate).await)
+        Ok::<_, Diagnostic>(
+            server.checked(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
+        )
     };
     ValidateActionConfigResponse { diagnostics: diagnostics.await.unwrap_or_else(Into::into) }
 }
@@ -40,7 +42,7 @@ pub(super) async fn plan(server: &Server, call: &Call, request: PlanActionReques
 async fn planned(server: &Server, call: &Call, request: PlanActionRequest) -> Result<PlanActionResponse, Diagnostics> {
     let type_name = &request.type_name;
     let entry = server.find(&server.catalog().actions, KIND, type_name)?;
-    let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
+    let config = entry.config(&request.config, type_name)?;
     let client = request.client_capabilities;
     if let Some(deferred) = server.deferred(client) {
         return Ok(PlanActionResponse { deferred: Some(deferred), ..Default::default() });
@@ -75,7 +77,7 @@ fn invoked(
 ) -> Result<BoxStream<'static, InvokeActionEvent>, Diagnostic> {
     let InvokeActionRequest { type_name, config, client_capabilities } = request;
     let entry = server.find(&server.catalog().actions, KIND, &type_name)?;
-    let config = decode(&config, &entry.ty, "configuration", &type_name)?;
+    let config = entry.config(&config, &type_name)?;
     server.ready(&type_name, entry.capability.as_ref())?;
     let secrets = Secrets::of(&entry.schema.block, &config);
     let context = server.context(call.clone(), &type_name).with_capabilities(client_capabilities);

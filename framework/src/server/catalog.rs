@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use denobridge_core::cty::Type;
+use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::empty_block;
 use denobridge_core::provider::ServerCapabilities;
 use denobridge_core::schema::{FunctionSignature, IdentitySchema, ProviderSchema, Schema};
-use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_core::{Diagnostic, Diagnostics, DynamicValue};
 
 use super::signature;
 use crate::composite::{Broken, taken_apart};
@@ -18,16 +18,25 @@ use crate::erased::{
 };
 use crate::guard::message_of;
 use crate::hub::{Component, ComponentKind, Registration};
-use crate::plan::Rules;
-use crate::provider::BuildError;
-use crate::schema::{SchemaKind, SchemaProblem, check, check_identity};
+use crate::model::{FieldRules, Kind};
+use crate::plan::{Rules, with_defaults};
+use crate::provider::{BuildError, ConfigModel};
+use crate::schema::{SchemaKind, SchemaProblem, Usage, check, check_identity, check_options};
 
 /// A component with its cached schema and type.
 pub(crate) struct Entry<C: ?Sized> {
     pub component: Arc<C>,
     pub schema: Schema,
     pub ty: Type,
+    pub rules: FieldRules,
     pub capability: Option<Arc<str>>,
+}
+
+impl<C: ?Sized> Entry<C> {
+    /// Decodes the configuration for a handler, with its defaults.
+    pub fn config(&self, config: &DynamicValue, type_name: &str) -> Result<Value, Diagnostic> {
+        super::decode(config, &self.ty, "configuration", type_name).map(|config| with_defaults(&self.rules, &config))
+    }
 }
 
 /// A managed resource with its cached metadata.
@@ -62,6 +71,8 @@ type ByName<T> = BTreeMap<Arc<str>, T>;
 pub(crate) struct Catalog {
     pub schema: Arc<ProviderSchema>,
     pub config_type: Option<Type>,
+    pub config_rules: FieldRules,
+    pub meta_rules: FieldRules,
     pub server_capabilities: ServerCapabilities,
     /// Warnings about skipped components.
     pub diagnostics: Diagnostics,
@@ -80,6 +91,7 @@ pub(crate) struct Catalog {
 pub(crate) struct Parts {
     pub name: String,
     pub config_schema: Schema,
+    pub config_model: Option<ConfigModel>,
     pub meta_schema: Option<Schema>,
     pub components: Vec<(Arc<str>, Registration)>,
 }
@@ -156,6 +168,9 @@ fn assemble_parts(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Cat
         move_resource_state: catalog.resources.values().any(|entry| !entry.move_sources.is_empty()),
         generate_resource_config: catalog.resources.values().any(|entry| entry.resource.generates_config()),
     };
+    catalog.config_rules = settings_rules(parts, hub, &schema.provider)?;
+    catalog.meta_rules =
+        schema.provider_meta.iter().fold(FieldRules::default(), |rules, meta| rules.with_schema(&meta.block));
     catalog.config_type = Some(schema.provider.implied_type());
     catalog.schema = Arc::new(schema);
     Ok(catalog)
@@ -216,6 +231,26 @@ fn merged_settings(parts: &Parts, hub: &[(Arc<str>, Registration)]) -> Result<Sc
     Ok(merged)
 }
 
+/// The rules for the provider's own settings and those of every capability.
+fn settings_rules(parts: &Parts, hub: &[(Arc<str>, Registration)], schema: &Schema) -> Result<FieldRules, BuildError> {
+    let mut rules = FieldRules::default();
+    let own = parts.config_model.iter().map(|model| model.rules.clone());
+    for model in own.chain(capabilities(parts, hub).map(|(_, capability)| capability.field_rules())) {
+        if model.kind == Kind::Model {
+            rules.kind = Kind::Model;
+            rules.fields.extend(model.fields);
+        }
+    }
+    let rules = rules.with_schema(&schema.block);
+    let component = "provider configuration".to_owned();
+    check_options(Usage::Settings, &rules).map_err(|reason| BuildError::Component {
+        provider: parts.name.clone(),
+        component,
+        reason,
+    })?;
+    Ok(rules)
+}
+
 impl Catalog {
     fn has(&self, kind: ComponentKind, name: &str) -> bool {
         match kind {
@@ -241,10 +276,12 @@ impl Catalog {
     ) -> Result<(), Fault> {
         let name = Arc::clone(name);
         macro_rules! entry {
-            ($component:ident, $entries:ident) => {{
+            ($component:ident, $entries:ident, $usage:ident) => {{
                 let schema = $component.schema();
                 let problems = $component.schema_problems(label, &schema);
-                let entry = entry(label, Arc::clone($component), schema, problems, registration)?;
+                let entry =
+                    entry(label, Arc::clone($component), schema, $component.field_rules(), problems, registration)?;
+                check_options(Usage::$usage, &entry.rules).map_err(Fault::Other)?;
                 served.$entries.insert(Arc::clone(&name), entry.schema.clone());
                 self.$entries.insert(name, entry);
             }};
@@ -258,11 +295,11 @@ impl Catalog {
                 }
                 self.resources.insert(name, entry);
             }
-            Component::DataSource(component) => entry!(component, data_sources),
-            Component::EphemeralResource(component) => entry!(component, ephemeral_resources),
-            Component::Action(component) => entry!(component, actions),
-            Component::ListResource(component) => entry!(component, list_resources),
-            Component::StateStore(component) => entry!(component, state_stores),
+            Component::DataSource(component) => entry!(component, data_sources, DataSource),
+            Component::EphemeralResource(component) => entry!(component, ephemeral_resources, Other),
+            Component::Action(component) => entry!(component, actions, Other),
+            Component::ListResource(component) => entry!(component, list_resources, Other),
+            Component::StateStore(component) => entry!(component, state_stores, Other),
             Component::Function(function) => {
                 let signature = function.signature();
                 signature::check(&name, &signature).map_err(Fault::Other)?;
@@ -316,6 +353,7 @@ fn entry<C: ?Sized>(
     label: &str,
     component: Arc<C>,
     schema: Schema,
+    rules: FieldRules,
     of_component: Vec<SchemaProblem>,
     registration: &Registration,
 ) -> Result<Entry<C>, Fault> {
@@ -324,7 +362,8 @@ fn entry<C: ?Sized>(
     if !problems.is_empty() {
         return Err(Fault::Schema(problems));
     }
-    Ok(Entry { component, ty: schema.implied_type(), schema, capability: registration.capability.clone() })
+    let rules = rules.with_schema(&schema.block);
+    Ok(Entry { component, ty: schema.implied_type(), schema, rules, capability: registration.capability.clone() })
 }
 
 fn resource_entry(
@@ -346,9 +385,11 @@ fn resource_entry(
     if let Some(gap) = upgrades.gap(schema.version) {
         return Err(Fault::Other(format!("missing state upgrade step from schema version {gap}")));
     }
+    let rules = Rules::with_fields(&schema.block, resource.plan_modifiers(), resource.field_rules());
+    check_options(Usage::Resource, &rules.fields).map_err(Fault::Other)?;
     Ok(Registered {
         resource: Arc::clone(resource),
-        rules: Rules::new(&schema.block, resource.plan_modifiers()),
+        rules,
         ty: schema.implied_type(),
         schema,
         identity: identity.map(|schema| Identity { ty: schema.implied_type(), schema }),

@@ -5,9 +5,10 @@ use denobridge_core::planning::{mark_sensitive, rules};
 use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
-use super::{Server, decode, forbidden_deferral};
+use super::{Server, decode, forbidden_deferral, timeouts};
 use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
+use crate::plan::with_requested_spelling;
 
 const KIND: &str = "data source";
 
@@ -22,7 +23,9 @@ pub(super) async fn validate(
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };
-        Ok::<_, Diagnostic>(server.checked(call, type_name, &entry.schema.block, &config, validate).await)
+        Ok::<_, Diagnostic>(
+            server.checked(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
+        )
     };
     ValidateDataResourceConfigResponse { diagnostics: diagnostics.await.unwrap_or_else(Into::into) }
 }
@@ -41,7 +44,7 @@ async fn found(
 ) -> Result<ReadDataSourceResponse, Diagnostics> {
     let type_name = &request.type_name;
     let entry = server.find(&server.catalog().data_sources, KIND, type_name)?;
-    let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
+    let config = entry.config(&request.config, type_name)?;
     let (block, client) = (&entry.schema.block, request.client_capabilities);
     if let Some(deferred) = server.deferred(client) {
         let state = DynamicValue::from(Value::unknown(entry.ty.clone()));
@@ -55,15 +58,16 @@ async fn found(
         let context = server.context(call, type_name).with_capabilities(client).with_meta(meta);
         context.with_capability(entry.capability.clone())
     };
-    let read = server
-        .run(call, operation, &secrets, |call| async { entry.component.read(&context(call), config).await })
-        .await;
+    let limit = timeouts::limit(&entry.rules, &config, "read");
+    let handler = |call| async { entry.component.read(&context(call), config.clone()).await };
+    let read = server.run_within(limit, call, operation, &secrets, handler).await;
     let read = read.map_err(|panic| server.finalize(operation, &secrets, panic.into()))?;
     let mut diagnostics = read.diagnostics;
     diagnostics.extend(forbidden_deferral(operation, client, read.deferred));
     let state = match read.state {
         Some(state) => {
             secrets.add(block, &state);
+            let state = with_requested_spelling(&entry.rules, &state, &config);
             if read.deferred.is_none() && !diagnostics.has_errors() {
                 let broken = rules::data_result(block, &state);
                 diagnostics.extend(broken.into_iter().map(|broken| operation.violation(broken)));

@@ -10,6 +10,7 @@ use super::resource::decode_private;
 use super::{Server, decode, forbidden_deferral};
 use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
+use crate::plan::with_requested_spelling;
 use crate::private::PrivateData;
 
 const KIND: &str = "ephemeral resource";
@@ -25,7 +26,9 @@ pub(super) async fn validate(
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };
-        Ok::<_, Diagnostic>(server.checked(call, type_name, &entry.schema.block, &config, validate).await)
+        Ok::<_, Diagnostic>(
+            server.checked(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
+        )
     };
     ValidateEphemeralResourceConfigResponse { diagnostics: diagnostics.await.unwrap_or_else(Into::into) }
 }
@@ -48,7 +51,7 @@ async fn opened(
 ) -> Result<OpenEphemeralResourceResponse, Diagnostics> {
     let type_name = &request.type_name;
     let entry = server.find(&server.catalog().ephemeral_resources, KIND, type_name)?;
-    let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
+    let config = entry.config(&request.config, type_name)?;
     let (block, client) = (&entry.schema.block, request.client_capabilities);
     if let Some(deferred) = server.deferred(client) {
         let result = DynamicValue::from(Value::unknown(entry.ty.clone()));
@@ -71,7 +74,10 @@ async fn opened(
     let result = match opened.result {
         Some(result) => {
             secrets.add(block, &result);
+            let result = with_requested_spelling(&entry.rules, &result, &config);
             if !diagnostics.has_errors() {
+                // The result need not repeat a default.
+                let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
                 let broken = rules::ephemeral_result(block, &config, &result);
                 diagnostics.extend(broken.into_iter().map(|broken| operation.violation(broken)));
             }

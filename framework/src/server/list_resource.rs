@@ -35,7 +35,9 @@ pub(super) async fn validate(
         }
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());
         let validate = |call| async { entry.component.validate(&context(call), &config).await };
-        Ok::<_, Diagnostic>(server.checked(call, type_name, &entry.schema.block, &config, validate).await)
+        Ok::<_, Diagnostic>(
+            server.checked(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
+        )
     };
     ValidateListResourceConfigResponse { diagnostics: diagnostics.await.unwrap_or_else(Into::into) }
 }
@@ -58,7 +60,7 @@ fn listed(
 ) -> Result<BoxStream<'static, ListResourceEvent>, Diagnostic> {
     let ListResourceRequest { type_name, config, include_resource_object: include_object, limit } = request;
     let entry = server.find(&server.catalog().list_resources, KIND, &type_name)?;
-    let config = decode(&config, &entry.ty, "configuration", &type_name)?;
+    let config = entry.config(&config, &type_name)?;
     server.ready(&type_name, entry.capability.as_ref())?;
     let secrets = Secrets::of(&entry.schema.block, &config);
     let context = server.context(call.clone(), &type_name).with_capability(entry.capability.clone());

@@ -3,6 +3,7 @@
 mod action;
 mod catalog;
 mod data_source;
+mod environment;
 mod ephemeral_resource;
 mod function;
 mod list_resource;
@@ -12,6 +13,7 @@ mod signature;
 mod state_store;
 #[cfg(test)]
 pub(crate) mod tests;
+mod timeouts;
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -31,6 +33,8 @@ use crate::guard::{HandlerLabel, guarded};
 use crate::hub::Hub;
 use crate::instances::{Lifecycle, Turns};
 use crate::mask::Secrets;
+use crate::model::{FieldRules, Kind};
+use crate::plan::with_defaults;
 use crate::provider::{BuildError, Configure, Defer, ProviderBuilder, ProviderData, Validate};
 use crate::validate as schema_check;
 
@@ -83,6 +87,7 @@ impl Server {
         let ProviderBuilder {
             name,
             config_schema,
+            config_model,
             meta_schema,
             validate,
             configure,
@@ -94,7 +99,7 @@ impl Server {
         } = builder;
         let hub = if discover.is_some() { Some(hub.unwrap_or_default()) } else { hub };
         let discovery = hub.as_ref().zip(discover).map(|(hub, module)| hub.discover(module));
-        let parts = Parts { name, config_schema, meta_schema, components };
+        let parts = Parts { name, config_schema, config_model, meta_schema, components };
         // Check the hub's current components for conflicts. More may be registered later.
         let (registered, _) = hub.as_ref().map(|hub| hub.contents()).unwrap_or_default();
         let first = catalog::assemble(&parts, &registered)?;
@@ -194,7 +199,7 @@ impl Server {
     fn meta(&self, meta: &DynamicValue) -> Result<Option<Value>, Diagnostic> {
         let Some(schema) = &self.catalog().schema.provider_meta else { return Ok(None) };
         let meta = decode(meta, &schema.implied_type(), "provider_meta", &format!("the provider {}", self.name()))?;
-        Ok(Some(meta).filter(|meta| !meta.is_null()))
+        Ok(Some(with_defaults(&self.catalog().meta_rules, &meta)).filter(|meta| !meta.is_null()))
     }
 
     /// The provider-wide deferral reason, if the client allows deferral.
@@ -233,18 +238,20 @@ impl Server {
         &self,
         call: &Call,
         type_name: &str,
-        block: &Block,
+        (block, rules): (&Block, &FieldRules),
         config: &Value,
         validate: impl FnOnce(Call) -> F,
     ) -> Diagnostics {
-        let found = schema_check::configuration(block, config);
+        let mut found = schema_check::configuration(block, config);
         if found.has_errors() {
             return found;
         }
         let operation = HandlerLabel { verb: "validate", component: type_name };
         let secrets = Secrets::of(block, config);
         let validated = self.run(call, operation, &secrets, validate).await.unwrap_or_else(Into::into);
-        self.finalize(operation, &secrets, validated)
+        found.extend(deprecations(block, rules, config));
+        found.extend(self.finalize(operation, &secrets, validated));
+        found
     }
 
     /// Fills in missing summaries and redacts secrets in a component's diagnostics.
@@ -270,6 +277,11 @@ impl Server {
         all.extend(secrets);
         all
     }
+}
+
+/// Warns about the deprecated parts of a model that a configuration uses.
+fn deprecations(block: &Block, rules: &FieldRules, config: &Value) -> Diagnostics {
+    if rules.kind == Kind::Model { schema_check::deprecations(block, config) } else { Diagnostics::new() }
 }
 
 /// Decodes a request value.

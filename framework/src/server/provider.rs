@@ -1,16 +1,18 @@
 //! Provider-level RPCs.
 
 use std::collections::BTreeMap;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, PoisonError};
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
-use super::{Server, Settings, decode, forbidden_deferral, schema_check};
-use crate::guard::{HandlerLabel, message_of};
+use super::{Server, Settings, decode, deprecations, environment, forbidden_deferral, schema_check};
+use crate::guard::HandlerLabel;
 use crate::mask::Secrets;
+use crate::model::Kind;
+use crate::panics::{self, Panic};
+use crate::plan::with_defaults;
 use crate::provider::{ConfigureContext, Configured};
 
 /// Logs the discovery result on the first request, because no log exists at build time.
@@ -62,7 +64,12 @@ pub(super) async fn validate(
     request: ValidateProviderConfigRequest,
 ) -> ValidateProviderConfigResponse {
     let diagnostics = match decode_config(server, &request.config) {
-        Ok(config) => checked(server, &config),
+        Ok(config) => {
+            let rules = &server.catalog().config_rules;
+            let mut diagnostics = deprecations(server.config_block(), rules, &config);
+            diagnostics.extend(checked(server, &environment::as_unknown(rules, &config)));
+            diagnostics
+        }
         Err(diagnostic) => diagnostic.into(),
     };
     ValidateProviderConfigResponse { diagnostics }
@@ -73,6 +80,9 @@ fn checked(server: &Server, config: &Value) -> Diagnostics {
     let mut found = schema_check::configuration(server.config_block(), config);
     if found.has_errors() {
         return found;
+    }
+    if let Some(model) = &server.0.parts.config_model {
+        found.extend(judgement(server.name(), || (model.check)(config)));
     }
     if let Some(validate) = &server.0.validate {
         found.extend(judgement(server.name(), || validate(config)));
@@ -86,8 +96,7 @@ fn checked(server: &Server, config: &Value) -> Diagnostics {
 
 fn judgement(component: &str, validate: impl FnOnce() -> Diagnostics) -> Diagnostics {
     let operation = HandlerLabel { verb: "validate", component };
-    catch_unwind(AssertUnwindSafe(validate))
-        .unwrap_or_else(|panic| operation.error(format_args!("The provider panicked: {}", message_of(&*panic))).into())
+    panics::catch(validate).unwrap_or_else(|panic| operation.error(panic).into())
 }
 
 fn decode_config(server: &Server, config: &DynamicValue) -> Result<Value, Diagnostic> {
@@ -95,14 +104,23 @@ fn decode_config(server: &Server, config: &DynamicValue) -> Result<Value, Diagno
     decode(config, ty, "configuration", &format!("the provider {}", server.name()))
 }
 
+/// The configuration with its environment variables and defaults.
+fn complete_config(server: &Server, config: &DynamicValue) -> Result<Value, Diagnostics> {
+    let rules = &server.catalog().config_rules;
+    let config = environment::resolve(rules, &decode_config(server, config)?)?;
+    // Validation has not seen the variables, or the values that were unknown then.
+    let found = if rules.kind == Kind::Model { checked(server, &config) } else { Diagnostics::new() };
+    if found.has_errors() { Err(found) } else { Ok(with_defaults(rules, &config)) }
+}
+
 pub(super) async fn configure(
     server: &Server,
     call: &Call,
     request: ConfigureProviderRequest,
 ) -> ConfigureProviderResponse {
-    let config = match decode_config(server, &request.config) {
+    let config = match complete_config(server, &request.config) {
         Ok(config) => config,
-        Err(diagnostic) => return ConfigureProviderResponse { diagnostics: diagnostic.into() },
+        Err(diagnostics) => return ConfigureProviderResponse { diagnostics },
     };
     let operation = HandlerLabel { verb: "configure", component: server.name() };
     let block = server.config_block();
@@ -110,7 +128,7 @@ pub(super) async fn configure(
     let mut settings = match judged(server, &config) {
         Ok(settings) => settings,
         Err(panic) => {
-            let diagnostic = operation.error(format_args!("The provider panicked: {panic}"));
+            let diagnostic = operation.error(panic);
             return ConfigureProviderResponse { diagnostics: server.finalize(operation, &secrets, diagnostic.into()) };
         }
     };
@@ -137,9 +155,9 @@ pub(super) async fn configure(
     ConfigureProviderResponse { diagnostics: server.finalize(operation, &secrets, configured.diagnostics) }
 }
 
-/// Derives the capability and deferral settings from the configuration. Returns the message of any panic.
-fn judged(server: &Server, config: &Value) -> Result<Settings, String> {
-    catch_unwind(AssertUnwindSafe(|| {
+/// Derives the capability and deferral settings from the configuration.
+fn judged(server: &Server, config: &Value) -> Result<Settings, Panic> {
+    panics::catch(|| {
         let capabilities = server.catalog().capabilities.iter();
         let missing = capabilities
             .filter(|(_, capability)| !capability.is_configured(config))
@@ -149,6 +167,5 @@ fn judged(server: &Server, config: &Value) -> Result<Settings, String> {
             deferred: server.0.defer.as_ref().and_then(|defer| defer(config)),
             ..Settings::default()
         }
-    }))
-    .map_err(|panic| message_of(&*panic).to_owned())
+    })
 }

@@ -56,7 +56,9 @@ pub(super) async fn validate(
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
         let validate =
             |call| async { entry.component.validate(&context(server, entry, call, type_name), &config).await };
-        Ok::<_, Diagnostic>(server.checked(call, type_name, &entry.schema.block, &config, validate).await)
+        Ok::<_, Diagnostic>(
+            server.checked(call, type_name, (&entry.schema.block, &entry.rules), &config, validate).await,
+        )
     };
     ValidateStateStoreConfigResponse { diagnostics: diagnostics.await.unwrap_or_else(Into::into) }
 }
@@ -72,7 +74,7 @@ pub(super) async fn configure(
     let chunk_size = wanted.min(MAX_STATE);
     let configured = async {
         let entry = store(server, type_name)?;
-        let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
+        let config = entry.config(&request.config, type_name)?;
         let secrets = Secrets::of(&entry.schema.block, &config);
         let handler =
             |call| async { entry.component.configure(&context(server, entry, call, type_name), config).await };

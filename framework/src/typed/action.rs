@@ -14,8 +14,8 @@
 //! impl Action for Backups {
 //!     type Config = Backup;
 //!
-//!     async fn invoke(&self, _: &Context, run: Invocation<'_, Backup>) -> Result<(), Failure> {
-//!         run.progress.report(format!("copying {}", run.config.directory));
+//!     async fn invoke(&self, _: &Context, request: InvokeRequest<'_, Backup>) -> Result<(), Failure> {
+//!         request.progress.report(format!("copying {}", request.config.directory));
 //!         Ok(())
 //!     }
 //! }
@@ -32,12 +32,12 @@ use denobridge_core::cty::Value;
 use denobridge_core::provider::Deferred;
 use denobridge_core::schema::Schema;
 
-use super::data_source::Asked;
+use super::data_source::ConfigRequest;
 use super::failure::Failure;
 use super::{parity, values};
 use crate::context::Context;
 use crate::erased::{ActionPlan, ErasedAction, Progress};
-use crate::model::{Model, ModelProblem, ModelValue};
+use crate::model::{FieldRules, Model, ModelProblem, ModelValue};
 use crate::schema::SchemaProblem;
 
 /// An operation with side effects and no state, such as a reboot.
@@ -77,13 +77,13 @@ pub trait Action: Send + Sync + 'static {
     fn plan(
         &self,
         context: &Context,
-        asked: Asked<'_, Self::Config>,
+        request: ConfigRequest<'_, Self::Config>,
     ) -> impl Future<Output = Result<(), Failure>> + Send {
-        let _ = (context, asked);
+        let _ = (context, request);
         async { Ok(()) }
     }
 
-    /// Runs the action during apply. Read [`Invocation::config`] and send updates to [`Invocation::progress`]. The
+    /// Runs the action during apply. Read [`InvokeRequest::config`] and send updates to [`InvokeRequest::progress`]. The
     /// future is dropped if the client stops listening.
     ///
     /// # Errors
@@ -91,12 +91,12 @@ pub trait Action: Send + Sync + 'static {
     fn invoke(
         &self,
         context: &Context,
-        run: Invocation<'_, Self::Config>,
+        request: InvokeRequest<'_, Self::Config>,
     ) -> impl Future<Output = Result<(), Failure>> + Send;
 }
 
 /// The request for [`Action::invoke`].
-pub struct Invocation<'r, M> {
+pub struct InvokeRequest<'r, M> {
     /// The configuration.
     pub config: M,
     /// Sends progress messages to the user.
@@ -112,6 +112,10 @@ pub(super) struct Bridge<A>(pub A);
 impl<A: Action> ErasedAction for Bridge<A> {
     fn schema(&self) -> Schema {
         self.0.schema()
+    }
+
+    fn field_rules(&self) -> FieldRules {
+        A::Config::rules()
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
@@ -132,7 +136,7 @@ impl<A: Action> ErasedAction for Bridge<A> {
             return ActionPlan { deferred: Some(Deferred::ProviderConfigUnknown), ..ActionPlan::default() };
         }
         let mut diagnostics = Diagnostics::new();
-        let planned = self.0.plan(context, Asked { config, warnings: &mut diagnostics }).await;
+        let planned = self.0.plan(context, ConfigRequest { config, warnings: &mut diagnostics }).await;
         diagnostics.extend(values::said(planned));
         ActionPlan { deferred: None, diagnostics }
     }
@@ -143,7 +147,7 @@ impl<A: Action> ErasedAction for Bridge<A> {
             Err(diagnostics) => return diagnostics,
         };
         let mut diagnostics = Diagnostics::new();
-        let done = self.0.invoke(context, Invocation { config, progress, warnings: &mut diagnostics }).await;
+        let done = self.0.invoke(context, InvokeRequest { config, progress, warnings: &mut diagnostics }).await;
         diagnostics.extend(values::said(done));
         diagnostics
     }

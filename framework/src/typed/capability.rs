@@ -9,11 +9,11 @@ use denobridge_core::schema::Block;
 use super::failure::Failure;
 use super::values;
 use crate::erased::{ErasedCapability, unset_settings};
-use crate::model::Model;
+use crate::model::{FieldRules, Model, ModelValue};
 
 /// An optional group of components whose settings are merged into the provider configuration. The components work only
 /// when the capability is configured. Add them with [`crate::ProviderBuilder::component_of`], and read the settings
-/// with [`super::Configuration::settings`].
+/// with [`super::ConfigureRequest::settings`].
 pub trait Capability: Send + Sync + 'static {
     /// The settings. Prefer optional fields: `required` ones must be set even if the capability is unused.
     type Settings: Model;
@@ -41,6 +41,10 @@ pub(super) struct Bridge<C>(pub C);
 impl<C: Capability> ErasedCapability for Bridge<C> {
     fn settings(&self) -> Block {
         C::Settings::definition().build()
+    }
+
+    fn field_rules(&self) -> FieldRules {
+        C::Settings::rules()
     }
 
     fn validate(&self, config: &Value) -> Diagnostics {

@@ -10,11 +10,11 @@ use denobridge_core::provider::ClientCapabilities;
 use super::capability::Capability;
 use super::failure::Failure;
 use crate::model::{Model, ModelError, ModelValue};
-use crate::provider::{ConfigureContext, Configured, ProviderBuilder};
+use crate::provider::{ConfigModel, ConfigureContext, Configured, ProviderBuilder};
 
 /// The request for [`ProviderBuilder::configured_by`].
 #[derive(Clone, Debug)]
-pub struct Configuration<M> {
+pub struct ConfigureRequest<M> {
     whole: Value,
     /// The configuration.
     pub config: M,
@@ -26,7 +26,7 @@ pub struct Configuration<M> {
     pub client_capabilities: ClientCapabilities,
 }
 
-impl<M> Configuration<M> {
+impl<M> ConfigureRequest<M> {
     /// Returns a capability's settings from the provider configuration.
     ///
     /// # Errors
@@ -48,36 +48,35 @@ impl ProviderBuilder {
     /// `configure` runs after validation and returns shared data, such as an API client, that components get from
     /// [`crate::Context::data`]. An unknown value that `M` cannot represent is an error that names the attribute.
     #[must_use]
-    pub fn configured_by<M, T, F, R>(self, configure: F) -> Self
+    pub fn configured_by<M, T, F, R>(mut self, configure: F) -> Self
     where
         M: Model,
         T: Send + Sync + 'static,
-        F: Fn(Configuration<M>) -> R + Send + Sync + 'static,
+        F: Fn(ConfigureRequest<M>) -> R + Send + Sync + 'static,
         R: Future<Output = Result<T, Failure>> + Send + 'static,
     {
         let configure = Arc::new(configure);
+        self.config_model = Some(ConfigModel { rules: M::rules(), check: M::check_all });
         self.config_schema(M::schema(0)).configure(move |context| {
             let configure = Arc::clone(&configure);
             async move {
                 let ConfigureContext { call, config, terraform_version, client_capabilities } = context;
-                let mut diagnostics = M::check_all(&config);
-                if diagnostics.has_errors() {
-                    return Configured { data: None, diagnostics };
-                }
                 let made = match M::from_value(&config) {
                     Ok(own) => {
-                        let given =
-                            Configuration { whole: config, config: own, call, terraform_version, client_capabilities };
+                        let given = ConfigureRequest {
+                            whole: config,
+                            config: own,
+                            call,
+                            terraform_version,
+                            client_capabilities,
+                        };
                         configure(given).await
                     }
                     Err(error) => Err(error.into()),
                 };
                 match made {
-                    Ok(data) => Configured { data: Some(Arc::new(data)), diagnostics },
-                    Err(failure) => {
-                        diagnostics.extend(failure.into_diagnostics());
-                        Configured { data: None, diagnostics }
-                    }
+                    Ok(data) => Configured { data: Some(Arc::new(data)), ..Configured::default() },
+                    Err(failure) => Configured { data: None, diagnostics: failure.into_diagnostics() },
                 }
             }
         })

@@ -16,8 +16,8 @@
 //! impl DataSource for Users {
 //!     type Model = User;
 //!
-//!     async fn read(&self, _: &Context, asked: Asked<'_, User>) -> Result<User, Failure> {
-//!         Ok(User { uid: 1000.into(), ..asked.config })
+//!     async fn read(&self, _: &Context, request: ConfigRequest<'_, User>) -> Result<User, Failure> {
+//!         Ok(User { uid: 1000.into(), ..request.config })
 //!     }
 //! }
 //!
@@ -26,6 +26,7 @@
 //! ```
 
 use std::future::Future;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
@@ -37,13 +38,16 @@ use super::failure::Failure;
 use super::{parity, values};
 use crate::context::Context;
 use crate::erased::{DataRead, ErasedDataSource};
-use crate::model::{Model, ToValue};
+use crate::model::{FieldRules, Model, ModelValue, ToValue};
 use crate::schema::SchemaProblem;
 
 /// A read-only lookup. Register it with [`crate::ProviderBuilder::add_data_source`].
 pub trait DataSource: Send + Sync + 'static {
     /// The configuration arguments and computed results.
     type Model: Model;
+
+    /// The limit of a read, unless the user sets one in a [`crate::model::ReadTimeouts`] field. By default, there is none.
+    const TIMEOUT: Option<Duration> = None;
 
     /// Returns the schema, which is derived from the model by default. See [`super::Resource::schema`].
     fn schema(&self) -> Schema {
@@ -67,7 +71,7 @@ pub trait DataSource: Send + Sync + 'static {
 
     /// Reads the data source. Runs during planning, or during apply if it depends on pending changes.
     ///
-    /// Return [`Asked::config`] with its computed attributes set. Configured values must not change, and no value may
+    /// Return [`ConfigRequest::config`] with its computed attributes set. Configured values must not change, and no value may
     /// be unknown.
     ///
     /// # Errors
@@ -75,12 +79,12 @@ pub trait DataSource: Send + Sync + 'static {
     fn read(
         &self,
         context: &Context,
-        asked: Asked<'_, Self::Model>,
+        request: ConfigRequest<'_, Self::Model>,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send;
 }
 
-/// A request that contains only a configuration.
-pub struct Asked<'r, M> {
+/// The request for [`DataSource::read`], and for other methods that receive only a configuration.
+pub struct ConfigRequest<'r, M> {
     /// The configuration.
     pub config: M,
     /// Append warnings here to show them without failing the operation.
@@ -94,6 +98,10 @@ pub(super) struct Bridge<D>(pub D);
 impl<D: DataSource> ErasedDataSource for Bridge<D> {
     fn schema(&self) -> Schema {
         self.0.schema()
+    }
+
+    fn field_rules(&self) -> FieldRules {
+        FieldRules { default_timeout: D::TIMEOUT, ..D::Model::rules() }
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
@@ -115,7 +123,7 @@ impl<D: DataSource> ErasedDataSource for Bridge<D> {
             return DataRead { deferred: Some(reason), ..DataRead::default() };
         }
         let mut diagnostics = Diagnostics::new();
-        let found = self.0.read(context, Asked { config, warnings: &mut diagnostics }).await;
+        let found = self.0.read(context, ConfigRequest { config, warnings: &mut diagnostics }).await;
         let found = values::unless_failed(found, &mut diagnostics);
         DataRead { state: found.map(|found| found.to_value()), deferred: None, diagnostics }
     }

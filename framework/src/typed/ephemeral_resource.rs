@@ -19,14 +19,14 @@
 //!     /// What renewing and closing need: the token's number.
 //!     type Private = u64;
 //!
-//!     async fn open(&self, _: &Context, opening: Opening<'_, Self>) -> Result<Token, Failure> {
-//!         *opening.private = 7;
-//!         *opening.renew_at = Some(SystemTime::now() + Duration::from_secs(600));
-//!         Ok(Token { token: Secret::new("t-7".to_owned()).into(), ..opening.config })
+//!     async fn open(&self, _: &Context, request: OpenRequest<'_, Self>) -> Result<Token, Failure> {
+//!         *request.private = 7;
+//!         *request.renew_at = Some(SystemTime::now() + Duration::from_secs(600));
+//!         Ok(Token { token: Secret::new("t-7".to_owned()).into(), ..request.config })
 //!     }
 //!
-//!     async fn close(&self, _: &Context, closing: Closing<'_, Self>) -> Result<(), Failure> {
-//!         assert_eq!(*closing.private, 7);
+//!     async fn close(&self, _: &Context, request: CloseRequest<'_, Self>) -> Result<(), Failure> {
+//!         assert_eq!(*request.private, 7);
 //!         Ok(())
 //!     }
 //! }
@@ -49,7 +49,7 @@ use super::private::{Private, load, store};
 use super::{parity, values};
 use crate::context::Context;
 use crate::erased::{ErasedEphemeralResource, Opened, Renewed};
-use crate::model::{Model, ToValue};
+use crate::model::{FieldRules, Model, ModelValue, ToValue};
 use crate::private::PrivateData;
 use crate::schema::SchemaProblem;
 
@@ -86,28 +86,28 @@ pub trait EphemeralResource: Sized + Send + Sync + 'static {
 
     /// Opens the resource when a plan or apply needs it.
     ///
-    /// Return [`Opening::config`] with its computed attributes set. Configured values must not change, and no value may
-    /// be unknown. Save anything that `renew` or `close` needs in [`Opening::private`].
+    /// Return [`OpenRequest::config`] with its computed attributes set. Configured values must not change, and no value may
+    /// be unknown. Save anything that `renew` or `close` needs in [`OpenRequest::private`].
     ///
     /// # Errors
     /// Return an error if the resource cannot be opened.
     fn open(
         &self,
         context: &Context,
-        opening: Opening<'_, Self>,
+        request: OpenRequest<'_, Self>,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send;
 
-    /// Extends the resource's lifetime when [`Opening::renew_at`] passes. It can update the private data but not the
-    /// result. Set [`Renewing::renew_at`] to be called again.
+    /// Extends the resource's lifetime when [`OpenRequest::renew_at`] passes. It can update the private data but not the
+    /// result. Set [`RenewRequest::renew_at`] to be called again.
     ///
     /// # Errors
     /// Return an error if the resource cannot be renewed.
     fn renew(
         &self,
         context: &Context,
-        renewing: Renewing<'_, Self>,
+        request: RenewRequest<'_, Self>,
     ) -> impl Future<Output = Result<(), Failure>> + Send {
-        let _ = (context, renewing);
+        let _ = (context, request);
         async { Ok(()) }
     }
 
@@ -115,14 +115,18 @@ pub trait EphemeralResource: Sized + Send + Sync + 'static {
     ///
     /// # Errors
     /// Return an error if the resource cannot be released.
-    fn close(&self, context: &Context, closing: Closing<'_, Self>) -> impl Future<Output = Result<(), Failure>> + Send {
-        let _ = (context, closing);
+    fn close(
+        &self,
+        context: &Context,
+        request: CloseRequest<'_, Self>,
+    ) -> impl Future<Output = Result<(), Failure>> + Send {
+        let _ = (context, request);
         async { Ok(()) }
     }
 }
 
 /// The request for [`EphemeralResource::open`].
-pub struct Opening<'r, E: EphemeralResource> {
+pub struct OpenRequest<'r, E: EphemeralResource> {
     /// The configuration.
     pub config: E::Model,
     /// Data to pass to `renew` and `close`.
@@ -134,7 +138,7 @@ pub struct Opening<'r, E: EphemeralResource> {
 }
 
 /// The request for [`EphemeralResource::renew`].
-pub struct Renewing<'r, E: EphemeralResource> {
+pub struct RenewRequest<'r, E: EphemeralResource> {
     /// Data from `open` or the last `renew`. Changes are passed to the next call.
     pub private: &'r mut E::Private,
     /// Set this to schedule a renewal. Initially `None`.
@@ -144,7 +148,7 @@ pub struct Renewing<'r, E: EphemeralResource> {
 }
 
 /// The request for [`EphemeralResource::close`].
-pub struct Closing<'r, E: EphemeralResource> {
+pub struct CloseRequest<'r, E: EphemeralResource> {
     /// Data from `open` or the last `renew`.
     pub private: &'r E::Private,
     /// Append warnings here to show them without failing the operation.
@@ -158,6 +162,10 @@ pub(super) struct Bridge<E>(pub E);
 impl<E: EphemeralResource> ErasedEphemeralResource for Bridge<E> {
     fn schema(&self) -> Schema {
         self.0.schema()
+    }
+
+    fn field_rules(&self) -> FieldRules {
+        E::Model::rules()
     }
 
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
@@ -179,7 +187,8 @@ impl<E: EphemeralResource> ErasedEphemeralResource for Bridge<E> {
             return Opened { deferred: Some(reason), ..Opened::default() };
         }
         let (mut private, mut renew_at, mut diagnostics) = (E::Private::default(), None, Diagnostics::new());
-        let opening = Opening { config, private: &mut private, renew_at: &mut renew_at, warnings: &mut diagnostics };
+        let opening =
+            OpenRequest { config, private: &mut private, renew_at: &mut renew_at, warnings: &mut diagnostics };
         let opened = self.0.open(context, opening).await;
         let opened = values::unless_failed(opened, &mut diagnostics);
         diagnostics.extend(store(&private, data, context.type_name()).err());
@@ -193,7 +202,7 @@ impl<E: EphemeralResource> ErasedEphemeralResource for Bridge<E> {
             Err(diagnostic) => return Renewed { renew_at: None, diagnostics: diagnostic.into() },
         };
         let (mut renew_at, mut diagnostics) = (None, Diagnostics::new());
-        let renewing = Renewing { private: &mut private, renew_at: &mut renew_at, warnings: &mut diagnostics };
+        let renewing = RenewRequest { private: &mut private, renew_at: &mut renew_at, warnings: &mut diagnostics };
         let renewed = self.0.renew(context, renewing).await;
         diagnostics.extend(values::said(renewed));
         diagnostics.extend(store(&private, data, context.type_name()).err());
@@ -206,7 +215,7 @@ impl<E: EphemeralResource> ErasedEphemeralResource for Bridge<E> {
             Err(diagnostic) => return diagnostic.into(),
         };
         let mut diagnostics = Diagnostics::new();
-        let closed = self.0.close(context, Closing { private: &private, warnings: &mut diagnostics }).await;
+        let closed = self.0.close(context, CloseRequest { private: &private, warnings: &mut diagnostics }).await;
         diagnostics.extend(values::said(closed));
         diagnostics
     }

@@ -1,6 +1,5 @@
 //! Handler errors.
 
-use std::any::Any;
 use std::error::Error;
 
 use denobridge_core::cty::Path;
@@ -8,7 +7,8 @@ use denobridge_core::{Diagnostic, Diagnostics};
 
 use crate::model::ModelError;
 
-/// An error from a handler. The `?` operator converts any error to a `Failure`. The diagnostic's summary then names the
+/// An error from a handler. The `?` operator converts any error to a `Failure`, including
+/// `anyhow::Error` and `Box<dyn Error + Send + Sync>`. The diagnostic's summary then names the
 /// operation and component, and its detail contains the error chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
@@ -49,10 +49,17 @@ impl Failure {
         Self { diagnostics }
     }
 
-    /// Attaches the partial state that a failed create or update left behind.
+    /// Attaches the partial state that a failed create or update left behind. An unknown value in it is stored
+    /// as null, or as the prior value after an update.
+    #[must_use]
+    pub fn with_partial_state<M>(self, state: M) -> Incomplete<M> {
+        Incomplete { state: Some(state), failure: self }
+    }
+
+    #[doc(hidden)]
     #[must_use]
     pub fn leaving<M>(self, state: M) -> Incomplete<M> {
-        Incomplete { state: Some(state), failure: self }
+        self.with_partial_state(state)
     }
 
     /// Returns the diagnostics. The server fills in empty summaries from the operation.
@@ -68,15 +75,18 @@ impl From<Failure> for Diagnostics {
     }
 }
 
-impl<E: Error + Send + Sync + 'static> From<E> for Failure {
+impl std::fmt::Display for Failure {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.diagnostics.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))
+    }
+}
+
+impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for Failure {
     fn from(error: E) -> Self {
-        let error: &(dyn Any + Send + Sync) = &error;
-        if let Some(error) = error.downcast_ref::<ModelError>() {
-            return Self { diagnostics: error.to_diagnostic().into() };
-        }
-        // This downcast restores the original type and cannot fail.
-        let detail = error.downcast_ref::<E>().map(|error| chain(error)).unwrap_or_default();
-        Self::new("", detail)
+        let error = error.into();
+        let diagnostic = error.downcast_ref::<ModelError>().map(ModelError::to_diagnostic);
+        let diagnostic = diagnostic.or_else(|| error.downcast_ref::<Diagnostic>().cloned());
+        diagnostic.map_or_else(|| Self::new("", chain(&*error)), |diagnostic| Self::of(diagnostic.into()))
     }
 }
 
@@ -86,7 +96,7 @@ impl<M> From<Failure> for Incomplete<M> {
     }
 }
 
-impl<M, E: Error + Send + Sync + 'static> From<E> for Incomplete<M> {
+impl<M, E: Into<Box<dyn Error + Send + Sync>>> From<E> for Incomplete<M> {
     fn from(error: E) -> Self {
         Failure::from(error).into()
     }

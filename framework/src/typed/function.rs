@@ -23,7 +23,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::provider::FunctionError;
 use denobridge_core::schema::FunctionSignature;
 
-use super::failure::chain;
+use super::failure::{Failure, chain};
 use crate::context::Context;
 use crate::erased::{self, ErasedFunction};
 
@@ -60,9 +60,15 @@ impl FunctionFailure {
     }
 }
 
-impl<E: Error + Send + Sync + 'static> From<E> for FunctionFailure {
+impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for FunctionFailure {
     fn from(error: E) -> Self {
-        Self::new(chain(&error))
+        Self::new(chain(&*error.into()))
+    }
+}
+
+impl From<Failure> for FunctionFailure {
+    fn from(failure: Failure) -> Self {
+        Self::new(failure.to_string())
     }
 }
 

@@ -13,7 +13,7 @@ use super::resource::Resource;
 use super::{parity, values};
 use crate::context::Context;
 use crate::erased::{self, ErasedListResource, ListQuery};
-use crate::model::{Model, ToValue};
+use crate::model::{FieldRules, Model, ModelValue, ToValue};
 use crate::schema::SchemaProblem;
 
 /// Lists existing objects of a managed resource. That resource must have an identity and the same type name.
@@ -38,7 +38,7 @@ pub trait ListResource: Send + Sync + 'static {
         Ok(())
     }
 
-    /// Runs during `terraform query`. Pass each object that matches [`Search::config`] to [`Finds::push`], and stop
+    /// Runs during `terraform query`. Pass each object that matches [`ListRequest::config`] to [`ListRequest::push`], and stop
     /// when it returns `false`.
     ///
     /// # Errors
@@ -46,34 +46,41 @@ pub trait ListResource: Send + Sync + 'static {
     fn list(
         &self,
         context: &Context,
-        search: Search<'_, Self::Config, Self::Resource>,
+        request: ListRequest<'_, Self::Config, Self::Resource>,
     ) -> impl Future<Output = Result<(), Failure>> + Send;
 }
 
 /// The request for [`ListResource::list`].
-pub struct Search<'r, M, R> {
+pub struct ListRequest<'r, M, R> {
     /// The configuration.
     pub config: M,
-    /// Whether the client requested full objects. If not, [`Find::object`] may be omitted.
+    /// Whether the client requested full objects. If not, [`ListResult::object`] may be omitted.
     pub include_object: bool,
     /// The maximum number of results.
     pub limit: i64,
-    /// The sink for results.
-    pub finds: Finds<'r, R>,
+    #[doc(hidden)]
+    pub finds: ListResults<'r, R>,
     /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
 }
 
+impl<M, R: Resource> ListRequest<'_, M, R> {
+    /// Sends one result, waiting for buffer space. Returns `false` if the listing should stop.
+    pub fn push(&self, result: ListResult<R>) -> impl Future<Output = bool> + Send {
+        self.finds.push(result)
+    }
+}
+
 /// A sink for list results.
-pub struct Finds<'r, R> {
+pub struct ListResults<'r, R> {
     found: &'r erased::Found,
     of: std::marker::PhantomData<fn() -> R>,
 }
 
-impl<R: Resource> Finds<'_, R> {
+impl<R: Resource> ListResults<'_, R> {
     /// Sends one result, waiting for buffer space. Returns `false` if the listing should stop.
-    pub async fn push(&self, find: Find<R>) -> bool {
-        let Find { identity, display_name, object, warnings } = find;
+    pub async fn push(&self, find: ListResult<R>) -> bool {
+        let ListResult { identity, display_name, object, warnings } = find;
         let object = object.map(|object| object.to_value());
         let identity = identity.to_identity();
         self.found.push(erased::Listed { identity, display_name, object, diagnostics: warnings }).await
@@ -81,7 +88,7 @@ impl<R: Resource> Finds<'_, R> {
 }
 
 /// One list result.
-pub struct Find<R: Resource> {
+pub struct ListResult<R: Resource> {
     /// The object's identity, which must not contain unknown values.
     pub identity: R::Identity,
     /// A human-readable name.
@@ -92,7 +99,7 @@ pub struct Find<R: Resource> {
     pub warnings: Diagnostics,
 }
 
-impl<R: Resource> Find<R> {
+impl<R: Resource> ListResult<R> {
     /// Creates a result without the full object.
     #[must_use]
     pub fn new(identity: R::Identity, display_name: impl Into<String>) -> Self {
@@ -116,6 +123,10 @@ impl<L: ListResource> ErasedListResource for Bridge<L> {
         self.0.schema()
     }
 
+    fn field_rules(&self) -> FieldRules {
+        L::Config::rules()
+    }
+
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
         parity::disagreements::<L::Config>(component, schema)
     }
@@ -130,11 +141,11 @@ impl<L: ListResource> ErasedListResource for Bridge<L> {
             Err(diagnostics) => return diagnostics,
         };
         let mut diagnostics = Diagnostics::new();
-        let search = Search {
+        let search = ListRequest {
             config,
             include_object: query.include_object,
             limit: query.limit,
-            finds: Finds { found, of: std::marker::PhantomData },
+            finds: ListResults { found, of: std::marker::PhantomData },
             warnings: &mut diagnostics,
         };
         let listed = self.0.list(context, search).await;

@@ -5,7 +5,7 @@
 //!
 //! #[derive(Model)]
 //! struct Greeting {
-//!     #[tf(computed, keep)]
+//!     #[tf(computed, use_state_for_unknown)]
 //!     id: Tf<String>,
 //!     #[tf(required)]
 //!     name: Tf<String>,
@@ -17,16 +17,16 @@
 //! impl Resource for Greetings {
 //!     type Model = Greeting;
 //!
-//!     async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Greeting> {
-//!         let name = plan.state.name.need("name")?.clone();
-//!         Ok(Greeting { id: name.into(), ..plan.state })
+//!     async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Greeting> {
+//!         let name = request.plan.name.require()?.clone();
+//!         Ok(Greeting { id: name.into(), ..request.plan })
 //!     }
 //!
-//!     async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<Greeting>, Failure> {
-//!         Ok(Some(now.state))
+//!     async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Greeting>, Failure> {
+//!         Ok(Some(request.state))
 //!     }
 //!
-//!     async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
+//!     async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
 //!         Ok(())
 //!     }
 //! }
@@ -57,19 +57,31 @@ mod state_store;
 pub mod support;
 mod values;
 
-pub use action::{Action, Invocation};
+pub use action::{Action, InvokeRequest};
 pub use capability::Capability;
-pub use config::Configuration;
-pub use data_source::{Asked, DataSource};
+pub use config::ConfigureRequest;
+pub use data_source::{ConfigRequest, DataSource};
 pub use diff::{FieldChange, changes};
-pub use ephemeral_resource::{Closing, EphemeralResource, Opening, Renewing};
+pub use ephemeral_resource::{CloseRequest, EphemeralResource, OpenRequest, RenewRequest};
 pub use failure::{Failure, Incomplete, Outcome};
 pub use function::{Function, FunctionFailure};
 pub use identity::Identity;
-pub use list_resource::{Find, Finds, ListResource, Search};
+pub use list_resource::{ListRequest, ListResource, ListResult, ListResults};
 pub use private::Private;
-pub use resource::{Change, Moved, Moves, Planned, Planning, Removed, Resource, Sought, Stored, Upgrades};
+pub use resource::{
+    CreateRequest, DeleteRequest, ImportByIdentityRequest, ImportRequest, ModifyPlanRequest, Moved, Moves, ReadRequest,
+    Resource, UpdateRequest, Upgrades,
+};
 pub use state_store::StateStore;
+
+// Released names.
+#[doc(hidden)]
+pub use self::{
+    CloseRequest as Closing, ConfigRequest as Asked, ConfigureRequest as Configuration, DeleteRequest as Removed,
+    InvokeRequest as Invocation, ListRequest as Search, ListResult as Find, ListResults as Finds,
+    ModifyPlanRequest as Planning, OpenRequest as Opening, ReadRequest as Stored, RenewRequest as Renewing,
+    resource::released::{Change, Planned, Sought},
+};
 
 #[cfg(test)]
 mod tests;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::{Path, PathStep, Type};
-use denobridge_core::schema::{Attribute, AttributeType, Block, Schema};
+use denobridge_core::schema::{Attribute, AttributeType, Block, IdentitySchema, Schema};
 
 use crate::model::Model;
 use crate::schema::{SchemaFault, SchemaProblem};
@@ -13,6 +13,18 @@ pub(super) fn disagreements<M: Model>(component: &str, schema: &Schema) -> Vec<S
     let mut found = Found { component, model: M::NAME, path: Path::root(), problems: Vec::new() };
     found.blocks(&schema.block, &M::definition().build());
     found.problems
+}
+
+/// Describes the identity attributes that cannot be copied from a state of type `state`.
+pub(super) fn uncopied_identity_attributes(identity: &IdentitySchema, state: &Type) -> Vec<String> {
+    let held = |name: &str| state.as_object().and_then(|object| object.attributes.get(name));
+    let uncopied = identity.attributes.iter().filter(|attribute| held(&attribute.name) != Some(&attribute.ty));
+    let describe = |name| {
+        format!(
+            "the identity attribute \"{name}\" has no attribute of the same name and type in the model; rename it or implement `identity`"
+        )
+    };
+    uncopied.map(|attribute| describe(&attribute.name)).collect()
 }
 
 struct Found<'c> {

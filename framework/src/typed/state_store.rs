@@ -9,12 +9,12 @@ use denobridge_core::cty::Value;
 use denobridge_core::schema::Schema;
 use denobridge_core::{Diagnostic, Diagnostics};
 
-use super::data_source::Asked;
+use super::data_source::ConfigRequest;
 use super::failure::Failure;
 use super::{parity, values};
 use crate::context::Context;
 use crate::erased::ErasedStateStore;
-use crate::model::Model;
+use crate::model::{FieldRules, Model, ModelValue};
 use crate::schema::SchemaProblem;
 
 /// A storage backend for Terraform state. The implementing type is the configured store, such as a client and a bucket
@@ -38,13 +38,13 @@ pub trait StateStore: Sized + Send + Sync + 'static {
         Ok(())
     }
 
-    /// Constructs the store from [`Asked::config`]. Called after validation and before any state operation.
+    /// Constructs the store from [`ConfigRequest::config`]. Called after validation and before any state operation.
     ///
     /// # Errors
     /// Return an error if the store cannot be used with this configuration.
     fn configure(
         context: &Context,
-        asked: Asked<'_, Self::Config>,
+        request: ConfigRequest<'_, Self::Config>,
     ) -> impl Future<Output = Result<Self, Failure>> + Send;
 
     /// Returns the state named `state_id`, or `None` if it does not exist. Called when Terraform loads state.
@@ -124,6 +124,10 @@ impl<S: StateStore> ErasedStateStore for Bridge<S> {
         S::schema()
     }
 
+    fn field_rules(&self) -> FieldRules {
+        S::Config::rules()
+    }
+
     fn schema_problems(&self, component: &str, schema: &Schema) -> Vec<SchemaProblem> {
         parity::disagreements::<S::Config>(component, schema)
     }
@@ -138,7 +142,7 @@ impl<S: StateStore> ErasedStateStore for Bridge<S> {
             Err(diagnostics) => return diagnostics,
         };
         let mut diagnostics = Diagnostics::new();
-        let made = S::configure(context, Asked { config, warnings: &mut diagnostics }).await;
+        let made = S::configure(context, ConfigRequest { config, warnings: &mut diagnostics }).await;
         if let Some(made) = values::unless_failed(made, &mut diagnostics) {
             *self.0.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(made));
         }

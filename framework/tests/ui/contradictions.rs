@@ -31,6 +31,14 @@ struct UnknownWord {
 }
 
 #[derive(Model)]
-enum NotAStruct {}
+enum WithFields {
+    Port(u16),
+}
+
+#[derive(Model)]
+struct UnknownRelation {
+    #[tf(conflicts_with = ["nmae"])]
+    name: Tf<String>,
+}
 
 fn main() {}

@@ -90,8 +90,8 @@ impl<'p> TypeWriter<'p> {
                 return self.enumeration(field, &annotations.enum_values, place);
             }
         }
-        if field.shape == Shape::Number && field.is_whole() {
-            return Ok(TypeSpec::integer());
+        if let Some(integers) = integers(&field.shape).filter(|_| field.is_whole()) {
+            return Ok(integers);
         }
         match field.shape.element() {
             Some(element) if field.flattened => self.shape_type(element, place),
@@ -162,7 +162,6 @@ impl<'p> TypeWriter<'p> {
             let value = match value.kind() {
                 ValueKind::String(text) => json!(&**text),
                 ValueKind::Bool(value) => json!(value),
-                // The number keeps all its digits: serde_json is built with arbitrary precision.
                 ValueKind::Number(number) => number
                     .to_string()
                     .parse()
@@ -186,6 +185,16 @@ impl<'p> TypeWriter<'p> {
         let reference = TypeSpec::named(&token);
         self.types.insert(token, spec);
         Ok(reference)
+    }
+}
+
+/// The type of a number, or of a collection of numbers, if they are integers.
+fn integers(shape: &Shape) -> Option<TypeSpec> {
+    match shape {
+        Shape::Number => Some(TypeSpec::integer()),
+        Shape::List(element) | Shape::Set(element) => integers(element).map(TypeSpec::array),
+        Shape::Map(element) => integers(element).map(TypeSpec::map),
+        _ => None,
     }
 }
 

@@ -1,6 +1,6 @@
 //! ApplyResourceChange: creation, update and deletion.
 
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{PathStep, Value};
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
 use denobridge_core::{Call, Diagnostics, DynamicValue};
 
@@ -10,7 +10,10 @@ use crate::erased::{Create, Delete, Outcome, Update};
 use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
+use crate::plan::parts::map_parts;
+use crate::plan::with_requested_spelling;
 use crate::private::PrivateData;
+use crate::server::timeouts;
 
 pub(in crate::server) async fn apply(
     server: &Server,
@@ -95,13 +98,25 @@ async fn applied(
     Ok(response)
 }
 
+/// Replaces the unknown values of a partial state with the prior ones, or else with null.
+fn without_unknowns(value: &Value, prior: Option<&Value>) -> Value {
+    if !value.is_known() {
+        return prior.cloned().unwrap_or_else(|| Value::null(value.ty()));
+    }
+    map_parts(value, |step, part| {
+        // The element at an index may now be another object.
+        without_unknowns(part, prior.filter(|_| !matches!(step, PathStep::Index(_))).and_then(|prior| prior.step(step)))
+    })
+}
+
 impl Change<'_> {
     async fn delete(&mut self, context: &impl Fn(Call) -> Context) -> ApplyResourceChangeResponse {
         let kept = self.private.clone();
         let request = Delete { prior: self.prior.clone(), private: &kept };
         let handler = |call| async { self.entry.resource.delete(&context(call), request).await };
-        let diagnostics =
-            self.server.run(self.call, self.operation, &self.secrets, handler).await.unwrap_or_else(Into::into);
+        let limit = timeouts::limit(&self.entry.rules.fields, &self.prior, "delete");
+        let deleted = self.server.run_within(limit, self.call, self.operation, &self.secrets, handler).await;
+        let diagnostics = deleted.unwrap_or_else(Into::into);
         let diagnostics = self.server.finalize(self.operation, &self.secrets, diagnostics);
         if diagnostics.has_errors() {
             return ApplyResourceChangeResponse {
@@ -127,14 +142,18 @@ impl Change<'_> {
         context: &impl Fn(Call) -> Context,
     ) -> ApplyResourceChangeResponse {
         let (resource, prior, private) = (&self.entry.resource, self.prior.clone(), &mut self.private);
+        let rules = &self.entry.rules;
+        let limit = timeouts::limit(&rules.fields, &planned, self.operation.verb);
         let outcome = if phase == Phase::Creating {
-            let request = Create { config, planned, private };
+            let request = Create { config, planned: planned.clone(), private };
             let handler = |call| async { resource.create(&context(call), request).await };
-            self.server.run(self.call, self.operation, &self.secrets, handler).await
+            self.server.run_within(limit, self.call, self.operation, &self.secrets, handler).await
+        } else if rules.changes_only_timeouts(&prior, &planned) {
+            Ok(Outcome::of(planned.clone()))
         } else {
-            let request = Update { config, prior, planned, private };
+            let request = Update { config, prior, planned: planned.clone(), private };
             let handler = |call| async { resource.update(&context(call), request).await };
-            self.server.run(self.call, self.operation, &self.secrets, handler).await
+            self.server.run_within(limit, self.call, self.operation, &self.secrets, handler).await
         };
         let Outcome { state, mut diagnostics } = outcome.unwrap_or_else(Outcome::failed);
         let before = self.identity.clone().filter(|identity| phase == Phase::Updating && identity.is_wholly_known());
@@ -142,10 +161,16 @@ impl Change<'_> {
         let new_state = match state.filter(|state| !state.is_null()) {
             Some(state) => {
                 self.secrets.add(&self.entry.schema.block, &state);
+                let mut state = with_requested_spelling(&rules.fields, &state, &planned);
+                if diagnostics.has_errors() {
+                    state = without_unknowns(&state, Some(&self.prior));
+                }
                 let rules = identity::Rules { before: before.as_ref(), planned: false };
                 let context = context(self.call.clone());
                 let identity =
                     identity::of_state(self.entry, self.operation, &context, &state, rules, &mut diagnostics).await;
+                // A stored identity cannot change, so that of a partly created object must be complete.
+                let identity = identity.filter(|it| !diagnostics.has_errors() || !it.children().any(Value::is_null));
                 new_identity = identity.map(DynamicValue::from).or(new_identity);
                 settled(self.entry, self.operation, &state, &mut diagnostics)
             }

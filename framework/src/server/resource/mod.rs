@@ -56,7 +56,7 @@ async fn validate_config(
 ) -> Diagnostics {
     let context = |call| context(call).with_capability(entry.capability.clone());
     let validate = |call| async { entry.resource.validate(&context(call), config).await };
-    server.checked(call, type_name, &entry.schema.block, config, validate).await
+    server.checked(call, type_name, (&entry.schema.block, &entry.rules.fields), config, validate).await
 }
 
 fn decode(entry: &Registered, value: &DynamicValue, what: &str, type_name: &str) -> Result<Value, Diagnostic> {
@@ -69,15 +69,16 @@ pub(super) fn decode_private(bytes: &Bytes, type_name: &str) -> Result<PrivateDa
     })
 }
 
-/// Prepares a state for a response. Each unknown value becomes null and an error, so that the rest of the object is
-/// still stored. Also applies [`protected`].
+/// Prepares a state for a response. Each unknown value becomes null, so that the rest of the object is still stored,
+/// and an error unless the operation has failed already. Also applies [`protected`].
 fn settled(
     entry: &Registered,
     operation: HandlerLabel<'_>,
     state: &Value,
     diagnostics: &mut Diagnostics,
 ) -> DynamicValue {
-    for path in unknown_paths(state) {
+    let unexpected = if diagnostics.has_errors() { Vec::new() } else { unknown_paths(state) };
+    for path in unexpected {
         let text = format!(
             "The provider returned an unknown value for {path}. All values must be known after this operation."
         );

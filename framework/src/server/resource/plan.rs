@@ -9,6 +9,7 @@ use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
 use crate::plan::{PlanEdit, PlanInput, PlanKind};
+use crate::server::deprecations;
 
 pub(in crate::server) async fn plan(
     server: &Server,
@@ -47,6 +48,9 @@ async fn planned(
         if diagnostics.has_errors() {
             return Err(diagnostics);
         }
+        // The host has shown these warnings during validation.
+        let repeated = deprecations(&entry.schema.block, &entry.rules.fields, &input.config);
+        diagnostics = diagnostics.into_iter().skip(repeated.len()).collect();
     }
     let operation = HandlerLabel { verb: "plan", component: type_name };
     let block = &entry.schema.block;

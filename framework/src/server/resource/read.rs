@@ -9,6 +9,8 @@ use crate::erased::Read;
 use crate::guard::HandlerLabel;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
+use crate::plan::with_requested_spelling;
+use crate::server::timeouts;
 
 pub(in crate::server) async fn read(
     server: &Server,
@@ -73,7 +75,10 @@ async fn found(
     }
     let outcome = {
         let read = Read { state: current.clone(), private: &mut private };
-        server.run(call, operation, &secrets, |call| async { entry.resource.read(&context(call), read).await }).await
+        let handler = |call| async { entry.resource.read(&context(call), read).await };
+        server
+            .run_within(timeouts::limit(&entry.rules.fields, &current, "read"), call, operation, &secrets, handler)
+            .await
     };
     let outcome = outcome.map_err(|panic| server.finalize(operation, &secrets, panic.into()));
     if let Err(diagnostics) = &outcome {
@@ -85,6 +90,7 @@ async fn found(
     let new_state = match outcome.state.filter(|state| !state.is_null()) {
         Some(state) => {
             secrets.add(&entry.schema.block, &state);
+            let state = with_requested_spelling(&entry.rules.fields, &state, &current);
             let rules = identity::Rules { before: known.as_ref(), planned: false };
             let context = context(call.clone());
             let found = identity::of_state(entry, operation, &context, &state, rules, &mut diagnostics).await;

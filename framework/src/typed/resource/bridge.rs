@@ -8,14 +8,14 @@ use denobridge_core::schema::{IdentitySchema, Schema};
 
 use super::by_name::value_of;
 use super::history::Moved;
-use super::planning::Planning;
-use super::{Change, Planned, Removed, Resource, Sought, Stored};
+use super::planning::ModifyPlanRequest;
+use super::{Change, DeleteRequest, Planned, ReadRequest, Resource, Sought};
 use crate::context::Context;
 use crate::erased::{
     Create, Delete, ErasedResource, Import, ImportIdentity, ImportTarget, Move, MoveSource, Outcome, Read,
     StateUpgrades, Update, Upgrade, UpgradeIdentity,
 };
-use crate::model::{Model, ModelValue, ToValue};
+use crate::model::{FieldRules, Model, ModelValue, ToValue};
 use crate::plan::{PlanEdit, PlanKind, PlanModifier};
 use crate::private::PrivateData;
 use crate::schema::SchemaProblem;
@@ -41,6 +41,14 @@ impl<R: Resource> ErasedResource for Bridge<R> {
         parity::disagreements::<R::Model>(component, schema)
     }
 
+    fn field_rules(&self) -> FieldRules {
+        let mut rules = FieldRules { default_timeout: R::TIMEOUT, ..R::Model::rules() };
+        if let Some(identity) = self.identity_schema().filter(|_| !R::HAS_IDENTITY_METHOD) {
+            rules.problems.extend(parity::uncopied_identity_attributes(&identity, &R::Model::ty()));
+        }
+        rules
+    }
+
     fn plan_modifiers(&self) -> Vec<PlanModifier> {
         self.0.plan_modifiers()
     }
@@ -58,10 +66,12 @@ impl<R: Resource> ErasedResource for Bridge<R> {
     async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
         if !R::UPDATES && plan.kind() == PlanKind::Update {
             for change in changes(plan.prior(), plan.planned()) {
-                plan.require_replace(Path::root().attribute(change.name));
+                if plan.timeouts() != Some(&change.name) {
+                    plan.require_replace(Path::root().attribute(change.name));
+                }
             }
         }
-        said(self.0.modify_plan(context, &mut Planning::new(plan)).await)
+        said(self.0.modify_plan(context, &mut ModifyPlanRequest::new(plan)).await)
     }
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
@@ -201,7 +211,7 @@ impl<R: Resource> Bridge<R> {
         let mut private = load(request.private, context.type_name())?;
         let mut diagnostics = Diagnostics::new();
         let (state, given) = read_given("state", &request.state)?;
-        let now = Stored { state, private: &mut private, warnings: &mut diagnostics };
+        let now = ReadRequest { state, private: &mut private, warnings: &mut diagnostics };
         let found = self.0.read(context, now).await;
         let found = unless_failed(found, &mut diagnostics).flatten();
         diagnostics.extend(store(&private, request.private, context.type_name()).err());
@@ -212,8 +222,11 @@ impl<R: Resource> Bridge<R> {
     async fn deleted(&self, context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostics> {
         let private = load(request.private, context.type_name())?;
         let mut diagnostics = Diagnostics::new();
-        let gone =
-            Removed { prior: read("prior state", &request.prior)?, private: &private, warnings: &mut diagnostics };
+        let gone = DeleteRequest {
+            prior: read("prior state", &request.prior)?,
+            private: &private,
+            warnings: &mut diagnostics,
+        };
         let deleted = self.0.delete(context, gone).await;
         diagnostics.extend(said(deleted));
         Ok(diagnostics)

@@ -4,10 +4,12 @@ mod bridge;
 mod by_name;
 mod history;
 mod planning;
+pub(super) mod released;
+mod requests;
 
 use std::future::Future;
+use std::time::Duration;
 
-use denobridge_core::Diagnostics;
 use denobridge_core::provider::Deferred;
 use denobridge_core::schema::Schema;
 
@@ -20,13 +22,19 @@ use crate::plan::PlanModifier;
 
 pub(super) use bridge::Bridge;
 pub use history::{Moved, Moves, Upgrades};
-pub use planning::Planning;
+pub use planning::ModifyPlanRequest;
+use released::{Change, Planned, Sought};
+pub use requests::{CreateRequest, DeleteRequest, ImportByIdentityRequest, ImportRequest, ReadRequest, UpdateRequest};
 
 /// A managed resource. Only `create`, `read` and `delete` are required.
 ///
 /// Add `#[resource]` to the `impl`. It sets [`Resource::UPDATES`] and [`Resource::GENERATES_CONFIG`], and defaults
 /// [`Resource::Private`] and [`Resource::Identity`] to `()`. Register the resource with
 /// [`crate::ProviderBuilder::add_resource`].
+///
+/// In a `#[resource]`, declare the requests of `create`, `update`, `import` and `import_by_identity` as
+/// [`CreateRequest`], [`UpdateRequest`], [`ImportRequest`] and [`ImportByIdentityRequest`]. The attribute converts them
+/// from the types in the signatures below.
 ///
 /// # Lifecycle
 ///
@@ -51,7 +59,15 @@ pub trait Resource: Sized + Send + Sync + 'static {
     type Identity: Identity;
 
     /// Whether the resource supports in-place updates. If not, any change forces replacement. `#[resource]` sets this.
-    const UPDATES: bool;
+    const UPDATES: bool = true;
+
+    /// The limit of each create, read, update and delete, unless the user sets one in a [`crate::model::Timeouts`]
+    /// field. By default, there is none.
+    const TIMEOUT: Option<Duration> = None;
+
+    /// Whether [`Resource::identity`] may be implemented. `#[resource]` sets this.
+    #[doc(hidden)]
+    const HAS_IDENTITY_METHOD: bool = true;
 
     /// The schema version. When existing state no longer matches the model, increase it and implement
     /// [`Resource::upgrades`] or [`Resource::upgrade`].
@@ -69,7 +85,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
         Self::Model::schema(Self::VERSION)
     }
 
-    /// Returns plan modifiers in addition to the `keep` and `replace` field options. Called when the provider is built.
+    /// Returns plan modifiers in addition to the field options. Called when the provider is built.
     fn plan_modifiers(&self) -> Vec<PlanModifier> {
         Vec::new()
     }
@@ -95,7 +111,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
 
     /// Edits the plan after the framework has applied defaults, unknown values and plan modifiers.
     ///
-    /// Runs for every plan that is not deferred, including deletes and plans without changes. Use [`Planning`] to read
+    /// Runs for every plan that is not deferred, including deletes and plans without changes. Use [`ModifyPlanRequest`] to read
     /// the configuration and prior state, set computed attributes or force replacement. Terraform plans again during
     /// apply, and values that were known in the first plan must not change.
     ///
@@ -104,7 +120,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
     fn modify_plan(
         &self,
         context: &Context,
-        plan: &mut Planning<'_, Self::Model>,
+        plan: &mut ModifyPlanRequest<'_, Self::Model>,
     ) -> impl Future<Output = Result<(), Failure>> + Send {
         let _ = (context, plan);
         async { Ok(()) }
@@ -112,17 +128,21 @@ pub trait Resource: Sized + Send + Sync + 'static {
 
     /// Creates the remote object during apply and returns its state.
     ///
-    /// Read the planned values from [`Planned::state`] and write-only values from [`Planned::config`]. The result must
+    /// Read the planned values from [`CreateRequest::plan`] and write-only values from [`CreateRequest::config`]. The result must
     /// preserve every known planned value and resolve every unknown one.
     ///
     /// # Errors
-    /// An error alone stores nothing. If the object already exists, attach its state with [`Failure::leaving`] so that
+    /// An error alone stores nothing. If the object already exists, attach its state with [`Failure::with_partial_state`] so that
     /// Terraform tracks it as tainted.
-    fn create(&self, context: &Context, plan: Planned<'_, Self>) -> impl Future<Output = Outcome<Self::Model>> + Send;
+    fn create(
+        &self,
+        context: &Context,
+        request: Planned<'_, Self>,
+    ) -> impl Future<Output = Outcome<Self::Model>> + Send;
 
     /// Refreshes the state before planning and after import.
     ///
-    /// Look up the object from [`Stored::state`] and return its current, fully known state. The configuration is not
+    /// Look up the object from [`ReadRequest::state`] and return its current, fully known state. The configuration is not
     /// available. Return `None` if the object no longer exists, which removes it from state.
     ///
     /// # Errors
@@ -130,31 +150,41 @@ pub trait Resource: Sized + Send + Sync + 'static {
     fn read(
         &self,
         context: &Context,
-        now: Stored<'_, Self>,
+        request: ReadRequest<'_, Self>,
     ) -> impl Future<Output = Result<Option<Self::Model>, Failure>> + Send;
 
     /// Updates the remote object during apply and returns its new state.
     ///
-    /// Compare [`Change::prior`] with the plan in [`Change::state`]. The result has the same requirements as for
+    /// Compare [`UpdateRequest::prior`] with [`UpdateRequest::plan`]. The result has the same requirements as for
     /// [`Resource::create`]. If a `#[resource]` omits this method, every change forces replacement.
     ///
     /// # Errors
-    /// An error preserves the prior state. Use [`Failure::leaving`] to record a partial update.
-    fn update(&self, context: &Context, change: Change<'_, Self>) -> impl Future<Output = Outcome<Self::Model>> + Send {
-        let _ = change;
-        let reason =
-            format!("Resource type {} declares in-place updates but does not implement `update`.", context.type_name());
+    /// An error preserves the prior state. Use [`Failure::with_partial_state`] to record a partial update.
+    fn update(
+        &self,
+        context: &Context,
+        request: Change<'_, Self>,
+    ) -> impl Future<Output = Outcome<Self::Model>> + Send {
+        let _ = request;
+        let reason = format!(
+            "Resource type {} does not implement `update`. The provider must implement it, or add `#[resource]` to the `impl` so that changes force replacement.",
+            context.type_name()
+        );
         async { Err(Failure::new("Update is not implemented", reason).into()) }
     }
 
-    /// Deletes the object described by [`Removed::prior`] during a destroy or replacement. On success, the framework
+    /// Deletes the object described by [`DeleteRequest::prior`] during a destroy or replacement. On success, the framework
     /// removes it from state. Deleting an object that no longer exists must succeed.
     ///
     /// # Errors
     /// An error leaves the object in state.
-    fn delete(&self, context: &Context, gone: Removed<'_, Self>) -> impl Future<Output = Result<(), Failure>> + Send;
+    fn delete(
+        &self,
+        context: &Context,
+        request: DeleteRequest<'_, Self>,
+    ) -> impl Future<Output = Result<(), Failure>> + Send;
 
-    /// Converts the import ID in [`Sought::by`] to enough state for the [`Resource::read`] that follows.
+    /// Converts the import ID in [`ImportRequest::id`] to enough state for the [`Resource::read`] that follows.
     ///
     /// The default sets the `id` attribute and leaves the others null, so their fields must accept null.
     ///
@@ -163,9 +193,9 @@ pub trait Resource: Sized + Send + Sync + 'static {
     fn import(
         &self,
         context: &Context,
-        sought: Sought<'_, Self, &str>,
+        request: Sought<'_, Self, &str>,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send {
-        let imported = by_name::imported_by_id(&self.schema(), context.type_name(), sought.by);
+        let imported = by_name::imported_by_id(&self.schema(), context.type_name(), request.by);
         async { imported }
     }
 
@@ -178,9 +208,9 @@ pub trait Resource: Sized + Send + Sync + 'static {
     fn import_by_identity(
         &self,
         context: &Context,
-        sought: Sought<'_, Self, Self::Identity>,
+        request: Sought<'_, Self, Self::Identity>,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send {
-        let imported = by_name::imported_by_identity(&self.schema(), context.type_name(), &sought.by.to_identity());
+        let imported = by_name::imported_by_identity(&self.schema(), context.type_name(), &request.by.to_identity());
         async { imported }
     }
 
@@ -206,7 +236,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
         async { upgraded }
     }
 
-    /// Returns the steps that upgrade state one schema version at a time. Called when the provider is built. Stored
+    /// Returns the steps that upgrade state one schema version at a time. Called when the provider is built. ReadRequest
     /// versions that the steps do not cover go to [`Resource::upgrade`].
     fn upgrades(&self) -> Upgrades {
         Upgrades::default()
@@ -245,68 +275,4 @@ pub trait Resource: Sized + Send + Sync + 'static {
         let _ = context;
         async { Ok(state) }
     }
-}
-
-/// The request for [`Resource::create`].
-pub struct Planned<'r, R: Resource> {
-    /// The planned state. Computed attributes may be unknown, and write-only attributes are null.
-    pub state: R::Model,
-    /// The configuration, including write-only attributes.
-    pub config: R::Model,
-    /// The private state. Changes are saved.
-    pub private: &'r mut R::Private,
-    /// Append warnings here to show them without failing the operation.
-    pub warnings: &'r mut Diagnostics,
-}
-
-/// The request for [`Resource::read`].
-pub struct Stored<'r, R: Resource> {
-    /// The prior state.
-    pub state: R::Model,
-    /// The private state. Changes are saved.
-    pub private: &'r mut R::Private,
-    /// Append warnings here to show them without failing the operation.
-    pub warnings: &'r mut Diagnostics,
-}
-
-/// The request for [`Resource::update`].
-pub struct Change<'r, R: Resource> {
-    /// The prior state.
-    pub prior: R::Model,
-    /// The planned state. Computed attributes may be unknown, and write-only attributes are null.
-    pub state: R::Model,
-    /// The configuration, including write-only attributes.
-    pub config: R::Model,
-    /// The private state. Changes are saved.
-    pub private: &'r mut R::Private,
-    /// Append warnings here to show them without failing the operation.
-    pub warnings: &'r mut Diagnostics,
-}
-
-/// Lets `update` delegate to `create`.
-impl<'r, R: Resource> From<Change<'r, R>> for Planned<'r, R> {
-    fn from(change: Change<'r, R>) -> Self {
-        let Change { state, config, private, warnings, .. } = change;
-        Self { state, config, private, warnings }
-    }
-}
-
-/// The request for [`Resource::delete`].
-pub struct Removed<'r, R: Resource> {
-    /// The prior state.
-    pub prior: R::Model,
-    /// The private state.
-    pub private: &'r R::Private,
-    /// Append warnings here to show them without failing the operation.
-    pub warnings: &'r mut Diagnostics,
-}
-
-/// The request for [`Resource::import`] and [`Resource::import_by_identity`].
-pub struct Sought<'r, R: Resource, By> {
-    /// The import ID, or an identity whose optional attributes may be null.
-    pub by: By,
-    /// The private state to store with the object.
-    pub private: &'r mut R::Private,
-    /// Append warnings here to show them without failing the operation.
-    pub warnings: &'r mut Diagnostics,
 }

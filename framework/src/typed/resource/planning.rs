@@ -4,7 +4,7 @@ use std::marker::PhantomData;
 
 use denobridge_core::cty::{Path, Value};
 
-use crate::model::{Model, ModelError, ToValue};
+use crate::model::{Model, ModelError, ModelValue, Tf, ToValue, support};
 use crate::plan::{PlanEdit, PlanKind};
 use crate::typed::diff::{FieldChange, changes};
 use crate::typed::digits::Given;
@@ -12,12 +12,12 @@ use crate::typed::failure::Failure;
 
 /// The plan passed to [`super::Resource::modify_plan`]. Defaults, unknown values and plan modifiers are already
 /// applied.
-pub struct Planning<'p, M> {
+pub struct ModifyPlanRequest<'p, M> {
     edit: &'p mut PlanEdit,
     model: PhantomData<fn() -> M>,
 }
 
-impl<'p, M: Model> Planning<'p, M> {
+impl<'p, M: Model> ModifyPlanRequest<'p, M> {
     pub(super) fn new(edit: &'p mut PlanEdit) -> Self {
         Self { edit, model: PhantomData }
     }
@@ -47,9 +47,23 @@ impl<'p, M: Model> Planning<'p, M> {
     /// Returns the planned state, or `None` for a delete.
     ///
     /// # Errors
-    /// See [`Planning::config`].
-    pub fn state(&self) -> Result<Option<M>, ModelError> {
+    /// See [`ModifyPlanRequest::config`].
+    pub fn plan(&self) -> Result<Option<M>, ModelError> {
         read(self.edit.planned())
+    }
+
+    #[doc(hidden)]
+    pub fn state(&self) -> Result<Option<M>, ModelError> {
+        self.plan()
+    }
+
+    /// Returns one attribute of the planned state, even if the model cannot represent an unknown value in another one.
+    /// The result is null for a delete.
+    ///
+    /// # Errors
+    /// Fails if the attribute does not exist or has a different type.
+    pub fn get<T: ModelValue>(&self, attribute: &'static str) -> Result<Tf<T>, ModelError> {
+        if self.edit.planned().is_null() { Ok(Tf::Null) } else { support::field(self.edit.planned(), attribute) }
     }
 
     /// The attributes and blocks that would change.
@@ -75,7 +89,7 @@ impl<'p, M: Model> Planning<'p, M> {
         match wanted {
             Some(wanted) if value.ty().conforms_to(wanted) => {
                 // Restore numbers that were rounded by the model.
-                let value = match self.state() {
+                let value = match self.plan() {
                     Ok(Some(state)) => Given::to(self.edit.planned(), &state).complete_attribute(attribute, value),
                     _ => value,
                 };
@@ -108,8 +122,13 @@ impl<'p, M: Model> Planning<'p, M> {
 
     /// Forces replacement for `path`. This only affects updates in which the value changes, is unknown or is
     /// write-only.
-    pub fn replace(&mut self, path: Path) {
+    pub fn require_replace(&mut self, path: Path) {
         self.edit.require_replace(path);
+    }
+
+    #[doc(hidden)]
+    pub fn replace(&mut self, path: Path) {
+        self.require_replace(path);
     }
 
     /// Returns the underlying untyped plan.

@@ -1,0 +1,77 @@
+//! Generates the validators and plan rules of a model's fields.
+
+use proc_macro2::TokenStream;
+use quote::{format_ident, quote, quote_spanned};
+use syn::spanned::Spanned;
+use syn::{Error, Expr, Result};
+
+use crate::model::Field;
+
+/// Rejects a relation that names no other field of the model.
+pub fn check_relations(fields: &[Field<'_>]) -> Result<()> {
+    for field in fields {
+        for name in field.options.relations.iter().flat_map(|(_, names)| names) {
+            if fields.iter().all(|other| other.name != name.value()) {
+                return Err(Error::new(name.span(), "this model has no attribute or block with that name"));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The statements that validate one field of `value`.
+pub fn checks(field: &Field<'_>) -> TokenStream {
+    let Field { name, ty, options, .. } = field;
+    let known = quote!(<#ty as ModelValue>::Known);
+    let own = options.validators.iter().map(|validator| adapter(validator, &known));
+    let element = quote!(<#known as support::Collection>::Element);
+    let each = options.element_validators.iter().map(|validator| {
+        let validator = adapter(validator, &quote!(<#element as ModelValue>::Known));
+        quote!(support::check_elements::<#element>(value, #name, checks, #validator);)
+    });
+    let keys = options.key_validators.iter().map(|validator| {
+        let validator = adapter(validator, &quote!(::std::string::String));
+        quote!(support::check_keys::<#known>(value, #name, checks, #validator);)
+    });
+    let one_of = options.one_of.iter().map(|values| quote!(support::check_one_of(value, #name, checks, #values);));
+    let relations = options.relations.iter().map(|(relation, others)| {
+        let relation = format_ident!("{relation}");
+        quote!(support::Relation::#relation.check::<Self>(value, #name, &[#(#others),*], checks);)
+    });
+    quote! {
+        support::check_field::<#ty>(value, #name, checks, &[#(#own),*]);
+        #(#each)* #(#keys)* #(#one_of)* #(#relations)*
+    }
+}
+
+/// Wraps a validator in a closure, so that its parameter may be `&str` for a `String`.
+fn adapter(validator: &Expr, argument: &TokenStream) -> TokenStream {
+    let call = quote_spanned!(validator.span()=> (#validator)(known));
+    quote! {
+        &|known: &#argument| -> ::core::result::Result<(), ::std::string::String> {
+            #call.map_err(|reason| ::std::string::ToString::to_string(&reason))
+        }
+    }
+}
+
+/// An expression for the `FieldRules` of a field. `attribute` builds its definition, unless it is a block.
+pub fn rules(field: &Field<'_>, attribute: Option<TokenStream>) -> TokenStream {
+    let Field { ty, options, .. } = field;
+    let (known, variables, replaces) = (quote!(<#ty as ModelValue>::Known), &options.variables, options.replace);
+    let base = match attribute {
+        Some(attribute) => quote!(FieldRules::attribute::<#ty>(#attribute, &[#(#variables),*])),
+        None => quote!(FieldRules::block::<#ty>(#replaces)),
+    };
+    let equal = options.equal.iter().map(|equal| {
+        quote!(.with_equality(|left, right| {
+            support::compare::<#ty>(left, right, |left, right| left.zip(right).is_some_and(
+                |(left, right): (&#known, &#known)| (#equal)(left, right)
+            ))
+            .unwrap_or(false)
+        }))
+    });
+    let condition = options.replace_if.iter().map(|condition| {
+        quote!(.with_replacement_if(|prior, planned| support::compare::<#ty>(prior, planned, #condition).unwrap_or(true)))
+    });
+    quote!(#base #(#equal)* #(#condition)*)
+}

@@ -1,0 +1,154 @@
+//! Runs the validators of a field, for generated code.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use denobridge_core::cty::{PathStep, Value};
+
+use super::{Checks, ModelValue, ToValue};
+use crate::plan::parts::{is_empty_collection, parts};
+use crate::validate;
+
+/// A field validator.
+pub type Check<F> = dyn Fn(&<F as ModelValue>::Known) -> Result<(), String>;
+
+/// A field type with elements.
+#[diagnostic::on_unimplemented(message = "`validate_each` requires a list, set or map, but found `{Self}`")]
+pub trait Collection {
+    /// The type of an element.
+    type Element: ModelValue;
+}
+
+/// A field type with keys.
+#[diagnostic::on_unimplemented(message = "`validate_keys` requires a map, but found `{Self}`")]
+pub trait Keyed {}
+
+impl<T: ModelValue> Collection for Vec<T> {
+    type Element = T;
+}
+
+impl<T: ModelValue> Collection for BTreeSet<T> {
+    type Element = T;
+}
+
+impl<T: ModelValue, S> Collection for HashSet<T, S> {
+    type Element = T;
+}
+
+impl<T: ModelValue> Collection for BTreeMap<String, T> {
+    type Element = T;
+}
+
+impl<T: ModelValue, S> Collection for HashMap<String, T, S> {
+    type Element = T;
+}
+
+impl<T> Keyed for BTreeMap<String, T> {}
+
+impl<T, S> Keyed for HashMap<String, T, S> {}
+
+/// Runs the validators of one field, and those of the models in it.
+pub fn check_field<F: ModelValue>(object: &Value, name: &'static str, checks: &mut Checks, own: &[&Check<F>]) {
+    in_field(object, name, checks, |value, checks| {
+        F::check(value, checks);
+        check_value::<F>(value, checks, own);
+    });
+}
+
+/// Runs a validator on each known element of a field.
+pub fn check_elements<E: ModelValue>(object: &Value, name: &'static str, checks: &mut Checks, check: &Check<E>) {
+    in_field(object, name, checks, |value, checks| {
+        for (step, element) in parts(value) {
+            checks.at(step, |checks| check_value::<E>(element, checks, &[check]));
+        }
+    });
+}
+
+/// Runs a validator on each key of a field.
+pub fn check_keys<M: Keyed>(object: &Value, name: &'static str, checks: &mut Checks, check: &Check<String>) {
+    in_field(object, name, checks, |value, checks| {
+        for key in value.as_entries().into_iter().flat_map(BTreeMap::keys) {
+            if let Err(reason) = check(&key.to_string()) {
+                checks.refuse(&format!("has the invalid key {key:?}: it {reason}"));
+            }
+        }
+    });
+}
+
+/// Checks `one_of`, which the schema lacks for a field of a plain object.
+pub fn check_one_of<V: ToValue>(
+    object: &Value,
+    name: &'static str,
+    checks: &mut Checks,
+    allowed: impl IntoIterator<Item = V>,
+) {
+    in_field(object, name, checks, |value, checks| {
+        let allowed: Vec<Value> = allowed.into_iter().map(|value| value.to_value()).collect();
+        if !validate::is_allowed(&allowed, value) {
+            checks.refuse(&validate::allowed_values(&allowed, value));
+        }
+    });
+}
+
+fn in_field(object: &Value, name: &'static str, checks: &mut Checks, check: impl FnOnce(&Value, &mut Checks)) {
+    if let Some(value) = object.attribute(name) {
+        checks.at(PathStep::Attribute(name.into()), |checks| check(value, checks));
+    }
+}
+
+fn check_value<F: ModelValue>(value: &Value, checks: &mut Checks, validators: &[&Check<F>]) {
+    if validators.is_empty() || value.is_null() || !value.is_wholly_known() {
+        return;
+    }
+    match F::from_value(value) {
+        Ok(field) => {
+            let results = field.known().into_iter().flat_map(|known| validators.iter().map(move |check| check(known)));
+            results.filter_map(Result::err).for_each(|reason| checks.refuse(&reason));
+        }
+        Err(error) => checks.unfit(error),
+    }
+}
+
+/// A constraint between a field and other fields of its model.
+#[derive(Clone, Copy, Debug)]
+pub enum Relation {
+    /// If the field is set, the others are not.
+    ConflictsWith,
+    /// If the field is set, so are the others.
+    AlsoRequires,
+    /// Exactly one of the field and the others is set.
+    ExactlyOneOf,
+    /// At least one of the field and the others is set.
+    AtLeastOneOf,
+}
+
+impl Relation {
+    /// Checks the constraint. An unknown value may become null, so it counts as neither set nor unset.
+    pub fn check<M: super::Model>(self, object: &Value, name: &'static str, others: &[&str], checks: &mut Checks) {
+        let is_set = |name: &str| {
+            let value = object.attribute(name).filter(|value| value.is_known())?;
+            let is_block = || M::definition().blocks.iter().any(|block| *block.name == *name);
+            Some(!(value.is_null() || (is_empty_collection(value) && is_block())))
+        };
+        let others: Vec<&str> = others.iter().copied().filter(|other| *other != name).collect();
+        let with = |state| others.iter().copied().filter(|other| is_set(other) == Some(state)).collect::<Vec<_>>();
+        let (own, set, unset) = (is_set(name), with(true), with(false));
+        let reason = match self {
+            Self::ConflictsWith | Self::ExactlyOneOf if own == Some(true) && !set.is_empty() => {
+                format!("cannot be set together with {}", list(&set, "or"))
+            }
+            Self::ExactlyOneOf if set.len() > 1 => format!("allows only one of {}", list(&set, "and")),
+            Self::AlsoRequires if own == Some(true) && !unset.is_empty() => {
+                format!("also requires {}", list(&unset, "and"))
+            }
+            Self::ExactlyOneOf | Self::AtLeastOneOf if own == Some(false) && unset == others => {
+                format!("or {} must be set", list(&others, "or"))
+            }
+            _ => return,
+        };
+        in_field(object, name, checks, |_, checks| checks.refuse(&reason));
+    }
+}
+
+fn list(names: &[&str], conjunction: &str) -> String {
+    names.iter().map(|name| format!("\"{name}\"")).collect::<Vec<_>>().join(&format!(" {conjunction} "))
+}

@@ -1,0 +1,251 @@
+//! The behaviour of a model's fields that a schema cannot express.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, LazyLock};
+use std::time::Duration;
+
+use denobridge_core::cty::{PathStep, Type, Value};
+use denobridge_core::schema::{Attribute, AttributeType, Block, NestedBlock, Nesting};
+
+use super::ModelValue;
+use crate::schema::AttributeDefinition;
+
+/// Compares two values of one field.
+pub(crate) type Comparison = fn(&Value, &Value) -> bool;
+
+/// When a change forces replacement.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Replacement {
+    Always,
+    /// Receives the prior and the planned value.
+    If(Comparison),
+}
+
+/// A Rust type with a special meaning.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Kind {
+    #[default]
+    Other,
+    Integer,
+    Enum(&'static [&'static str]),
+    Duration,
+    Model,
+    Timeouts,
+}
+
+/// The fallback for a setting that the configuration omits.
+#[derive(Clone, Debug)]
+pub(crate) struct Environment {
+    pub variables: &'static [&'static str],
+    pub is_required: bool,
+}
+
+/// The rules for a value and its parts. A model declares them, and [`Self::with_schema`] adds those of the schema.
+#[derive(Clone, Debug, Default)]
+pub struct FieldRules {
+    /// By attribute name, or by index for a tuple.
+    pub(crate) fields: BTreeMap<Arc<str>, Self>,
+    pub(crate) element: Option<Box<Self>>,
+    pub(crate) kind: Kind,
+    pub(crate) replacement: Option<Replacement>,
+    pub(crate) equality: Option<Comparison>,
+    pub(crate) environment: Option<Environment>,
+    pub(crate) default: Option<Value>,
+    pub(crate) is_sensitive: bool,
+    /// An option that has no effect unless the schema has this attribute, which it lacks inside a plain object.
+    pub(crate) schema_option: Option<&'static str>,
+    /// Errors in the declaration.
+    pub(crate) problems: Vec<String>,
+    /// For a component: the limit of an operation whose timeout is not configured.
+    pub(crate) default_timeout: Option<Duration>,
+    pub(crate) schema: SchemaFlags,
+    pub(crate) contains: Contents,
+}
+
+/// What the schema declares for a value.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct SchemaFlags {
+    /// Whether the parts have flags of their own, unlike those of a plain type.
+    pub is_nested: bool,
+    pub is_set: bool,
+    pub is_computed: bool,
+    pub is_read_only: bool,
+    pub is_write_only: bool,
+    pub uses_state: bool,
+}
+
+/// The rules that a value or any of its parts has, so that a traversal can skip the others.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Contents {
+    pub replacement: bool,
+    pub equality: bool,
+    pub environment: bool,
+    /// A default, or `use_state_for_unknown`.
+    pub fallback: bool,
+}
+
+/// For generated code.
+impl FieldRules {
+    /// The rules of a struct.
+    #[must_use]
+    pub fn model(fields: Vec<(&'static str, Self)>, is_timeouts: bool) -> Self {
+        let fields = fields.into_iter().map(|(name, rules)| (name.into(), rules)).collect();
+        Self { fields, ..Self::of(if is_timeouts { Kind::Timeouts } else { Kind::Model }) }
+    }
+
+    /// The rules of an enum.
+    #[must_use]
+    pub fn enumeration(values: &'static [&'static str]) -> Self {
+        Self::of(Kind::Enum(values))
+    }
+
+    /// The rules of a block field.
+    #[must_use]
+    pub fn block<F: ModelValue>(replaces: bool) -> Self {
+        Self { replacement: replaces.then_some(Replacement::Always), ..F::rules() }
+    }
+
+    /// The rules of an attribute field.
+    #[must_use]
+    pub fn attribute<F: ModelValue>(definition: AttributeDefinition, variables: &'static [&'static str]) -> Self {
+        let mut rules = Self::block::<F>(definition.replace);
+        rules.is_sensitive |= definition.sensitive;
+        let options = [
+            ("default", definition.default.is_some()),
+            ("computed", definition.computed),
+            ("write_only", definition.write_only),
+            ("env", !variables.is_empty()),
+        ];
+        rules.schema_option = options.into_iter().find(|(_, is_set)| *is_set).map(|(option, _)| option);
+        // The schema's own check reports a default of another type.
+        let ty = definition.clone().build().implied_type();
+        if let Some(default) = definition.default.as_ref().filter(|default| default.ty().conforms_to(&ty)) {
+            if !crate::validate::is_allowed(&definition.annotations.enum_values, default) {
+                rules.problems.push("the default is not one of the allowed values".to_owned());
+            } else if let Err(error) = F::from_value(default) {
+                rules.problems.push(format!("invalid default: {error}"));
+            }
+        }
+        if !variables.is_empty() {
+            if !ty.is_primitive() {
+                rules.problems.push("`env` requires a string, number or bool".to_owned());
+            }
+            rules.environment = Some(Environment { variables, is_required: definition.required });
+            rules.default = definition.default;
+        }
+        rules
+    }
+
+    /// Sets the semantic equality of known, non-null values.
+    #[must_use]
+    pub fn with_equality(self, equality: fn(&Value, &Value) -> bool) -> Self {
+        Self { equality: Some(equality), ..self }
+    }
+
+    /// Forces replacement for the changes that `condition` selects.
+    #[must_use]
+    pub fn with_replacement_if(self, condition: fn(&Value, &Value) -> bool) -> Self {
+        Self { replacement: Some(Replacement::If(condition)), ..self }
+    }
+}
+
+impl FieldRules {
+    pub(crate) fn of(kind: Kind) -> Self {
+        Self { kind, ..Self::default() }
+    }
+
+    pub(crate) fn collection(element: Self) -> Self {
+        Self { element: Some(Box::new(element)), ..Self::default() }
+    }
+
+    /// The rules of the part at `step`.
+    pub(crate) fn child(&self, step: &PathStep) -> &Self {
+        let field = match step {
+            PathStep::Attribute(name) => self.fields.get(name),
+            PathStep::Index(index) if !self.fields.is_empty() => self.fields.get(index.to_string().as_str()),
+            _ => None,
+        };
+        field.unwrap_or_else(|| self.elements())
+    }
+
+    pub(crate) fn elements(&self) -> &Self {
+        static NONE: LazyLock<FieldRules> = LazyLock::new(FieldRules::default);
+        self.element.as_deref().unwrap_or(&NONE)
+    }
+
+    /// The kind of the value inside any collections.
+    pub(crate) fn innermost_kind(&self) -> Kind {
+        self.element.as_deref().map_or(self.kind, Self::innermost_kind)
+    }
+
+    pub(crate) fn has_sensitive_part(&self) -> bool {
+        self.is_sensitive || self.fields.values().chain(self.element.as_deref()).any(Self::has_sensitive_part)
+    }
+
+    /// The name of the component's timeouts attribute or block.
+    pub(crate) fn timeouts(&self) -> Option<&Arc<str>> {
+        self.fields.iter().find(|(_, field)| field.kind == Kind::Timeouts).map(|(name, _)| name)
+    }
+
+    /// Adds the flags of a component's schema, which override those of the model.
+    pub(crate) fn with_schema(mut self, block: &Block) -> Self {
+        self.add_object(Nesting::Single, &block.attributes, &block.blocks);
+        self.summarize();
+        self
+    }
+
+    fn add_object(&mut self, nesting: Nesting, attributes: &[Attribute], blocks: &[NestedBlock]) {
+        self.schema.is_nested = true;
+        self.schema.is_set = nesting == Nesting::Set;
+        if !matches!(nesting, Nesting::Single | Nesting::Group) {
+            return self.element.get_or_insert_default().add_object(Nesting::Single, attributes, blocks);
+        }
+        for attribute in attributes {
+            self.fields.entry(Arc::clone(&attribute.name)).or_default().add_attribute(attribute);
+        }
+        for nested in blocks {
+            let field = self.fields.entry(Arc::clone(&nested.name)).or_default();
+            field.schema.is_computed = nested.block.computed;
+            field.add_object(nested.nesting, &nested.block.attributes, &nested.block.blocks);
+        }
+    }
+
+    fn add_attribute(&mut self, attribute: &Attribute) {
+        let annotations = attribute.annotations.as_deref();
+        self.schema = SchemaFlags {
+            is_nested: false,
+            is_set: matches!(attribute.ty, AttributeType::Plain(Type::Set(_))),
+            is_computed: attribute.computed,
+            is_read_only: attribute.computed && !attribute.optional,
+            is_write_only: attribute.write_only,
+            uses_state: annotations.is_some_and(|annotations| annotations.keeps_state),
+        };
+        if self.environment.is_none() {
+            self.default = annotations.and_then(|annotations| annotations.default.clone());
+        }
+        if !matches!(self.replacement, Some(Replacement::If(_))) {
+            self.replacement =
+                annotations.is_some_and(|annotations| annotations.replaces).then_some(Replacement::Always);
+        }
+        if let AttributeType::Nested(nested) = &attribute.ty {
+            self.add_object(nested.nesting, &nested.attributes, &[]);
+        }
+    }
+
+    fn summarize(&mut self) {
+        let mut contains = Contents {
+            replacement: self.replacement.is_some(),
+            equality: self.equality.is_some() || self.kind == Kind::Timeouts,
+            environment: self.environment.is_some(),
+            fallback: self.default.is_some() || self.schema.uses_state,
+        };
+        for part in self.fields.values_mut().chain(self.element.as_deref_mut()) {
+            part.summarize();
+            contains.replacement |= part.contains.replacement;
+            contains.equality |= part.contains.equality;
+            contains.environment |= part.contains.environment;
+            contains.fallback |= part.contains.fallback;
+        }
+        self.contains = contains;
+    }
+}

@@ -1,0 +1,70 @@
+//! Catches panics in provider code, with their source location.
+//!
+//! Only a panic hook learns the location. For a panic that is caught here, the hook records the location and skips the
+//! previous hook, whose output Terraform would report as a crash. The message can also contain a secret, so it belongs
+//! in the redacted diagnostic.
+
+use std::any::Any;
+use std::backtrace::{Backtrace, BacktraceStatus};
+use std::cell::Cell;
+use std::io::Write as _;
+use std::panic::{self, AssertUnwindSafe};
+use std::sync::Once;
+
+use crate::guard::message_of;
+
+thread_local! {
+    static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
+    static LOCATION: Cell<Option<String>> = const { Cell::new(None) };
+}
+
+/// A caught panic.
+pub(crate) struct Panic {
+    payload: Box<dyn Any + Send>,
+    location: Option<String>,
+}
+
+impl Panic {
+    /// Continues unwinding on this thread.
+    pub(crate) fn resume(self) -> ! {
+        LOCATION.set(self.location);
+        panic::resume_unwind(self.payload)
+    }
+}
+
+impl std::fmt::Display for Panic {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "The provider panicked: {}", message_of(&*self.payload))?;
+        self.location.iter().try_for_each(|location| write!(f, "\n\nLocation: {location}"))
+    }
+}
+
+/// Whether the caller runs inside [`catch`].
+pub(crate) fn is_catching() -> bool {
+    IS_CATCHING.get()
+}
+
+/// Runs `work`. After a panic, partially updated data is either behind poisoned locks or dropped.
+pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
+    static HOOK: Once = Once::new();
+    HOOK.call_once(install_hook);
+    let was_catching = IS_CATCHING.replace(true);
+    let result = panic::catch_unwind(AssertUnwindSafe(work));
+    IS_CATCHING.set(was_catching);
+    let location = LOCATION.take();
+    result.map_err(|payload| Panic { payload, location })
+}
+
+fn install_hook() {
+    let previous = panic::take_hook();
+    panic::set_hook(Box::new(move |info| {
+        if !is_catching() {
+            return previous(info);
+        }
+        LOCATION.set(info.location().map(ToString::to_string));
+        let backtrace = Backtrace::capture();
+        if backtrace.status() == BacktraceStatus::Captured {
+            let _ = writeln!(std::io::stderr(), "{backtrace}");
+        }
+    }));
+}

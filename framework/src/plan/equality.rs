@@ -1,0 +1,101 @@
+//! Compares values by their meaning.
+
+use std::cmp::Reverse;
+use std::collections::HashMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+use denobridge_core::cty::{Value, ValueKind};
+use denobridge_core::planning::{same_value, unknowns_as_null, with_elements};
+
+use super::parts::{map_parts, parts};
+use crate::model::{FieldRules, Kind};
+
+/// Whether the field's own equality holds for two different values.
+pub(super) fn is_equal(rules: &FieldRules, left: &Value, right: &Value) -> bool {
+    let is_comparable = |value: &Value| !value.is_null() && value.is_wholly_known();
+    rules.equality.is_some_and(|equal| is_comparable(left) && is_comparable(right) && equal(left, right))
+}
+
+/// Whether `wanted` requests no change to `existing`. A computed attribute that is null in `wanted` matches any value.
+pub(super) fn is_unchanged(rules: &FieldRules, existing: &Value, wanted: &Value) -> bool {
+    if wanted.is_null() {
+        return rules.schema.is_computed || existing.is_null();
+    }
+    if same_value(existing, wanted) || is_equal(rules, existing, wanted) {
+        return true;
+    }
+    match (existing.kind(), wanted.kind()) {
+        (ValueKind::Set(_, existing), ValueKind::Set(_, wanted)) => {
+            existing.len() == wanted.len() && pair(rules.elements(), existing, wanted).iter().all(Option::is_some)
+        }
+        (ValueKind::List(..), ValueKind::List(..))
+        | (ValueKind::Tuple(_), ValueKind::Tuple(_))
+        | (ValueKind::Map(..), ValueKind::Map(..))
+        | (ValueKind::Object(_), ValueKind::Object(_)) => {
+            existing.children().count() == wanted.children().count()
+                && parts(wanted).iter().all(|(step, wanted)| {
+                    existing.step(step).is_some_and(|existing| is_unchanged(rules.child(step), existing, wanted))
+                })
+        }
+        _ => false,
+    }
+}
+
+/// For each wanted element of a set, the index of an existing element that it [leaves unchanged](is_unchanged).
+pub(super) fn pair(rules: &FieldRules, existing: &[Value], wanted: &[Value]) -> Vec<Option<usize>> {
+    let mut unpaired: HashMap<u64, Vec<usize>> = HashMap::new();
+    for (index, element) in existing.iter().enumerate() {
+        unpaired.entry(fingerprint(rules, element)).or_default().push(index);
+    }
+    // An element that omits a computed attribute must not take the partner of one that sets it.
+    let mut order: Vec<usize> = (0..wanted.len()).collect();
+    order.sort_by_cached_key(|index| Reverse(size(&wanted[*index])));
+    let mut partners = vec![None; wanted.len()];
+    for index in order {
+        let Some(candidates) = unpaired.get_mut(&fingerprint(rules, &wanted[index])) else { continue };
+        let found = candidates.iter().position(|candidate| is_unchanged(rules, &existing[*candidate], &wanted[index]));
+        partners[index] = found.map(|position| candidates.remove(position));
+    }
+    partners
+}
+
+/// Hashes the parts that must be identical in paired elements.
+fn fingerprint(rules: &FieldRules, value: &Value) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    match value.kind() {
+        _ if rules.schema.is_computed || rules.equality.is_some() => {}
+        ValueKind::Null(_) | ValueKind::Unknown(..) | ValueKind::Set(..) => {}
+        leaf @ (ValueKind::Bool(_) | ValueKind::Number(_) | ValueKind::String(_)) => leaf.hash(&mut hasher),
+        _ => parts(value).iter().for_each(|(step, part)| fingerprint(rules.child(step), part).hash(&mut hasher)),
+    }
+    hasher.finish()
+}
+
+fn size(value: &Value) -> usize {
+    usize::from(!value.is_null()) + value.children().map(size).sum::<usize>()
+}
+
+/// Gives each part of a handler's result the spelling that it has in `request`, if both mean the same. Terraform would
+/// otherwise reject the result or report drift. Also restores the timeouts, which no server stores.
+pub(crate) fn with_requested_spelling(rules: &FieldRules, result: &Value, request: &Value) -> Value {
+    if !rules.contains.equality {
+        return result.clone();
+    }
+    if rules.kind == Kind::Timeouts || is_equal(rules, request, result) {
+        return request.clone().with_marks(result.marks());
+    }
+    if let (ValueKind::Set(_, returned), ValueKind::Set(_, requested)) = (result.kind(), request.kind()) {
+        let known: Vec<Value> = requested.iter().map(unknowns_as_null).collect();
+        let mut elements = returned.to_vec();
+        for (partner, requested) in pair(rules.elements(), returned, &known).into_iter().zip(requested.iter()) {
+            if let Some(index) = partner {
+                elements[index] = with_requested_spelling(rules.elements(), &returned[index], requested);
+            }
+        }
+        return with_elements(result, elements);
+    }
+    map_parts(result, |step, part| match request.step(step) {
+        Some(requested) => with_requested_spelling(rules.child(step), part, requested),
+        None => part.clone(),
+    })
+}

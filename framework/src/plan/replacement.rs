@@ -1,0 +1,80 @@
+//! Finds the changes that force replacement.
+
+use std::collections::HashSet;
+
+use denobridge_core::cty::{Path, Type, Value, ValueKind};
+
+use super::equality::{is_unchanged, pair};
+use super::parts::{is_empty_collection, parts};
+use crate::model::{FieldRules, Replacement};
+
+/// Returns the paths that force replacement. Computed attributes of `planned` must not be marked unknown yet, because
+/// an unrelated update would then replace the object.
+pub(super) fn paths(rules: &FieldRules, prior: &Value, planned: &Value) -> Vec<Path> {
+    let mut found = Vec::new();
+    collect(rules, Some(prior), Some(planned), &mut Path::root(), &mut found);
+    found
+}
+
+/// A value is `None` if the object or element that would hold it does not exist.
+fn collect(rules: &FieldRules, prior: Option<&Value>, planned: Option<&Value>, path: &mut Path, found: &mut Vec<Path>) {
+    if !rules.contains.replacement {
+        return;
+    }
+    let null = Value::null(Type::Dynamic);
+    let (before, after) = (prior.unwrap_or(&null), planned.unwrap_or(&null));
+    let is_absent = |value: &Value| value.is_null() || is_empty_collection(value);
+    let is_same = match (prior, planned) {
+        (_, None) => is_absent(before),
+        (None, _) => is_absent(after),
+        _ => is_unchanged(rules, before, after),
+    };
+    if is_same {
+        return;
+    }
+    let is_set = |value: &Value| matches!(value.kind(), ValueKind::Set(..));
+    let replaces = match rules.replacement {
+        Some(Replacement::Always) => true,
+        Some(Replacement::If(condition)) if !after.is_wholly_known() || condition(before, after) => true,
+        // Terraform rejects a plan that becomes a replacement during the apply.
+        _ if !after.is_known() => true,
+        // A path cannot name a set element.
+        _ if is_set(before) || is_set(after) => changes_set(rules.elements(), before, after),
+        _ => {
+            let mut seen = HashSet::new();
+            let steps = parts(after).into_iter().chain(parts(before)).map(|(step, _)| step);
+            for step in steps.filter(|step| seen.insert(step.clone())) {
+                let (rules, prior, planned) = (rules.child(&step), before.step(&step), after.step(&step));
+                path.push(step);
+                collect(rules, prior, planned, path, found);
+                path.pop();
+            }
+            false
+        }
+    };
+    if replaces {
+        found.push(path.clone());
+    }
+}
+
+/// Whether the values that force replacement differ, however the changed elements are paired.
+fn changes_set(rules: &FieldRules, prior: &Value, planned: &Value) -> bool {
+    let (prior, planned) = (prior.as_elements().unwrap_or_default(), planned.as_elements().unwrap_or_default());
+    let replaces = |prior: Option<&Value>, planned: Option<&Value>| {
+        let mut found = Vec::new();
+        collect(rules, prior, planned, &mut Path::root(), &mut found);
+        !found.is_empty()
+    };
+    let partners = pair(rules, prior, planned);
+    let paired: HashSet<usize> = partners.iter().flatten().copied().collect();
+    let mut removed: Vec<&Value> =
+        (0..prior.len()).filter(|index| !paired.contains(index)).map(|at| &prior[at]).collect();
+    for (added, _) in planned.iter().zip(&partners).filter(|(_, partner)| partner.is_none()) {
+        match removed.iter().position(|removed| !replaces(Some(removed), Some(added))) {
+            Some(position) => drop(removed.swap_remove(position)),
+            None if replaces(None, Some(added)) => return true,
+            None => {}
+        }
+    }
+    removed.into_iter().any(|removed| replaces(Some(removed), None))
+}

@@ -1,0 +1,89 @@
+//! Rejects field options that cannot work where a model is used.
+
+use denobridge_core::cty::Path;
+
+use crate::model::{FieldRules, Kind, Replacement};
+
+/// The use of a model, which determines the options that it supports.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Usage {
+    Settings,
+    Resource,
+    DataSource,
+    Other,
+}
+
+#[derive(Clone, Copy)]
+struct Place {
+    usage: Usage,
+    is_root_field: bool,
+    in_set: bool,
+    in_plain_type: bool,
+    is_write_only: bool,
+}
+
+/// Checks rules that include their schema. The error lists every problem with its path.
+pub(crate) fn check_options(usage: Usage, rules: &FieldRules) -> Result<(), String> {
+    let place = Place { usage, is_root_field: true, in_set: false, in_plain_type: false, is_write_only: false };
+    let mut problems = rules.problems.clone();
+    // A script decides its replacements itself, also for write-only values.
+    for (name, field) in rules.fields.iter().filter(|_| rules.kind == Kind::Model) {
+        collect(field, place, &Path::root().attribute(name.clone()), &mut problems);
+    }
+    if problems.is_empty() { Ok(()) } else { Err(problems.join("; ")) }
+}
+
+fn collect(rules: &FieldRules, mut place: Place, path: &Path, problems: &mut Vec<String>) {
+    place.is_write_only |= rules.schema.is_write_only;
+    problems.extend(rules.problems.iter().cloned().chain(problem(rules, place)).map(|text| format!("{path}: {text}")));
+    // The provider sets a read-only value as a whole.
+    if rules.schema.is_read_only && !rules.schema.is_nested {
+        return;
+    }
+    place.is_root_field = false;
+    place.in_set |= rules.schema.is_set;
+    place.in_plain_type |= !rules.schema.is_nested;
+    for (name, field) in &rules.fields {
+        collect(field, place, &path.clone().attribute(name.clone()), problems);
+    }
+    if let Some(element) = &rules.element {
+        collect(element, place, path, problems);
+    }
+}
+
+fn problem(rules: &FieldRules, place: Place) -> Option<String> {
+    if let Some(option) = rules.schema_option.filter(|_| place.in_plain_type) {
+        return Some(format!(
+            "`{option}` cannot work in a plain object, which is a model with `nested = \"object\"`, in a tuple or in a \
+             collection of collections"
+        ));
+    }
+    if rules.kind == Kind::Timeouts {
+        return timeouts_problem(rules, place);
+    }
+    let problem = match rules.replacement {
+        _ if rules.environment.is_some() && place.usage != Usage::Settings => "only provider settings can have `env`",
+        Some(_) if place.is_write_only => {
+            "a write-only value is not stored, so its changes cannot force replacement; add a version attribute with \
+             `requires_replace`"
+        }
+        Some(Replacement::If(_)) if place.in_set => {
+            "`requires_replace_if` cannot work inside a set, whose elements have no prior value; set it on the whole set"
+        }
+        _ => return None,
+    };
+    Some(problem.to_owned())
+}
+
+fn timeouts_problem(rules: &FieldRules, place: Place) -> Option<String> {
+    let operations: &[&str] = match place.usage {
+        Usage::Resource if place.is_root_field => &["create", "read", "update", "delete"],
+        Usage::DataSource if place.is_root_field => &["read"],
+        _ => return Some("timeouts must be a top-level field of a resource or data source".to_owned()),
+    };
+    let is_valid =
+        rules.fields.iter().all(|(name, field)| operations.contains(&&**name) && field.kind == Kind::Duration);
+    (!is_valid).then(|| {
+        format!("the timeouts of this component can only be these `DurationString` fields: {}", operations.join(", "))
+    })
+}

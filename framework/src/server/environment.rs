@@ -1,0 +1,60 @@
+//! Reads the provider settings that a configuration omits from environment variables.
+
+use denobridge_core::cty::{Path, Value, convert};
+use denobridge_core::{Diagnostic, Diagnostics};
+
+use crate::model::{Environment, FieldRules};
+use crate::plan::parts::map_parts;
+
+/// Makes the omitted settings unknown. Validation may run where the variables are not set.
+pub(super) fn as_unknown(rules: &FieldRules, config: &Value) -> Value {
+    fill(rules, config, &mut Path::root(), &mut |_, null, _| Value::unknown(null.ty()))
+}
+
+/// Sets each omitted setting from the first of its variables that is not empty.
+pub(super) fn resolve(rules: &FieldRules, config: &Value) -> Result<Value, Diagnostics> {
+    let mut errors = Diagnostics::new();
+    let resolved = fill(rules, config, &mut Path::root(), &mut |environment, null, path| {
+        read(environment, null, path).unwrap_or_else(|error| {
+            errors.push(error.at(path.clone()));
+            null.clone()
+        })
+    });
+    if errors.is_empty() { Ok(resolved) } else { Err(errors) }
+}
+
+fn read(environment: &Environment, null: &Value, path: &Path) -> Result<Value, Diagnostic> {
+    let mut values = environment.variables.iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
+    match values.find(|(_, value)| !value.is_empty()) {
+        Some((name, value)) => {
+            let converted = value.to_str().and_then(|text| convert::convert(&Value::string(text), &null.ty()).ok());
+            let detail = || format!("The environment variable {name} sets \"{path}\", so it must be a {}.", null.ty());
+            converted.ok_or_else(|| Diagnostic::error("Invalid environment variable", detail()))
+        }
+        None if environment.is_required => {
+            let variables = environment.variables.join(" or ");
+            let detail =
+                format!("Set \"{path}\" in the provider configuration, or the environment variable {variables}.");
+            Err(Diagnostic::error("Missing required setting", detail))
+        }
+        None => Ok(null.clone()),
+    }
+}
+
+fn fill(
+    rules: &FieldRules,
+    value: &Value,
+    path: &mut Path,
+    fallback: &mut impl FnMut(&Environment, &Value, &Path) -> Value,
+) -> Value {
+    match &rules.environment {
+        Some(environment) if value.is_null() => fallback(environment, value, path),
+        _ if !rules.contains.environment => value.clone(),
+        _ => map_parts(value, |step, part| {
+            path.push(step.clone());
+            let filled = fill(rules.child(step), part, path, fallback);
+            path.pop();
+            filled
+        }),
+    }
+}

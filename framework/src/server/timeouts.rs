@@ -1,0 +1,54 @@
+//! Enforces the timeouts of resources and data sources.
+
+use std::pin::pin;
+use std::time::{Duration, Instant};
+
+use denobridge_core::cty::Value;
+use denobridge_core::{Call, Diagnostic};
+use tokio::time::timeout;
+
+use super::Server;
+use crate::guard::HandlerLabel;
+use crate::mask::Secrets;
+use crate::model::{FieldRules, parse_duration};
+
+/// How long a cancelled handler has to return, for example with the state of a partly created object.
+const GRACE: Duration = Duration::from_secs(5);
+
+/// The limit that `object` sets for an operation, or else the component's default.
+pub(super) fn limit(rules: &FieldRules, object: &Value, operation: &str) -> Option<Duration> {
+    let configured = rules.timeouts().and_then(|name| object.attribute(name)?.attribute(operation)?.as_str());
+    configured.and_then(parse_duration).or(rules.default_timeout)
+}
+
+impl Server {
+    /// Like [`Server::run`]. At the limit, cancels the call, and drops a handler that does not return soon after.
+    pub(super) async fn run_within<T, F: Future<Output = T>>(
+        &self,
+        limit: Option<Duration>,
+        call: &Call,
+        operation: HandlerLabel<'_>,
+        secrets: &Secrets,
+        handler: impl FnOnce(Call) -> F,
+    ) -> Result<T, Diagnostic> {
+        let cancellation = call.cancellation().child_token();
+        let deadline =
+            limit.and_then(|limit| Instant::now().checked_add(limit)).into_iter().chain(call.deadline()).min();
+        let call = call.clone().with_cancellation(cancellation.clone()).with_deadline(deadline);
+        let mut work = pin!(self.run(&call, operation, secrets, handler));
+        let Some(limit) = limit else { return work.await };
+        if let Ok(result) = timeout(limit, &mut work).await {
+            return result;
+        }
+        cancellation.cancel();
+        timeout(GRACE, work).await.unwrap_or_else(|_| {
+            let consequence = match operation.verb {
+                "create" => " The object may exist without being in the state. Import or delete it before you retry.",
+                "read" => "",
+                _ => " The server may still complete it.",
+            };
+            let detail = format!("The operation timed out after {}.{consequence}", humantime::format_duration(limit));
+            Err(Diagnostic::error(operation.failed(), detail))
+        })
+    }
+}

@@ -1,0 +1,81 @@
+//! Tests the field options and handler conveniences as a provider author uses them.
+#![allow(clippy::unwrap_used, clippy::panic)]
+
+mod failures;
+mod plans;
+mod settings;
+mod timeouts;
+mod validation;
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Type, json};
+use denobridge_core::planning::{Action, with_elements};
+use denobridge_core::provider::Layered;
+use denobridge_core::provider::reencode::Reencode;
+use denobridge_framework::host::{Host, HostOptions, ResourceState};
+use denobridge_framework::prelude::*;
+use serde_json::Value as Json;
+
+/// A configuration in which `"?"` is unknown.
+fn config(json: &Json) -> Value {
+    fn mark(value: &Value) -> Value {
+        match value.as_str() {
+            Some("?") => Value::unknown(Type::Dynamic),
+            _ => with_elements(value, value.children().map(mark).collect()),
+        }
+    }
+    mark(&json::from_json(json, &json::implied_type(json)).unwrap())
+}
+
+fn to_json(value: &Value) -> Json {
+    json::to_json(value, &value.ty()).unwrap()
+}
+
+/// A resource whose server passes each object through a function.
+struct Stored<M>(fn(M) -> M);
+
+#[resource]
+impl<M: Model> Resource for Stored<M> {
+    type Model = M;
+
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<M> {
+        Ok(self.0(request.plan))
+    }
+
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<M>, Failure> {
+        Ok(Some(self.0(request.state)))
+    }
+
+    async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<M> {
+        self.create(context, request.into()).await
+    }
+
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+fn provider(resource: impl Resource) -> ProviderBuilder {
+    ProviderBuilder::new("test").add_resource("test_thing", resource)
+}
+
+fn build_error<M: Model>() -> String {
+    provider(Stored::<M>(|model| model)).build().err().unwrap().to_string()
+}
+
+async fn start(provider: ProviderBuilder) -> Host {
+    let provider = Layered(Reencode::new(Arc::new(provider.build().unwrap())));
+    Host::start(Arc::new(provider), HostOptions::default()).await.unwrap()
+}
+
+/// Applies each configuration in turn, and checks its action. Returns the last state.
+async fn converge(host: &Host, steps: &[(Json, Action)]) -> ResourceState {
+    let (resource, mut state) = (host.resource("test_thing", "one").unwrap(), None);
+    for (written, expected) in steps {
+        let converged = resource.converge(&config(written), state.as_ref()).await.expect_some();
+        assert_eq!(converged.action, *expected, "{written}");
+        state = Some(converged.state);
+    }
+    state.unwrap()
+}

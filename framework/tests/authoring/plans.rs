@@ -1,0 +1,274 @@
+use std::collections::{BTreeSet, HashMap};
+
+use denobridge_core::planning::Action::{Create, NoOp, Replace, Update};
+use denobridge_framework::model::{CaseInsensitive, DurationString, JsonString};
+use denobridge_framework::prelude::*;
+use serde_json::{Value as Json, json};
+
+use crate::{Stored, build_error, config, converge, provider, start, to_json};
+
+#[derive(Model)]
+struct Disk {
+    #[tf(required, requires_replace)]
+    zone: String,
+    label: Option<String>,
+}
+
+#[derive(Model)]
+struct Disks {
+    #[tf(blocks = "single")]
+    single_block: Option<Disk>,
+    #[tf(blocks = "list")]
+    list_block: Vec<Disk>,
+    #[tf(blocks = "set")]
+    set_block: Vec<Disk>,
+    #[tf(blocks = "map")]
+    map_block: HashMap<String, Disk>,
+    single: Option<Disk>,
+    list: Option<Vec<Disk>>,
+    #[tf(nested = "set")]
+    set: Option<Vec<Disk>>,
+    map: Option<HashMap<String, Disk>>,
+    #[tf(nested = "object")]
+    object: Option<Disk>,
+    lists: Option<Vec<Vec<Disk>>>,
+    tuple: Option<(Disk,)>,
+}
+
+/// Wraps an object as an attribute holds it.
+type Holder = fn(Json) -> Json;
+
+#[tokio::test]
+async fn replacement_works_in_every_nesting() {
+    let host = start(provider(Stored::<Disks>(|model| model))).await;
+    let holders: [(&[&str], Holder); 4] = [
+        (&["single_block", "single", "object"], |disk| disk),
+        (&["list_block", "set_block", "list", "set", "tuple"], |disk| json!([disk])),
+        (&["map_block", "map"], |disk| json!({"key": disk})),
+        (&["lists"], |disk| json!([[disk]])),
+    ];
+    for (name, hold) in holders.iter().flat_map(|(names, hold)| names.iter().map(move |name| (*name, hold))) {
+        let disk = |zone, label| json!({name: hold(json!({"zone": zone, "label": label}))});
+        let steps =
+            [(json!({}), Create), (disk("a", "1"), Replace), (disk("a", "2"), Update), (disk("b", "2"), Replace)];
+        let state = converge(&host, &steps).await;
+        let resource = host.resource("test_thing", "one").unwrap();
+        for (written, expected) in [(disk("?", "2"), Replace), (disk("b", "?"), Update), (json!({}), Replace)] {
+            let plan = resource.plan(&resource.config(&config(&written)).unwrap(), Some(&state)).await.expect_some();
+            assert_eq!(plan.action, expected, "{written}");
+        }
+    }
+}
+
+#[derive(Model)]
+struct Rule {
+    #[tf(required)]
+    port: u16,
+    #[tf(default = 1)]
+    weight: i64,
+    #[tf(computed)]
+    id: Tf<String>,
+}
+
+#[derive(Model)]
+struct Firewall {
+    note: Option<String>,
+    #[tf(blocks = "list", requires_replace)]
+    fixed: Vec<Rule>,
+    #[tf(blocks = "set")]
+    rule: Vec<Rule>,
+    #[tf(optional, computed, requires_replace)]
+    zone: Tf<String>,
+    #[tf(requires_replace_if = shrinks)]
+    size: Option<u32>,
+}
+
+fn shrinks(prior: Option<&u32>, planned: Option<&u32>) -> bool {
+    planned < prior
+}
+
+fn firewalls() -> ProviderBuilder {
+    provider(Stored(|mut firewall: Firewall| {
+        firewall.fixed.iter_mut().chain(&mut firewall.rule).for_each(|rule| rule.id = rule.port.to_string().into());
+        Firewall { zone: firewall.zone.into_known().unwrap_or_default().into(), ..firewall }
+    }))
+}
+
+#[tokio::test]
+async fn computed_values_never_force_replacement() {
+    let steps = [
+        (json!({"fixed": [{"port": 1}]}), Create),
+        (json!({"fixed": [{"port": 1}], "note": "edited"}), Update),
+        (json!({"fixed": [{"port": 2}]}), Replace),
+        (json!({"fixed": [{"port": 2}], "zone": "b"}), Replace),
+    ];
+    converge(&start(firewalls()).await, &steps).await;
+}
+
+#[tokio::test]
+async fn condition_selects_replacements() {
+    let steps = [(json!({"size": 2}), Create), (json!({"size": 3}), Update), (json!({"size": 1}), Replace)];
+    converge(&start(firewalls()).await, &steps).await;
+}
+
+#[tokio::test]
+async fn default_returns_to_a_set_element() {
+    let steps = [
+        (json!({"rule": [{"port": 1, "weight": 5}, {"port": 2}]}), Create),
+        (json!({"rule": [{"port": 1}, {"port": 2}]}), Update),
+        (json!({"rule": [{"port": 1, "weight": 1}, {"port": 2}]}), NoOp),
+        (json!({"rule": [{"port": 1, "weight": 5}, {"port": 1}]}), Update),
+    ];
+    let state = converge(&start(firewalls()).await, &steps).await;
+    let expected = json!([{"id": "1", "port": 1, "weight": 1}, {"id": "1", "port": 1, "weight": 5}]);
+    assert_eq!(to_json(&state.value)["rule"], expected);
+}
+
+#[tokio::test]
+async fn plain_fields_get_their_defaults() {
+    #[derive(Model)]
+    struct Pool {
+        #[tf(default = 1)]
+        size: i64,
+        #[tf(default = ["b", "a"])]
+        zones: BTreeSet<String>,
+        #[tf(default = [])]
+        tags: HashMap<String, String>,
+    }
+    let state = converge(&start(provider(Stored::<Pool>(|pool| pool))).await, &[(json!({}), Create)]).await;
+    assert_eq!(to_json(&state.value), json!({"size": 1, "tags": {}, "zones": ["a", "b"]}));
+}
+
+#[tokio::test]
+async fn nested_attribute_uses_its_prior_state() {
+    #[derive(Model)]
+    struct Weights {
+        #[tf(required)]
+        passing: u32,
+    }
+    #[derive(Model)]
+    struct Service {
+        note: Option<String>,
+        #[tf(optional, computed, use_state_for_unknown)]
+        weights: Tf<Weights>,
+        #[tf(computed)]
+        revision: Tf<u32>,
+    }
+    let server = |service| Service { weights: Weights { passing: 1 }.into(), revision: 1.into(), ..service };
+    let steps = [(json!({}), Create), (json!({}), NoOp), (json!({"note": "edited"}), Update)];
+    converge(&start(provider(Stored(server))).await, &steps).await;
+}
+
+#[derive(Model, PartialEq, Eq, PartialOrd, Ord)]
+struct Member {
+    #[tf(required)]
+    name: CaseInsensitive,
+    #[tf(computed)]
+    id: Tf<String>,
+}
+
+#[derive(Model)]
+struct Spellings {
+    policy: Option<JsonString>,
+    #[tf(requires_replace)]
+    name: Option<CaseInsensitive>,
+    delays: Option<Vec<DurationString>>,
+    #[tf(blocks = "set")]
+    member: BTreeSet<Member>,
+    #[tf(equal = |left: &str, right: &str| left.trim_end_matches('.') == right.trim_end_matches('.'))]
+    host: Option<String>,
+}
+
+fn normalize(model: Spellings) -> Spellings {
+    let member = |member: Member| Member { name: member.name.to_lowercase().into(), id: "1".into() };
+    Spellings {
+        policy: model.policy.map(|text| text.replace(' ', "").into()),
+        name: model.name.map(|name| name.to_lowercase().into()),
+        delays: model.delays.map(|delays| delays.iter().map(|delay| delay.to_duration().unwrap().into()).collect()),
+        member: model.member.into_iter().map(member).collect(),
+        host: model.host.map(|host| format!("{}.", host.trim_end_matches('.'))),
+    }
+}
+
+#[tokio::test]
+async fn other_spellings_are_not_changes() {
+    let host = start(provider(Stored(normalize))).await;
+    for (name, [first, same, other], action) in [
+        ("policy", [json!(r#"{"a": 1.0, "b": 2}"#), json!(r#"{"b":2,"a":1}"#), json!(r#"{"a": "1", "b": 2}"#)], Update),
+        ("name", [json!("Web"), json!("WEB"), json!("Other")], Replace),
+        ("delays", [json!(["1m", "1.5h"]), json!(["60s", "1h30m"]), json!(["60s", "2h"])], Update),
+        (
+            "member",
+            [json!([{"name": "Ann"}]), json!([{"name": "ANN"}]), json!([{"name": "ANN"}, {"name": "Bo"}])],
+            Update,
+        ),
+        ("host", [json!("a.test"), json!("a.test."), json!("b.test")], Update),
+    ] {
+        converge(&host, &[(json!({name: first}), Create), (json!({name: same}), NoOp), (json!({name: other}), action)])
+            .await;
+    }
+}
+
+#[tokio::test]
+async fn unknown_element_makes_a_collection_unknown() {
+    #[derive(Model)]
+    struct Thing {
+        #[tf(required)]
+        name: String,
+        tags: Tf<BTreeSet<String>>,
+    }
+    let written = Value::object([("name", Value::string("a")), ("tags", config(&json!(["?", "b"])))]);
+    assert!(Thing::from_value(&written).unwrap().tags.is_unknown());
+}
+
+#[test]
+fn ineffective_options_fail_the_build() {
+    #[derive(Model)]
+    struct Sized {
+        #[tf(requires_replace_if = shrinks)]
+        size: Option<u32>,
+    }
+    #[derive(Model)]
+    struct Thing {
+        #[tf(default = "c", one_of = ["a", "b"])]
+        kind: String,
+        #[tf(default = 70000)]
+        port: u16,
+        #[tf(write_only, requires_replace)]
+        password: Option<String>,
+        #[tf(env = "TEST_TOKEN")]
+        token: Option<String>,
+        rules: Option<Vec<Vec<Rule>>>,
+        #[tf(blocks = "set")]
+        volume: Vec<Sized>,
+    }
+    let error = build_error::<Thing>();
+    for expected in [
+        "kind: the default is not one of the allowed values",
+        "port: invalid default: the number must be between 0 and 65535",
+        "password: a write-only value is not stored",
+        "token: only provider settings can have `env`",
+        "rules.weight: `default` cannot work in a plain object",
+        "volume.size: `requires_replace_if` cannot work inside a set",
+    ] {
+        assert!(error.contains(expected), "{expected}: {error}");
+    }
+}
+
+#[test]
+fn secrets_stay_sensitive_in_every_nesting() {
+    #[derive(Model)]
+    struct Login {
+        password: Option<Secret<String>>,
+    }
+    #[derive(Model)]
+    struct Thing {
+        #[tf(nested = "object")]
+        object: Option<Login>,
+        #[tf(blocks = "list")]
+        disk: Vec<Secret<Disk>>,
+    }
+    let block = Thing::schema(0).block;
+    assert!(block.attributes[0].sensitive);
+    assert!(block.blocks[0].block.attributes.iter().all(|attribute| attribute.sensitive));
+}

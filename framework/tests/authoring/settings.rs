@@ -1,0 +1,101 @@
+use denobridge_framework::documentation::Documentation;
+use denobridge_framework::prelude::*;
+use serde_json::json;
+
+use crate::{config, start, to_json};
+
+#[derive(Model)]
+struct Region {
+    #[tf(default = "eu", requires_replace)]
+    region: Tf<String>,
+}
+
+struct Lookup;
+
+impl DataSource for Lookup {
+    type Model = Region;
+
+    async fn read(&self, _: &Context, request: ConfigRequest<'_, Region>) -> Result<Region, Failure> {
+        Ok(request.config)
+    }
+}
+
+#[ephemeral_resource]
+impl EphemeralResource for Lookup {
+    type Model = Region;
+
+    async fn open(&self, _: &Context, request: OpenRequest<'_, Self>) -> Result<Region, Failure> {
+        assert_eq!(request.config.region.require()?, "eu");
+        Ok(request.config)
+    }
+}
+
+impl Action for Lookup {
+    type Config = Region;
+
+    async fn invoke(&self, context: &Context, request: InvokeRequest<'_, Region>) -> Result<(), Failure> {
+        request.progress.report(format!("{} {}", request.config.region.require()?, context.data::<String>()?));
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn defaults_reach_every_kind_of_component() {
+    let provider = ProviderBuilder::new("test")
+        .configured_by(async |request: ConfigureRequest<Region>| Ok(request.config.region.require()?.clone()))
+        .add_data_source("test_lookup", Lookup)
+        .add_ephemeral_resource("test_lookup", Lookup)
+        .add_action("test_lookup", Lookup);
+    let (host, empty) = (start(provider).await, config(&json!({})));
+    host.configure(&empty).await.expect_ok();
+    let data_source = host.data_source("test_lookup", "one").unwrap();
+    let empty = data_source.config(&empty).unwrap();
+    assert_eq!(to_json(&data_source.read(&empty).await.expect_some()), json!({"region": "eu"}));
+    host.ephemeral_resource("test_lookup", "one").unwrap().open(&empty).await.expect_some();
+    assert_eq!(host.action("test_lookup", "one").unwrap().invoke(&empty).await.expect_ok(), ["eu eu"]);
+    let pages = Documentation::new("test", host.schema().clone()).generate().pages;
+    assert!(pages.iter().all(|page| page.text.contains("Default:") && !page.text.contains("replaces")));
+}
+
+/// Cargo sets the `CARGO_` variables for tests.
+#[derive(Model)]
+struct Settings {
+    #[tf(required, env = "TEST_UNSET", env = "CARGO_MANIFEST_DIR")]
+    token: Secret<String>,
+    #[tf(env = "TEST_UNSET", default = 3)]
+    retries: u8,
+}
+
+async fn errors<M: Model>(written: serde_json::Value, describe: fn(M) -> String) -> String {
+    let configure =
+        move |request: ConfigureRequest<M>| std::future::ready(Err::<(), _>(describe(request.config).into()));
+    let host = start(ProviderBuilder::new("test").configured_by(configure)).await;
+    host.configure(&config(&written)).await.report.diagnostics.errors().map(|error| error.detail.clone()).collect()
+}
+
+#[tokio::test]
+async fn environment_supplies_redacted_settings() {
+    let describe = |settings: Settings| format!("{} {}", settings.token.expose(), settings.retries);
+    assert_eq!(errors(json!({}), describe).await, "(sensitive) 3");
+    let length = |settings: Settings| settings.token.expose().len().to_string();
+    assert_eq!(errors(json!({"token": "given"}), length).await, "5");
+    let block = Settings::schema(0).block;
+    assert!(block.attributes.iter().all(|attribute| attribute.optional && !attribute.computed));
+}
+
+#[tokio::test]
+async fn environment_values_are_validated() {
+    #[derive(Model)]
+    struct Invalid {
+        #[tf(required, env = "TEST_UNSET")]
+        url: String,
+        #[tf(env = "CARGO_MANIFEST_DIR")]
+        port: Option<u16>,
+        #[tf(env = "CARGO_MANIFEST_DIR", one_of = ["eu"])]
+        region: Option<String>,
+    }
+    let errors = |written| errors(written, |_: Invalid| String::new());
+    assert!(errors(json!({"port": 1})).await.ends_with("or the environment variable TEST_UNSET."));
+    assert!(errors(json!({"url": "a"})).await.ends_with("CARGO_MANIFEST_DIR sets \"port\", so it must be a number."));
+    assert_eq!(errors(json!({"url": "a", "port": 1})).await, r#""region" must be one of "eu"."#);
+}

@@ -38,7 +38,7 @@ pub mod translate;
 mod wording;
 
 pub use conventions::Conventions;
-pub use denobridge_sdk_gen::{ComponentKind, PackageOptions};
+pub use denobridge_sdk_gen::{ComponentKind, PackageOptions, SdkNames};
 pub use invocation::{Invocation, plugin_name, started_as_plugin};
 pub use lifecycle::conversion;
 pub use options::{LifecycleOptions, ReplacementOrder};

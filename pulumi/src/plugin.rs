@@ -7,7 +7,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use denobridge_core::provider::GetProviderSchemaRequest;
 use denobridge_core::{Call, Provider};
-use denobridge_sdk_gen::{PackageOptions, generate};
+use denobridge_sdk_gen::{PackageOptions, Refinements, SdkNames, generate_refined};
 
 use crate::conventions::Conventions;
 use crate::invocation::Invocation;
@@ -26,13 +26,14 @@ use crate::server::{Options, ServeError, serve_packages};
 #[must_use]
 pub fn plugin(name: impl Into<String>, version: impl Into<String>) -> Plugin {
     let package = PackageOptions { name: name.into(), version: version.into(), ..PackageOptions::default() };
-    Plugin { package, takes_over: Vec::new() }
+    Plugin { package, refinements: Refinements::default(), takes_over: Vec::new() }
 }
 
 /// A plugin that serves one package; see [`plugin()`].
 #[derive(Clone, Debug)]
 pub struct Plugin {
     package: PackageOptions,
+    refinements: Refinements,
     takes_over: Vec<FormerType>,
 }
 
@@ -48,6 +49,13 @@ impl Plugin {
     #[must_use]
     pub fn describe(mut self, change: impl FnOnce(&mut PackageOptions)) -> Self {
         change(&mut self.package);
+        self
+    }
+
+    /// Names the generated SDK packages.
+    #[must_use]
+    pub fn sdk_names(mut self, names: SdkNames) -> Self {
+        self.refinements.sdk_names = names;
         self
     }
 
@@ -109,13 +117,19 @@ impl Plugin {
         provider: impl Fn() -> Result<Arc<dyn Provider>, E> + Send + Sync + 'static,
     ) -> OwnPackage {
         let provider = move || provider().map_err(|error| error.to_string());
-        OwnPackage { options: self.package, takes_over: self.takes_over, provider: Box::new(provider) }
+        OwnPackage {
+            options: self.package,
+            refinements: self.refinements,
+            takes_over: self.takes_over,
+            provider: Box::new(provider),
+        }
     }
 }
 
 /// The one package of a plugin that takes no parameters.
 pub struct OwnPackage {
     options: PackageOptions,
+    refinements: Refinements,
     takes_over: Vec<FormerType>,
     provider: Box<dyn Fn() -> Result<Arc<dyn Provider>, String> + Send + Sync>,
 }
@@ -136,7 +150,8 @@ impl OwnPackage {
         if let Some(error) = answer.diagnostics.errors().next() {
             return Err(unavailable(&format!("{}: {}", error.summary, error.detail)));
         }
-        let package = generate(&answer.schema, &self.options).map_err(|error| unavailable(&error))?;
+        let package =
+            generate_refined(&answer.schema, &self.options, &self.refinements).map_err(|error| unavailable(&error))?;
         let (name, version) = (name.clone(), self.options.version.clone());
         let takes_over = self.takes_over.clone();
         Ok(ServedPackage { provider, package, name, version, conventions: Conventions::Own, takes_over })

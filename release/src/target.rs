@@ -1,5 +1,6 @@
 //! The value of `--binary`.
 
+use std::env::consts::{ARCH, OS};
 use std::path::PathBuf;
 use std::str::FromStr;
 
@@ -12,6 +13,22 @@ pub struct Target {
     pub architecture: String,
     /// The path of the executable.
     pub program: PathBuf,
+}
+
+impl Target {
+    /// An executable for the platform of this process.
+    #[must_use]
+    pub fn for_this_platform(program: PathBuf) -> Self {
+        let go_name = |name| match name {
+            "macos" => "darwin",
+            "x86_64" => "amd64",
+            "aarch64" => "arm64",
+            "x86" => "386",
+            "powerpc64" => "ppc64",
+            other => other,
+        };
+        Self { system: go_name(OS).to_owned(), architecture: go_name(ARCH).to_owned(), program }
+    }
 }
 
 impl FromStr for Target {

@@ -31,7 +31,7 @@ pub use error::{GenerateError, SchemaError};
 pub use languages::python::identifier as python_name;
 pub use names::{ComponentNames, Field, ObjectNames, PackageNames, ResourceId, Returns, Shape, Source};
 pub use native::ComponentKind;
-pub use options::{BasePlugin, PackageOptions, Refinements};
+pub use options::{BasePlugin, PackageOptions, Refinements, SdkNames};
 pub use package::{Collection, ElementStyle, ElementType, Package, PackageSchema, generate, generate_refined};
 pub use path::{PropertyPath, PropertyPathError, PropertyStep};
 pub use translate::TranslateError;

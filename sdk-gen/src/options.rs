@@ -57,6 +57,56 @@ pub struct Refinements {
     pub named_object_arguments: bool,
     /// The Terraform types of the resources whose replacements create the new object first.
     pub create_first: BTreeSet<String>,
+    /// The names of the generated SDK packages.
+    pub sdk_names: SdkNames,
+}
+
+/// The names of the generated SDK packages. Pulumi chooses those that are not set.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SdkNames(BTreeMap<(&'static str, &'static str), String>);
+
+impl SdkNames {
+    /// Sets the npm package, such as `@acme/example`.
+    #[must_use]
+    pub fn nodejs(self, package: impl Into<String>) -> Self {
+        self.with("nodejs", "packageName", package.into())
+    }
+
+    /// Sets the Python package, such as `acme_example`.
+    #[must_use]
+    pub fn python(self, package: impl Into<String>) -> Self {
+        self.with("python", "packageName", package.into())
+    }
+
+    /// Sets the Go import path, such as `example.com/pulumi-example/sdk/go/example`.
+    #[must_use]
+    pub fn go(self, import_path: impl Into<String>) -> Self {
+        self.with("go", "importBasePath", import_path.into())
+    }
+
+    /// Sets the root namespace in .NET, such as `Acme`.
+    #[must_use]
+    pub fn dotnet(self, root_namespace: impl Into<String>) -> Self {
+        self.with("csharp", "rootNamespace", root_namespace.into())
+    }
+
+    /// Sets the base package in Java, such as `com.acme`.
+    #[must_use]
+    pub fn java(self, base_package: impl Into<String>) -> Self {
+        self.with("java", "basePackage", base_package.into())
+    }
+
+    fn with(mut self, language: &'static str, option: &'static str, name: String) -> Self {
+        self.0.insert((language, option), name);
+        self
+    }
+
+    /// Adds the names to the `language` section of a schema.
+    pub(crate) fn write(&self, languages: &mut serde_json::Value) {
+        for ((language, option), name) in &self.0 {
+            languages[language][option] = name.as_str().into();
+        }
+    }
 }
 
 /// The base plugin of a parameterized package.

@@ -60,6 +60,7 @@ pub fn generate_refined(
     check_options(options)?;
     let mut types = TypeWriter::new(&options.name);
     let mut spec = package_spec(options);
+    refinements.sdk_names.write(&mut spec.language);
 
     let provider = build_provider(&schema.provider)?;
     spec.provider = provider_spec(&provider, &schema.provider, &mut types)?;

@@ -30,7 +30,6 @@ use denobridge_core::schema::ProviderSchema;
 use denobridge_deno::FindError;
 use denobridge_framework::documentation::{self, Documentation};
 use denobridge_process::files::without_dots;
-use denobridge_registry::Platform;
 use denobridge_release::{Content, Entry, Packager, Target, UNSIGNED_NOTICE, require_empty};
 use denobridge_scripts::scripted::{Runtime, ScriptedOptions};
 use denobridge_scripts::typed::schema_warnings;
@@ -211,8 +210,7 @@ fn targets(arguments: &Arguments) -> Result<Vec<Target>, BuildError> {
     if !arguments.binary.is_empty() {
         return Ok(arguments.binary.clone());
     }
-    let Platform { system, architecture } = Platform::current();
-    Ok(vec![Target { system, architecture, program: std::env::current_exe().map_err(BuildError::CurrentExe)? }])
+    Ok(vec![Target::for_this_platform(std::env::current_exe().map_err(BuildError::CurrentExe)?)])
 }
 
 async fn open(call: &Call, arguments: &PackageArguments, collector: Collector) -> Result<Opened, BuildError> {

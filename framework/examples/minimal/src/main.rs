@@ -1,16 +1,17 @@
 //! A minimal provider for Terraform and Pulumi. It manages notes, which it stores as files in a directory.
 use denobridge_framework::prelude::*;
-use std::{fs, io, path::PathBuf};
+use denobridge_plugin::{Plugin, serve};
+use std::{fs, io, path::PathBuf, process::ExitCode};
 
 /// A note stored as a file.
 #[derive(Model)]
 struct Note {
-    #[tf(computed, keep)]
+    #[tf(computed, use_state_for_unknown)]
     id: Tf<String>,
-    #[tf(required, replace, check = "plain")]
+    #[tf(required, requires_replace, validate = plain)]
     title: Tf<String>,
     #[tf(default = "")]
-    text: Tf<String>,
+    text: String,
 }
 
 fn plain(title: &str) -> Result<(), &'static str> {
@@ -22,39 +23,37 @@ struct Notes(PathBuf);
 #[resource]
 impl Resource for Notes {
     type Model = Note;
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Note> {
-        let title = plan.state.title.need("title")?.clone();
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Note> {
+        let title = request.plan.title.require()?.clone();
         fs::create_dir_all(&self.0)?;
-        fs::write(self.0.join(&title), plan.state.text.need("text")?)?;
-        Ok(Note { id: title.into(), ..plan.state })
+        fs::write(self.0.join(&title), &request.plan.text)?;
+        Ok(Note { id: title.into(), ..request.plan })
     }
 
-    async fn read(&self, _: &Context, now: Stored<'_, Self>) -> Result<Option<Note>, Failure> {
-        let id = now.state.id.need("id")?.clone();
-        match fs::read_to_string(self.0.join(&id)) {
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Note>, Failure> {
+        let id = request.state.id;
+        match fs::read_to_string(self.0.join(id.require()?)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            text => Ok(Some(Note { title: id.clone().into(), id: id.into(), text: text?.into() })),
+            text => Ok(Some(Note { title: id.clone(), id, text: text? })),
         }
     }
 
-    async fn update(&self, context: &Context, change: Change<'_, Self>) -> Outcome<Note> {
-        self.create(context, change.into()).await
+    async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Note> {
+        self.create(context, request.into()).await
     }
 
-    async fn delete(&self, _: &Context, gone: Removed<'_, Self>) -> Result<(), Failure> {
-        Ok(fs::remove_file(self.0.join(gone.prior.id.need("id")?))?)
+    async fn delete(&self, _: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        match fs::remove_file(self.0.join(request.prior.id.require()?)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
+            _ => Ok(()),
+        }
     }
 }
 
-pub(crate) fn provider(directory: PathBuf) -> Result<impl denobridge_core::Provider, BuildError> {
-    ProviderBuilder::new("minimal").add_resource("minimal_note", Notes(directory)).build()
+pub(crate) fn provider(directory: PathBuf) -> ProviderBuilder {
+    ProviderBuilder::new("minimal").add_resource("minimal_note", Notes(directory))
 }
 
-#[tokio::main]
-async fn main() -> anyhow::Result<()> {
-    let provider = explained(provider("notes".into()));
-    if denobridge_pulumi::started_as_plugin() {
-        return Ok(denobridge_pulumi::plugin("minimal", "1.0.0").serve(provider).await?);
-    }
-    Ok(denobridge_terraform::serve(provider, "example.com/demo/minimal").await?)
+fn main() -> ExitCode {
+    serve(Plugin::new("example.com/demo/minimal", "1.0.0"), || provider("notes".into()))
 }

@@ -21,7 +21,7 @@ fn directory(name: &str) -> PathBuf {
 }
 
 async fn host(directory: &std::path::Path) -> Host {
-    let provider = Arc::new(minimal::provider(directory.to_owned()).unwrap());
+    let provider = Arc::new(minimal::provider(directory.to_owned()).build().unwrap());
     Host::start(provider, HostOptions::default()).await.unwrap()
 }
 
@@ -69,6 +69,8 @@ async fn a_note_lives_and_dies() {
 
     note_host.destroy(&drifted).await.expect_none();
     note_host.refresh(&drifted).await.expect_none();
+    // Deleting a missing note succeeds.
+    note_host.destroy(&drifted).await.expect_none();
     fs::remove_dir_all(directory).unwrap();
 }
 

@@ -25,8 +25,8 @@ pub(crate) struct Backups;
 impl Action for Backups {
     type Config = Copy;
 
-    async fn invoke(&self, context: &Context, run: Invocation<'_, Copy>) -> Result<(), Failure> {
-        let (copy, call, progress) = (run.config, context.call().clone(), run.progress.clone());
+    async fn invoke(&self, context: &Context, request: InvokeRequest<'_, Copy>) -> Result<(), Failure> {
+        let (copy, call, progress) = (request.config, context.call().clone(), request.progress.clone());
         connected(context, move |database| copied(database, &copy, &call, &progress)).await
     }
 }

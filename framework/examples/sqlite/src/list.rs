@@ -24,13 +24,13 @@ impl ListResource for RowList {
     type Config = RowSearch;
     type Resource = Rows;
 
-    async fn list(&self, context: &Context, search: Search<'_, RowSearch, Rows>) -> Result<(), Failure> {
-        let (config, limit) = (search.config.clone(), search.limit);
+    async fn list(&self, context: &Context, request: ListRequest<'_, RowSearch, Rows>) -> Result<(), Failure> {
+        let (config, limit) = (request.config.clone(), request.limit);
         for (number, row) in connected(context, move |database| rows(database, &config, limit)).await? {
-            let table = search.config.table.clone();
-            let find = Find::new(RowIdentity { table, number }, format!("{}/{number}", search.config.table));
-            let find = if search.include_object { find.with_object(row) } else { find };
-            if !search.finds.push(find).await {
+            let table = request.config.table.clone();
+            let find = ListResult::new(RowIdentity { table, number }, format!("{}/{number}", request.config.table));
+            let find = if request.include_object { find.with_object(row) } else { find };
+            if !request.push(find).await {
                 break;
             }
         }

@@ -15,11 +15,8 @@ mod table;
 mod tests;
 mod token;
 
-#[tokio::main]
-async fn main() -> anyhow::Result<()> {
-    let provider = denobridge_framework::explained(provider::provider());
-    if denobridge_pulumi::started_as_plugin() {
-        return Ok(denobridge_pulumi::plugin("sqlite", "1.0.0").serve(provider).await?);
-    }
-    Ok(denobridge_terraform::serve(provider, "example.com/demo/sqlite").await?)
+use denobridge_plugin::{Plugin, serve};
+
+fn main() -> std::process::ExitCode {
+    serve(Plugin::new("example.com/demo/sqlite", "1.0.0"), provider::provider)
 }

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use denobridge_core::Provider;
 use denobridge_framework::hub::Component;
 use denobridge_framework::prelude::*;
 
@@ -35,11 +34,8 @@ impl Capability for Tokens {
     type Settings = TokenSettings;
 }
 
-/// Builds the provider.
-///
-/// # Errors
-/// Fails if the component definitions are invalid. User input cannot cause this.
-pub(crate) fn provider() -> Result<impl Provider, BuildError> {
+/// Registers the components.
+pub(crate) fn provider() -> ProviderBuilder {
     ProviderBuilder::new("sqlite")
         .configured_by(configured)
         .meta::<Module>()
@@ -54,12 +50,11 @@ pub(crate) fn provider() -> Result<impl Provider, BuildError> {
         .add_function::<quote_identifier>()
         .add_function::<select>()
         .add_function::<parse_literal>()
-        .build()
 }
 
-async fn configured(configuration: Configuration<Settings>) -> Result<Database, Failure> {
-    let tokens = configuration.settings::<Tokens>()?;
-    let Settings { file, busy_timeout } = configuration.config;
+async fn configured(request: ConfigureRequest<Settings>) -> Result<Database, Failure> {
+    let tokens = request.settings::<Tokens>()?;
+    let Settings { file, busy_timeout } = request.config;
     Ok(Database {
         file: file.into(),
         busy_timeout: Duration::from_millis(busy_timeout.unwrap_or(5000).into()),

@@ -26,8 +26,8 @@ pub(crate) struct Queries;
 impl DataSource for Queries {
     type Model = Query;
 
-    async fn read(&self, context: &Context, asked: Asked<'_, Query>) -> Result<Query, Failure> {
-        let query = asked.config;
+    async fn read(&self, context: &Context, request: ConfigRequest<'_, Query>) -> Result<Query, Failure> {
+        let query = request.config;
         let (sql, parameters) = (query.sql.clone(), query.parameters.clone().unwrap_or_default());
         let rows = connected(context, move |database| rows(database, &sql, parameters)).await;
         Ok(Query { rows: rows.map_err(|failure| failure.at(Path::root().attribute("sql")))?, ..query })

@@ -15,13 +15,13 @@ use crate::database::{DatabaseError, connected, has_table, quoted, transaction};
 #[derive(Model)]
 pub(crate) struct Row {
     /// The table name and row number, such as `books/1`.
-    #[tf(computed, keep)]
+    #[tf(computed, use_state_for_unknown)]
     id: Tf<String>,
     /// Name of the table.
-    #[tf(required, replace)]
+    #[tf(required, requires_replace)]
     table: Tf<String>,
     /// The value of the table's `id` column.
-    #[tf(computed, keep)]
+    #[tf(computed, use_state_for_unknown)]
     number: Tf<i64>,
     /// Values by column name: strings, numbers, booleans (stored as 1 or 0) or null. Other columns are unmanaged.
     #[tf(required)]
@@ -54,9 +54,9 @@ impl Resource for Rows {
     type Model = Row;
     type Identity = RowIdentity;
 
-    async fn create(&self, context: &Context, plan: Planned<'_, Self>) -> Outcome<Row> {
-        let table = plan.state.table.need("table")?.clone();
-        let (columns, cells): (Vec<String>, Vec<Cell>) = plan.config.cells()?.into_iter().unzip();
+    async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Row> {
+        let table = request.plan.table.require()?.clone();
+        let (columns, cells): (Vec<String>, Vec<Cell>) = request.config.cells()?.into_iter().unzip();
         let statement = if columns.is_empty() {
             format!("INSERT INTO {} DEFAULT VALUES", quoted(&table))
         } else {
@@ -69,20 +69,20 @@ impl Resource for Rows {
             Ok(database.last_insert_rowid())
         });
         let number = number.await?;
-        Ok(Row { id: format!("{table}/{number}").into(), number: number.into(), ..plan.state })
+        Ok(Row { id: format!("{table}/{number}").into(), number: number.into(), ..request.plan })
     }
 
-    async fn read(&self, context: &Context, now: Stored<'_, Self>) -> Result<Option<Row>, Failure> {
-        let (table, number) = now.state.place()?;
+    async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Row>, Failure> {
+        let (table, number) = request.state.place()?;
         let found = connected(context, move |database| stored(database, &table, number)).await?;
         let Some(found) = found else { return Ok(None) };
-        let written = now.state.values.as_entries().into_iter().flatten();
+        let written = request.state.values.as_entries().into_iter().flatten();
         let values: Vec<_> = written
             .filter_map(|(column, written)| {
                 Some((column.to_string(), cells::value(found.get(&**column)?, Some(written))))
             })
             .collect();
-        let sensitive_values = now.state.sensitive_values.map(|hidden| {
+        let sensitive_values = request.state.sensitive_values.map(|hidden| {
             let columns = hidden.into_inner().into_keys();
             let texts = columns.filter_map(|column| {
                 let text = cells::text(found.get(&column)?)?;
@@ -90,14 +90,14 @@ impl Resource for Rows {
             });
             Secret::new(texts.collect())
         });
-        Ok(Some(Row { values: Value::object(values), sensitive_values, ..now.state }))
+        Ok(Some(Row { values: Value::object(values), sensitive_values, ..request.state }))
     }
 
-    async fn update(&self, context: &Context, change: Change<'_, Self>) -> Outcome<Row> {
-        let (table, number) = change.prior.place()?;
-        let mut cells = change.config.cells()?;
+    async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Row> {
+        let (table, number) = request.prior.place()?;
+        let mut cells = request.config.cells()?;
         // Reset columns that were removed from the configuration.
-        for column in change.prior.cells()?.into_keys() {
+        for column in request.prior.cells()?.into_keys() {
             cells.entry(column).or_insert(Cell::Null);
         }
         let (columns, cells): (Vec<String>, Vec<Cell>) = cells.into_iter().unzip();
@@ -113,11 +113,11 @@ impl Resource for Rows {
                 });
             changed.await?;
         }
-        Ok(change.state)
+        Ok(request.plan)
     }
 
-    async fn delete(&self, context: &Context, gone: Removed<'_, Self>) -> Result<(), Failure> {
-        let (table, number) = gone.prior.place()?;
+    async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        let (table, number) = request.prior.place()?;
         let deleted = transaction(context, move |database| {
             if has_table(database, &table)? {
                 database.execute(&format!("DELETE FROM {} WHERE id = ?1", quoted(&table)), [number])?;
@@ -127,10 +127,10 @@ impl Resource for Rows {
         deleted.await
     }
 
-    async fn import(&self, context: &Context, sought: Sought<'_, Self, &str>) -> Result<Row, Failure> {
-        let (table, number, columns) = parsed(sought.by).ok_or_else(|| {
+    async fn import(&self, context: &Context, request: ImportRequest<'_, Self>) -> Result<Row, Failure> {
+        let (table, number, columns) = parsed(&request.id).ok_or_else(|| {
             let wanted = "expected TABLE/NUMBER or TABLE/NUMBER:COLUMN,COLUMN";
-            DatabaseError::Refused(format!("invalid row ID \"{}\": {wanted}", sought.by))
+            DatabaseError::Refused(format!("invalid row ID \"{}\": {wanted}", request.id))
         })?;
         existing(context, table, number, columns).await
     }
@@ -138,9 +138,9 @@ impl Resource for Rows {
     async fn import_by_identity(
         &self,
         context: &Context,
-        sought: Sought<'_, Self, RowIdentity>,
+        request: ImportByIdentityRequest<'_, Self>,
     ) -> Result<Row, Failure> {
-        existing(context, sought.by.table, sought.by.number, Vec::new()).await
+        existing(context, request.identity.table, request.identity.number, Vec::new()).await
     }
 }
 
@@ -170,7 +170,7 @@ impl Row {
     }
 
     fn place(&self) -> Result<(String, i64), Failure> {
-        Ok((self.table.need("table")?.clone(), *self.number.need("number")?))
+        Ok((self.table.require()?.clone(), *self.number.require()?))
     }
 
     /// The cells to write, by column.

@@ -20,7 +20,7 @@ pub(crate) struct States;
 impl StateStore for States {
     type Config = NoSettings;
 
-    async fn configure(context: &Context, _: Asked<'_, NoSettings>) -> Result<Self, Failure> {
+    async fn configure(context: &Context, _: ConfigRequest<'_, NoSettings>) -> Result<Self, Failure> {
         transaction(context, |database| Ok(database.execute_batch(TABLES)?)).await?;
         Ok(Self)
     }

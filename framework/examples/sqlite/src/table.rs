@@ -12,10 +12,10 @@ use crate::database::{DatabaseError, connected, has_table, quoted, transaction};
 #[derive(Model)]
 pub(crate) struct Table {
     /// The table's name.
-    #[tf(computed, keep)]
+    #[tf(computed, use_state_for_unknown)]
     id: Tf<String>,
     /// Name of the table. Changing this renames the table.
-    #[tf(required, check = "allowed")]
+    #[tf(required, validate = allowed)]
     name: Tf<String>,
     /// The columns by name.
     #[tf(required)]
@@ -64,43 +64,43 @@ impl Resource for Tables {
 
     const VERSION: i64 = 1;
 
-    async fn modify_plan(&self, _: &Context, plan: &mut Planning<'_, Table>) -> Result<(), Failure> {
-        let Some(state) = plan.state()? else { return Ok(()) };
+    async fn modify_plan(&self, _: &Context, request: &mut ModifyPlanRequest<'_, Table>) -> Result<(), Failure> {
+        let Some(state) = request.plan()? else { return Ok(()) };
         if let Some(name) = state.name.known() {
-            plan.set("id", name.clone())?;
+            request.set("id", name.clone())?;
         }
-        let prior = plan.prior()?.and_then(|prior| prior.columns.into_known()).unwrap_or_default();
+        let prior = request.prior()?.and_then(|prior| prior.columns.into_known()).unwrap_or_default();
         let planned = state.columns.into_known().unwrap_or_default();
         let other = planned.iter().filter(|(name, column)| prior.get(*name).is_some_and(|before| before != *column));
         for (name, _) in other {
-            plan.replace(Path::root().attribute("columns").key(name.as_str()));
+            request.require_replace(Path::root().attribute("columns").key(name.as_str()));
         }
         Ok(())
     }
 
-    async fn create(&self, context: &Context, plan: Planned<'_, Self>) -> Outcome<Table> {
-        let name = plan.state.name.need("name")?.clone();
+    async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Table> {
+        let name = request.plan.name.require()?.clone();
         let mut parts = vec!["\"id\" INTEGER PRIMARY KEY".to_owned()];
-        for (column, definition) in plan.state.columns.need("columns")? {
+        for (column, definition) in request.plan.columns.require()? {
             parts.push(defined(column, definition)?);
         }
         let statement = format!("CREATE TABLE {} ({})", quoted(&name), parts.join(", "));
         transaction(context, move |database| Ok(database.execute_batch(&statement)?)).await?;
-        Ok(Table { id: name.into(), ..plan.state })
+        Ok(Table { id: name.into(), ..request.plan })
     }
 
-    async fn read(&self, context: &Context, now: Stored<'_, Self>) -> Result<Option<Table>, Failure> {
+    async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Table>, Failure> {
         // After an import, only the ID is set.
-        let name = now.state.name.known().or(now.state.id.known()).cloned().unwrap_or_default();
-        let written = now.state.columns.into_known().unwrap_or_default();
+        let name = request.state.name.known().or(request.state.id.known()).cloned().unwrap_or_default();
+        let written = request.state.columns.into_known().unwrap_or_default();
         let sought = name.clone();
         let found = connected(context, move |database| columns(database, &sought, &written)).await?;
         Ok(found.map(|columns| Table { id: name.clone().into(), name: name.into(), columns: columns.into() }))
     }
 
-    async fn update(&self, context: &Context, change: Change<'_, Self>) -> Outcome<Table> {
-        let (before, name) = (change.prior.name.need("name")?.clone(), change.state.name.need("name")?.clone());
-        let (old, new) = (change.prior.columns.need("columns")?, change.state.columns.need("columns")?);
+    async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Table> {
+        let (before, name) = (request.prior.name.require()?.clone(), request.plan.name.require()?.clone());
+        let (old, new) = (request.prior.columns.require()?, request.plan.columns.require()?);
         let mut statements = Vec::new();
         if before != name {
             statements.push(format!("ALTER TABLE {} RENAME TO {}", quoted(&before), quoted(&name)));
@@ -112,11 +112,11 @@ impl Resource for Tables {
             statements.push(format!("ALTER TABLE {} ADD COLUMN {}", quoted(&name), defined(column, definition)?));
         }
         transaction(context, move |database| Ok(database.execute_batch(&statements.join(";"))?)).await?;
-        Ok(Table { id: name.into(), ..change.state })
+        Ok(Table { id: name.into(), ..request.plan })
     }
 
-    async fn delete(&self, context: &Context, gone: Removed<'_, Self>) -> Result<(), Failure> {
-        let statement = format!("DROP TABLE IF EXISTS {}", quoted(gone.prior.name.need("name")?));
+    async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        let statement = format!("DROP TABLE IF EXISTS {}", quoted(request.prior.name.require()?));
         transaction(context, move |database| Ok(database.execute_batch(&statement)?)).await
     }
 
@@ -144,7 +144,7 @@ impl Resource for Tables {
 }
 
 fn defined(name: &str, column: &Column) -> Result<String, Failure> {
-    let mut text = format!("{} {}", quoted(name), column.kind.need("type")?.to_uppercase());
+    let mut text = format!("{} {}", quoted(name), column.kind.require()?.to_uppercase());
     if column.required.known() == Some(&true) {
         text.push_str(" NOT NULL");
     }

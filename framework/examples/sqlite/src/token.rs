@@ -26,9 +26,9 @@ impl EphemeralResource for Tokens {
     /// The row number of the token.
     type Private = i64;
 
-    async fn open(&self, context: &Context, opening: Opening<'_, Self>) -> Result<Token, Failure> {
+    async fn open(&self, context: &Context, request: OpenRequest<'_, Self>) -> Result<Token, Failure> {
         let lifetime = context.data::<Database>()?.token_lifetime;
-        let purpose = opening.config.purpose.clone();
+        let purpose = request.config.purpose.clone();
         let made = transaction(context, move |database| {
             database.execute_batch(
                 "CREATE TABLE IF NOT EXISTS _tokens (id INTEGER PRIMARY KEY, value TEXT, purpose TEXT, expires INTEGER)",
@@ -38,25 +38,25 @@ impl EphemeralResource for Tokens {
             Ok(database.query_row(insert, (purpose, lifetime), |row| Ok((row.get(0)?, row.get(1)?)))?)
         });
         let (row, value): (i64, String) = made.await?;
-        *opening.private = row;
-        *opening.renew_at = Some(half_of(lifetime));
-        Ok(Token { value: Secret::new(value).into(), ..opening.config })
+        *request.private = row;
+        *request.renew_at = Some(half_of(lifetime));
+        Ok(Token { value: Secret::new(value).into(), ..request.config })
     }
 
-    async fn renew(&self, context: &Context, renewing: Renewing<'_, Self>) -> Result<(), Failure> {
-        let (row, lifetime) = (*renewing.private, context.data::<Database>()?.token_lifetime);
+    async fn renew(&self, context: &Context, request: RenewRequest<'_, Self>) -> Result<(), Failure> {
+        let (row, lifetime) = (*request.private, context.data::<Database>()?.token_lifetime);
         let update = "UPDATE _tokens SET expires = unixepoch() + ?2 WHERE id = ?1";
         let renewed = transaction(context, move |database| match database.execute(update, (row, lifetime))? {
             0 => Err(DatabaseError::Refused("the token no longer exists".to_owned())),
             _ => Ok(()),
         });
         renewed.await?;
-        *renewing.renew_at = Some(half_of(lifetime));
+        *request.renew_at = Some(half_of(lifetime));
         Ok(())
     }
 
-    async fn close(&self, context: &Context, closing: Closing<'_, Self>) -> Result<(), Failure> {
-        let row = *closing.private;
+    async fn close(&self, context: &Context, request: CloseRequest<'_, Self>) -> Result<(), Failure> {
+        let row = *request.private;
         let delete = "DELETE FROM _tokens WHERE id = ?1";
         transaction(context, move |database| Ok(database.execute(delete, [row]).map(drop)?)).await
     }

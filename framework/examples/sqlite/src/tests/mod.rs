@@ -30,7 +30,7 @@ impl Library {
     async fn with(settings: &[(&'static str, Value)]) -> Self {
         let folder = tempfile::tempdir().unwrap();
         // Encoded, as over Terraform's wire.
-        let provider = Layered(Reencode::new(Arc::new(crate::provider::provider().unwrap())));
+        let provider = Layered(Reencode::new(Arc::new(crate::provider::provider().build().unwrap())));
         let host = Host::start(Arc::new(provider), HostOptions::default()).await.unwrap();
         let file = [("file", text(&folder.path().join("library.db").to_string_lossy()))];
         host.configure(&Value::object(file.into_iter().chain(settings.iter().cloned()))).await.expect_ok();

@@ -87,7 +87,7 @@ async fn queries_only_read() {
 
 #[tokio::test]
 async fn functions_need_no_database() {
-    let provider = Arc::new(crate::provider::provider().unwrap());
+    let provider = Arc::new(crate::provider::provider().build().unwrap());
     let host = Host::start(provider, HostOptions::default()).await.unwrap();
     let select = host.function("select").unwrap();
     let made = select.call(&[text("odd \"name\""), text("title"), text("pages")]).await.expect_some();

@@ -1,0 +1,70 @@
+//! The provider's settings and its HTTP client.
+
+use denobridge_framework::prelude::*;
+use reqwest::{Method, StatusCode, Url};
+use serde::de::DeserializeOwned;
+use serde_json::Value as Json;
+
+/// Manages organizations, repositories and labels in Gitea.
+#[derive(Model)]
+pub struct Settings {
+    /// The server's URL.
+    #[tf(required, env = "GITEA_URL", validate = validators::regex("^https?://"))]
+    url: String,
+    /// An access token with the scopes `write:organization`, `write:repository` and `write:issue`.
+    #[tf(required, env = "GITEA_TOKEN")]
+    token: Secret<String>,
+}
+
+/// A client for Gitea's API.
+pub struct Client {
+    http: reqwest::Client,
+    url: Url,
+    token: Secret<String>,
+}
+
+/// Creates the client that every resource gets from `Context::data`.
+pub async fn configure(request: ConfigureRequest<Settings>) -> Result<Client, Failure> {
+    // This fails only if a provider instance has installed it already.
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    // Gitea redirects the old path of a renamed object, which is no longer the object that the configuration names.
+    let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).build()?;
+    Ok(Client { http, url: request.config.url.parse()?, token: request.config.token })
+}
+
+impl Client {
+    /// Returns `None` if the object does not exist.
+    pub async fn get<T: DeserializeOwned>(&self, path: &[&str]) -> Result<Option<T>, Failure> {
+        let body = self.request(Method::GET, path, None).await?;
+        Ok(body.map(|body| serde_json::from_str(&body)).transpose()?)
+    }
+
+    /// Creates or changes an object, and returns it.
+    pub async fn send<T: DeserializeOwned>(&self, method: Method, path: &[&str], body: Json) -> Result<T, Failure> {
+        let body = self.request(method, path, Some(body)).await?;
+        Ok(serde_json::from_str(&body.ok_or_else(|| format!("/{} does not exist", path.join("/")))?)?)
+    }
+
+    /// Deletes an object, unless it is already gone.
+    pub async fn delete(&self, path: &[&str]) -> Result<(), Failure> {
+        self.request(Method::DELETE, path, None).await.map(drop)
+    }
+
+    async fn request(&self, method: Method, path: &[&str], body: Option<Json>) -> Result<Option<String>, Failure> {
+        let mut url = self.url.clone();
+        url.path_segments_mut().map_err(|()| "the URL has no path")?.pop_if_empty().extend(["api", "v1"]).extend(path);
+        let mut request = self.http.request(method.clone(), url).bearer_auth(self.token.expose());
+        if let Some(body) = body {
+            request = request.header("content-type", "application/json").body(body.to_string());
+        }
+        let response = request.send().await?;
+        let (status, text) = (response.status(), response.text().await?);
+        // A proxy or a wrong URL also gives 404, but without Gitea's JSON error.
+        let is_missing = status == StatusCode::NOT_FOUND && serde_json::from_str::<Json>(&text).is_ok();
+        match status.is_success() {
+            true => Ok(Some(text)),
+            false if is_missing => Ok(None),
+            false => Err(format!("{method} /{} returned {status}: {}", path.join("/"), text.trim()).into()),
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! `gitea_label`: an ID that the server assigns, and a value that it spells differently.
+
+use denobridge_framework::model::CaseInsensitive;
+use denobridge_framework::prelude::*;
+use reqwest::Method;
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::client::Client;
+
+/// Manages an issue label. The import ID is `OWNER/REPOSITORY/NUMBER`.
+#[derive(Model)]
+pub struct Label {
+    /// The label's ID on the server.
+    #[tf(computed, use_state_for_unknown)]
+    number: Tf<u32>,
+    /// The repository's organization.
+    #[tf(required, requires_replace)]
+    owner: String,
+    /// The repository's name.
+    #[tf(required, requires_replace)]
+    repository: String,
+    /// The label's text.
+    #[tf(required)]
+    name: String,
+    /// Six hexadecimal digits.
+    #[tf(required, validate = validators::regex("^[0-9a-fA-F]{6}$"))]
+    color: CaseInsensitive,
+}
+
+#[derive(Deserialize)]
+struct Response {
+    id: u32,
+    name: String,
+    color: CaseInsensitive,
+}
+
+impl Label {
+    /// The path of the collection, or of one label in it.
+    fn path<'a>(&'a self, number: Option<&'a str>) -> Vec<&'a str> {
+        ["repos", &self.owner, &self.repository, "labels"].into_iter().chain(number).collect()
+    }
+
+    fn with(self, response: Response) -> Self {
+        Self { number: response.id.into(), name: response.name, color: response.color, ..self }
+    }
+
+    async fn save(self, context: &Context, method: Method, number: Option<&str>) -> Outcome<Self> {
+        let body = json!({"name": self.name, "color": self.color});
+        let response = context.data::<Client>()?.send(method, &self.path(number), body).await?;
+        Ok(self.with(response))
+    }
+}
+
+/// The resource type.
+pub struct Labels;
+
+#[resource]
+impl Resource for Labels {
+    type Model = Label;
+
+    async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Label> {
+        request.plan.save(context, Method::POST, None).await
+    }
+
+    async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Label>, Failure> {
+        let number = request.state.number.require()?.to_string();
+        let response = context.data::<Client>()?.get(&request.state.path(Some(&number))).await?;
+        Ok(response.map(|response| request.state.with(response)))
+    }
+
+    async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Label> {
+        let number = request.prior.number.require()?.to_string();
+        request.plan.save(context, Method::PATCH, Some(&number)).await
+    }
+
+    async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        let number = request.prior.number.require()?.to_string();
+        context.data::<Client>()?.delete(&request.prior.path(Some(&number))).await
+    }
+
+    async fn import(&self, _: &Context, request: ImportRequest<'_, Self>) -> Result<Label, Failure> {
+        let [owner, repository, number] = request.id.split('/').collect::<Vec<_>>()[..] else {
+            return Err("the import ID must be OWNER/REPOSITORY/NUMBER".into());
+        };
+        let (owner, repository, number) = (owner.to_owned(), repository.to_owned(), Tf::Known(number.parse()?));
+        Ok(Label { number, owner, repository, name: String::new(), color: CaseInsensitive::default() })
+    }
+}

@@ -1,0 +1,77 @@
+//! `gitea_organization`: an enum, defaults, and import by ID.
+
+use denobridge_framework::prelude::*;
+use reqwest::Method;
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::client::Client;
+
+/// Manages an organization.
+#[derive(Model)]
+pub struct Organization {
+    /// The organization's name.
+    #[tf(computed, use_state_for_unknown)]
+    id: Tf<String>,
+    /// The name in URLs.
+    #[tf(required, requires_replace, validate = validators::length(1..=40))]
+    name: Tf<String>,
+    /// A description for the organization's page.
+    #[tf(default = "")]
+    description: String,
+    /// Who can see the organization.
+    #[tf(default = Visibility::Public)]
+    visibility: Visibility,
+}
+
+#[derive(Model)]
+enum Visibility {
+    Public,
+    Limited,
+    Private,
+}
+
+#[derive(Deserialize)]
+struct Response {
+    username: String,
+    description: String,
+    visibility: String,
+}
+
+impl Response {
+    fn into_model(self) -> Result<Organization, Failure> {
+        let (name, visibility) = (Tf::from(self.username), Visibility::parse(&self.visibility)?);
+        Ok(Organization { id: name.clone(), name, description: self.description, visibility })
+    }
+}
+
+async fn save(context: &Context, method: Method, path: &[&str], plan: &Organization) -> Outcome<Organization> {
+    let (name, visibility) = (plan.name.require()?, plan.visibility.as_str());
+    let body = json!({"username": name, "description": plan.description, "visibility": visibility});
+    Ok(context.data::<Client>()?.send::<Response>(method, path, body).await?.into_model()?)
+}
+
+/// The resource type.
+pub struct Organizations;
+
+#[resource]
+impl Resource for Organizations {
+    type Model = Organization;
+
+    async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Organization> {
+        save(context, Method::POST, &["orgs"], &request.plan).await
+    }
+
+    async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Organization>, Failure> {
+        let response = context.data::<Client>()?.get(&["orgs", request.state.id.require()?]).await?;
+        response.map(Response::into_model).transpose()
+    }
+
+    async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Organization> {
+        save(context, Method::PATCH, &["orgs", request.prior.id.require()?], &request.plan).await
+    }
+
+    async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        context.data::<Client>()?.delete(&["orgs", request.prior.id.require()?]).await
+    }
+}

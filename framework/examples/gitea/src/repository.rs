@@ -1,0 +1,96 @@
+//! `gitea_repository`: timeouts, and a create in two steps that can fail halfway.
+
+use std::time::Duration;
+
+use denobridge_framework::model::Timeouts;
+use denobridge_framework::prelude::*;
+use reqwest::Method;
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::client::Client;
+
+/// Manages an organization's repository. The import ID is `OWNER/NAME`.
+#[derive(Model)]
+pub struct Repository {
+    /// The organization.
+    #[tf(required, requires_replace)]
+    owner: String,
+    /// The name in URLs.
+    #[tf(required, requires_replace)]
+    name: String,
+    /// Whether only members can see the repository.
+    #[tf(default = true)]
+    private: bool,
+    /// Whether the repository has a wiki.
+    #[tf(default = true)]
+    has_wiki: bool,
+    /// The URL for `git clone`.
+    #[tf(computed, use_state_for_unknown)]
+    clone_url: Tf<String>,
+    #[tf(blocks = "single")]
+    timeouts: Option<Timeouts>,
+}
+
+#[derive(Deserialize)]
+struct Response {
+    private: bool,
+    has_wiki: bool,
+    clone_url: String,
+}
+
+impl Repository {
+    fn path(&self) -> [&str; 3] {
+        ["repos", &self.owner, &self.name]
+    }
+
+    fn with(self, Response { private, has_wiki, clone_url }: Response) -> Self {
+        Self { private, has_wiki, clone_url: clone_url.into(), ..self }
+    }
+
+    async fn save(&self, client: &Client) -> Result<Response, Failure> {
+        client.send(Method::PATCH, &self.path(), json!({"private": self.private, "has_wiki": self.has_wiki})).await
+    }
+}
+
+/// The resource type.
+pub struct Repositories;
+
+#[resource]
+impl Resource for Repositories {
+    type Model = Repository;
+
+    const TIMEOUT: Option<Duration> = Some(Duration::from_secs(300));
+
+    async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Repository> {
+        let (client, plan) = (context.data::<Client>()?, request.plan);
+        let body = json!({"name": plan.name, "private": plan.private});
+        let created = client.send(Method::POST, &["orgs", &plan.owner, "repos"], body).await?;
+        // Only an update sets `has_wiki`.
+        match plan.save(&client).await {
+            Ok(updated) => Ok(plan.with(updated)),
+            Err(failure) => Err(failure.with_partial_state(plan.with(created))),
+        }
+    }
+
+    async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Repository>, Failure> {
+        let response = context.data::<Client>()?.get(&request.state.path()).await?;
+        Ok(response.map(|response| request.state.with(response)))
+    }
+
+    async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Repository> {
+        let response = request.plan.save(&*context.data::<Client>()?).await?;
+        Ok(request.plan.with(response))
+    }
+
+    async fn delete(&self, context: &Context, request: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        context.data::<Client>()?.delete(&request.prior.path()).await
+    }
+
+    async fn import(&self, _: &Context, request: ImportRequest<'_, Self>) -> Result<Repository, Failure> {
+        let (owner, name) = request.id.split_once('/').ok_or("the import ID must be OWNER/NAME")?;
+        // The read that follows sets the other attributes.
+        let (owner, name) = (owner.to_owned(), name.to_owned());
+        Ok(Repository { owner, name, private: true, has_wiki: true, clone_url: Tf::Null, timeouts: None })
+    }
+}

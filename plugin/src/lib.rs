@@ -1,0 +1,128 @@
+//! The `main` function of a provider that is written with `denobridge-framework`.
+//!
+//! ```no_run
+//! use denobridge_framework::prelude::*;
+//! use denobridge_plugin::{Plugin, serve};
+//!
+//! fn main() -> std::process::ExitCode {
+//!     serve(Plugin::new("acme/example", env!("CARGO_PKG_VERSION")), || ProviderBuilder::new("example"))
+//! }
+//! ```
+//!
+//! The executable then serves Terraform, OpenTofu and Pulumi, runs under a debugger with `-debug`, and packages itself
+//! with the `package` command.
+
+mod package;
+
+use std::convert::Infallible;
+use std::process::ExitCode;
+
+use anyhow::{Context as _, Result};
+use clap::{CommandFactory as _, Parser, Subcommand};
+use denobridge_framework::{ProviderBuilder, explained};
+pub use denobridge_pulumi::{PackageOptions, SdkNames};
+
+/// The identity of a provider in the registries.
+#[derive(Clone, Debug)]
+pub struct Plugin {
+    address: String,
+    version: String,
+    pulumi: denobridge_pulumi::Plugin,
+}
+
+impl Plugin {
+    /// `address` is the Terraform source address, `[HOSTNAME/]NAMESPACE/NAME`. Its last part also names the Pulumi
+    /// package. `version` is a semantic version without a leading `v`.
+    #[must_use]
+    pub fn new(address: impl Into<String>, version: impl Into<String>) -> Self {
+        let (address, version) = (address.into(), version.into());
+        Self { pulumi: denobridge_pulumi::plugin(name_in(&address), &version), address, version }
+    }
+
+    /// Sets the metadata of the Pulumi package, such as its description, licence and download URL.
+    #[must_use]
+    pub fn pulumi_package(self, change: impl FnOnce(&mut PackageOptions)) -> Self {
+        Self { pulumi: self.pulumi.describe(change), ..self }
+    }
+
+    /// Names the SDK packages that Pulumi generates.
+    #[must_use]
+    pub fn sdk_names(self, names: SdkNames) -> Self {
+        Self { pulumi: self.pulumi.sdk_names(names), ..self }
+    }
+}
+
+fn name_in(address: &str) -> &str {
+    address.rsplit('/').next().unwrap_or(address)
+}
+
+/// A provider for Terraform, OpenTofu and Pulumi, which start it as a plugin.
+#[derive(Parser)]
+#[command(args_conflicts_with_subcommands = true)]
+struct CommandLine {
+    /// Wait for Terraform or OpenTofu to attach, for example under a debugger.
+    #[arg(long)]
+    debug: bool,
+    /// Wait for Pulumi to attach, and print the port for PULUMI_DEBUG_PROVIDERS=NAME:PORT.
+    #[arg(long, conflicts_with = "debug")]
+    debug_pulumi: bool,
+    #[command(subcommand)]
+    command: Option<Command>,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Write the archives, checksums and documentation of a release.
+    Package(package::Arguments),
+}
+
+/// Runs the provider, and returns the exit code for `main`. Starts a Tokio runtime, so `main` must not be async.
+///
+/// `provider` runs once for each provider instance. If the result is invalid, the host shows every error.
+pub fn serve(plugin: Plugin, provider: impl Fn() -> ProviderBuilder + Send + Sync + 'static) -> ExitCode {
+    let runtime = tokio::runtime::Runtime::new().context("failed to start the async runtime");
+    let result = runtime.and_then(|runtime| {
+        let result = runtime.block_on(run(plugin, provider));
+        // Blocking work can outlive its timeout, and the host has already disconnected.
+        runtime.shutdown_background();
+        result
+    });
+    result.unwrap_or_else(|error| {
+        eprintln!("error: {error:#}");
+        ExitCode::FAILURE
+    })
+}
+
+async fn run(plugin: Plugin, provider: impl Fn() -> ProviderBuilder + Send + Sync + 'static) -> Result<ExitCode> {
+    let is_pulumi = denobridge_pulumi::started_as_plugin();
+    let address = plugin.address.clone();
+    if !is_pulumi && denobridge_terraform::started_by_host() {
+        denobridge_terraform::serve(explained(provider().build()), address.as_str()).await?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    match (!is_pulumi).then(|| parse_arguments(&plugin.version)) {
+        None | Some(CommandLine { debug_pulumi: true, .. }) => {
+            plugin.pulumi.serve_each(move || Ok::<_, Infallible>(explained(provider().build()))).await?;
+        }
+        Some(CommandLine { debug: true, .. }) => {
+            denobridge_terraform::serve_debug(explained(provider().build()), address.as_str().into()).await?;
+        }
+        Some(CommandLine { command: Some(Command::Package(arguments)), .. }) => {
+            print!("{}", package::run(&plugin, provider(), &arguments).await?);
+        }
+        Some(_) => {
+            let code = denobridge_terraform::refuse_direct_start(&format!("terraform-provider-{}", name_in(&address)));
+            eprintln!("hint: to debug or package the provider, see `--help`");
+            return Ok(code);
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Exits after a usage error or `--help`.
+fn parse_arguments(version: &str) -> CommandLine {
+    // Providers written in Go take `-debug`.
+    let arguments = std::env::args_os().map(|word| if word == "-debug" { "--debug".into() } else { word });
+    let matches = CommandLine::command().version(&*version.to_owned().leak()).get_matches_from(arguments);
+    clap::FromArgMatches::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
+}

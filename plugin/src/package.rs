@@ -1,0 +1,134 @@
+//! The `package` command, which writes the same layout as `denobridge build`.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use clap::Args;
+use denobridge_core::provider::schema_of;
+use denobridge_core::{Call, Provider};
+use denobridge_framework::ProviderBuilder;
+use denobridge_framework::documentation::{self, Documentation, Sources};
+use denobridge_process::files::copy_atomically;
+use denobridge_release::{Content, Entry, Packager, Target, UNSIGNED_NOTICE, require_empty, writing};
+
+use crate::{Plugin, name_in};
+
+/// Arguments of the `package` command.
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// The output folder. Must be empty or not exist.
+    #[arg(long, value_name = "FOLDER", default_value = "dist")]
+    out: PathBuf,
+    /// Package this build of the provider for a Go-style platform, such as linux_arm64=PATH. May be repeated. Defaults
+    /// to the running executable.
+    #[arg(long, value_name = "PLATFORM=PATH")]
+    binary: Vec<Target>,
+    /// The folder with the licence files, and with `examples` and `templates` for the documentation.
+    #[arg(long, value_name = "FOLDER", default_value = ".")]
+    root: PathBuf,
+    /// Also add the provider to this filesystem mirror, for Terraform and OpenTofu.
+    #[arg(long, value_name = "FOLDER")]
+    mirror: Option<PathBuf>,
+    /// Sign the checksums with this command. It receives the checksum file as its last argument and must write a
+    /// detached signature to FILE.sig. Quote arguments that contain spaces.
+    #[arg(long, value_name = "COMMAND")]
+    sign: Option<String>,
+}
+
+/// Writes the release, and returns a report that lists its files.
+pub(crate) async fn run(plugin: &Plugin, provider: ProviderBuilder, arguments: &Arguments) -> Result<String> {
+    require_empty(&arguments.out)?;
+    let files = write(plugin, Arc::new(provider.build()?), arguments).await.inspect_err(|_| {
+        // A partial release could be published by mistake. The first error matters more than one from here.
+        for folder in ["terraform", "pulumi", "docs"] {
+            let _ = std::fs::remove_dir_all(arguments.out.join(folder));
+        }
+    })?;
+    let mut lines: Vec<String> = files.iter().map(|file| file.display().to_string()).collect();
+    lines.extend(arguments.sign.is_none().then(|| UNSIGNED_NOTICE.to_owned()));
+    Ok(lines.join("\n") + "\n")
+}
+
+async fn write(plugin: &Plugin, provider: Arc<dyn Provider>, arguments: &Arguments) -> Result<Vec<PathBuf>> {
+    let Arguments { out, binary, root, mirror, sign } = arguments;
+    let (name, addresses) = (name_in(&plugin.address), qualified_addresses(&plugin.address)?);
+    ensure!(plugin.version != "0.0.0", "Terraform never installs version 0.0.0\nhint: set the version in Cargo.toml");
+    let package = plugin.pulumi.clone().source(Arc::clone(&provider)).package(&Call::new()).await?.package;
+    let schema = schema_of(&Call::new(), &*provider).await.map_err(|reason| anyhow!(reason))?;
+    let generated = Documentation::new(name, schema).with_sources(Sources::read(root)?).generate();
+    ensure!(generated.problems.is_empty(), documentation::Error::Problems { problems: generated.problems });
+
+    let own = std::env::current_exe().context("failed to locate the provider's executable")?;
+    let targets = if binary.is_empty() { &[Target::for_this_platform(own)][..] } else { binary };
+    for Target { program, .. } in targets {
+        ensure!(program.is_file(), "the executable {} does not exist", program.display());
+    }
+    let packager = Packager { name, version: &plugin.version, targets, files: &licences(root)? };
+    let mut files = packager.terraform(&out.join("terraform"), sign.as_deref())?;
+    let archives: Vec<PathBuf> =
+        files.iter().filter(|file| file.extension() == Some("zip".as_ref())).cloned().collect();
+    files.extend(packager.pulumi(&out.join("pulumi"), Some(&package.schema.to_value()))?);
+    documentation::write(out, &generated.pages)?;
+    files.push(out.join("docs"));
+
+    for folder in mirror.iter().flat_map(|mirror| addresses.iter().map(|address| mirror.join(address))) {
+        std::fs::create_dir_all(&folder).map_err(writing(&folder))?;
+        for archive in &archives {
+            let copy = folder.join(archive.file_name().unwrap_or_default());
+            copy_atomically(archive, &copy).map_err(writing(&copy))?;
+            files.push(copy);
+        }
+    }
+    Ok(files)
+}
+
+/// The address with each default host that applies to it.
+fn qualified_addresses(address: &str) -> Result<Vec<String>> {
+    let parts: Vec<&str> = address.split('/').collect();
+    let is_valid = matches!(parts.len(), 2 | 3) && !parts.iter().any(|part| matches!(*part, "" | "." | ".."));
+    ensure!(is_valid, "invalid provider address {address:?}: expected [HOSTNAME/]NAMESPACE/NAME");
+    let hosts: &[&str] = if parts.len() == 2 { &["registry.terraform.io/", "registry.opentofu.org/"] } else { &[""] };
+    Ok(hosts.iter().map(|host| format!("{host}{address}")).collect())
+}
+
+fn licences(root: &Path) -> Result<Vec<Entry>> {
+    let listing = std::fs::read_dir(root).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    let mut entries = Vec::new();
+    for file in listing.with_context(|| format!("failed to read {}", root.display()))? {
+        let name = file.file_name().to_string_lossy().into_owned();
+        if ["LICENSE", "LICENCE", "NOTICE"].iter().any(|prefix| name.starts_with(prefix)) && file.path().is_file() {
+            entries.push(Entry { name, content: Content::File(file.path()), is_program: false });
+        }
+    }
+    entries.sort_by(|one, other| one.name.cmp(&other.name));
+    Ok(entries)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    async fn package(plugin: Plugin, root: &Path, sign: Option<&str>) -> Result<String> {
+        std::fs::write(root.join("program"), "program").unwrap();
+        let binary = vec![format!("linux_arm64={}", root.join("program").display()).parse().unwrap()];
+        let (out, mirror, sign) = (root.join("dist"), Some(root.join("mirror")), sign.map(str::to_owned));
+        run(&plugin, ProviderBuilder::new("demo"), &Arguments { out, binary, root: root.into(), mirror, sign }).await
+    }
+
+    #[tokio::test]
+    async fn failure_leaves_no_partial_release() {
+        let root = tempfile::tempdir().unwrap();
+        for (address, version, sign, expected) in [
+            ("demo", "1.0.0", None, "invalid provider address"),
+            ("acme/demo", "v1", None, "v1"),
+            ("acme/demo", "1.0.0", Some("no-such-signer"), "failed to sign"),
+        ] {
+            let error = package(Plugin::new(address, version), root.path(), sign).await.unwrap_err();
+            assert!(error.to_string().contains(expected), "{error}");
+            assert!(require_empty(&root.path().join("dist")).is_ok() && !root.path().join("mirror").exists());
+        }
+        let report = package(Plugin::new("acme/demo", "1.0.0"), root.path(), None).await.unwrap();
+        assert!(report.contains("registry.opentofu.org") && report.contains(UNSIGNED_NOTICE), "{report}");
+    }
+}

@@ -1,0 +1,82 @@
+//! The provider that `tests/real/framework` runs. The resources in `nestings` have equivalents in
+//! `tests/tools/parity-provider`.
+
+mod nestings;
+
+use std::marker::PhantomData;
+use std::process::ExitCode;
+
+use denobridge_core::cty::Type;
+use denobridge_core::planning::with_elements;
+use denobridge_framework::model::JsonString;
+use denobridge_framework::prelude::*;
+use denobridge_plugin::{Plugin, serve};
+
+/// A resource without a server. It sets each unknown value to a constant.
+struct Echo<M>(PhantomData<fn() -> M>);
+
+fn complete(value: &Value) -> Value {
+    match value.ty() {
+        _ if value.is_known() => with_elements(value, value.children().map(complete).collect()),
+        Type::Object(object) => {
+            Value::object(object.attributes.keys().map(|name| (name.clone(), Value::string("set"))))
+        }
+        _ => Value::string("set"),
+    }
+}
+
+#[resource]
+impl<M: Model> Resource for Echo<M> {
+    type Model = M;
+
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<M> {
+        Ok(M::from_value(&complete(&request.plan.to_value()))?)
+    }
+
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<M>, Failure> {
+        Ok(Some(request.state))
+    }
+
+    async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<M> {
+        self.create(context, request.into()).await
+    }
+
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+/// Values that `serde_json` would round.
+#[derive(Model)]
+struct Exact {
+    #[tf(default = ["123456789012345678901234567890", "0.1000000000000000000000000000001"])]
+    numbers: Vec<Number>,
+    anything: Value,
+    document: Option<JsonString>,
+    #[tf(validate = fail_on_request)]
+    mode: Option<String>,
+}
+
+fn fail_on_request(mode: &str) -> Result<(), String> {
+    assert_ne!(mode, "panic");
+    Ok(())
+}
+
+/// Parses and prints JSON in the ways that `arbitrary_precision` and `preserve_order` break.
+#[function]
+fn reprint(text: &str) -> Result<String, FunctionFailure> {
+    #[derive(serde::Deserialize)]
+    #[serde(tag = "kind")]
+    enum Entry {
+        Split { weight: f64 },
+    }
+    let Entry::Split { weight } = serde_json::from_str(text)?;
+    Ok(format!("{weight} {}", serde_json::from_str::<serde_json::Value>(text)?))
+}
+
+fn main() -> ExitCode {
+    serve(Plugin::new("example.com/test/parity", "1.0.0"), || {
+        let provider = ProviderBuilder::new("parity").add_resource("parity_exact", Echo::<Exact>(PhantomData));
+        nestings::add(provider).add_function::<reprint>()
+    })
+}

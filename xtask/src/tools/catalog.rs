@@ -81,6 +81,8 @@ pub enum Tool {
     ClassicProvider,
     /// The baseline of the framework benchmark, written with terraform-plugin-framework.
     BenchProvider,
+    /// The terraform-plugin-framework side of the framework's differential test.
+    ParityProvider,
     /// Pulumi's own bridge, for the differential test, migration tests and benchmarks.
     GoBridge,
     /// One of `PROVIDERS`.
@@ -149,7 +151,7 @@ impl Tool {
         Self::real_infrastructure()
             .chain([Self::Actionlint, Self::PulumiPython, Self::Gitea, Self::LanguagePackages])
             .chain(Self::for_tests())
-            .chain([Self::LanguageHosts, Self::GoBridge])
+            .chain([Self::ParityProvider, Self::LanguageHosts, Self::GoBridge])
     }
 
     /// A unique name, used in messages and for the tool's stamp.
@@ -172,6 +174,7 @@ impl Tool {
             Self::EverythingProvider => "terraform-provider-everything",
             Self::ClassicProvider => "terraform-provider-classic",
             Self::BenchProvider => "terraform-provider-bench",
+            Self::ParityProvider => "terraform-provider-parity",
             Self::GoBridge => "pulumi-resource-terraform-provider",
             Self::Provider(name) => return format!("terraform-provider-{name}"),
             Self::GoogleProvider => "terraform-provider-google",
@@ -224,6 +227,7 @@ impl Tool {
             | Self::EverythingProvider
             | Self::ClassicProvider
             | Self::BenchProvider
+            | Self::ParityProvider
             | Self::OpenTofuFromSource
             | Self::GoBridge => Source::Go,
         })

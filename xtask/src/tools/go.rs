@@ -105,6 +105,13 @@ fn program(tool: Tool) -> Result<GoProgram> {
             version_variable: None,
             folder: "peers",
         },
+        Tool::ParityProvider => GoProgram {
+            pin: "tests/tools/parity-provider",
+            module: "github.com/hashicorp/terraform-plugin-framework",
+            package: OWN_PACKAGE,
+            version_variable: None,
+            folder: "peers",
+        },
         _ => bail!("{} is not built from Go modules", tool.name()),
     })
 }

@@ -1,0 +1,44 @@
+"""Rust providers, built as their authors build them: without the Cargo features of the rest of the workspace."""
+
+import json
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from harness.sandbox import ROOT, tool
+from harness.workspace import Workspace
+
+PARITY = "example.com/test/parity"
+
+
+@pytest.fixture(scope="session")
+def providers():
+    """The executables by provider name."""
+    packages = ["--package=denobridge-example-gitea", "--package=denobridge-parity-provider"]
+    command = ["cargo", "build", "--locked", "--message-format=json-render-diagnostics", *packages]
+    messages = map(json.loads, subprocess.check_output(command, cwd=ROOT).splitlines())
+    paths = [Path(message["executable"]) for message in messages if message.get("executable")]
+    return {path.name.removeprefix("terraform-provider-"): path for path in paths}
+
+
+@pytest.fixture
+def workspace(session):
+    with Workspace(session, []) as workspace:
+        workspace.env["TF_DISABLE_PLUGIN_TLS"] = "1"
+        yield workspace
+
+
+@pytest.fixture
+def terraform(workspace, providers):
+    """Runs Terraform with the parity provider."""
+    requirements = {"terraform": {"required_providers": {"parity": {"source": PARITY}}}}
+    (workspace.directory / "provider.tf.json").write_text(json.dumps(requirements))
+
+    def run(*arguments, provider=providers["parity"]):
+        config = workspace.directory / "terraformrc"
+        config.write_text(f'provider_installation {{\ndev_overrides {{\n"{PARITY}" = "{provider.parent}"\n}}\n}}\n')
+        env = workspace.env | {"TF_CLI_CONFIG_FILE": str(config)}
+        return workspace.session.run([tool("bin/terraform"), *arguments], cwd=workspace.directory, env=env)
+
+    return run

@@ -1,0 +1,75 @@
+"""The behaviour of a provider's executable."""
+
+import json
+import shlex
+import subprocess
+from decimal import Decimal
+
+import pytest
+
+from harness.pulumi import Pulumi
+from harness.sandbox import SetupError, tool
+
+DIGITS = ["123456789012345678901234567890", "0.1000000000000000000000000000001", "0.1", "0.30000000000000004"]
+
+
+def test_serde_json_has_its_default_behavior(terraform, workspace):
+    text = json.dumps('{"weight":33.30,"kind":"Split"}')
+    (workspace.directory / "main.tf").write_text(f'output "text" {{ value = provider::parity::reprint({text}) }}\n')
+    terraform("apply", "-auto-approve")
+    assert terraform("output", "-raw", "text") == '33.3 {"kind":"Split","weight":33.3}'
+
+
+def test_numbers_stay_exact_under_terraform(terraform, workspace):
+    def write(document):
+        numbers = f"[{', '.join(DIGITS)}]"
+        body = f'numbers = {numbers}\nanything = {{ a = {numbers} }}\ndocument = "{document}"'
+        (workspace.directory / "main.tf").write_text(f'resource "parity_exact" "a" {{\n{body}\n}}\n')
+
+    write(f"[{DIGITS[0]}]")
+    terraform("apply", "-auto-approve")
+    write(f"[ {DIGITS[0]} ]")
+    assert "No changes" in terraform("apply", "-auto-approve")
+    state = json.loads((workspace.directory / "terraform.tfstate").read_text(), parse_float=Decimal)
+    attributes = state["resources"][0]["instances"][0]["attributes"]
+    assert attributes["numbers"] == attributes["anything"]["value"]["a"] == list(map(Decimal, DIGITS))
+    write(f"[{int(DIGITS[0]) + 1}]")
+    assert "1 to change" in terraform("plan")
+
+
+def test_numbers_stay_exact_under_pulumi(workspace, providers):
+    pulumi = Pulumi(workspace)
+    plugin = workspace.session.mkdir("plugin") / "pulumi-resource-parity"
+    plugin.symlink_to(providers["parity"])
+    workspace.env["PATH"] = f"{plugin.parent}:{workspace.env['PATH']}"
+    # A program cannot write more digits than a double has, so those come from the default.
+    doubles = list(map(float, DIGITS[2:]))
+    resource = {"type": "parity:Exact", "properties": {"anything": doubles}}
+    pulumi.write(resources={"a": resource}, outputs={"numbers": "${a.numbers}", "anything": "${a.anything}"})
+    pulumi.deploy(preview=False).check()
+    pulumi.refresh().check()
+    assert pulumi.preview().check().planned == {}
+    assert pulumi.outputs() == {"numbers": list(map(float, DIGITS[:2])), "anything": doubles}
+    assert all(digits in pulumi.export() for digits in DIGITS[:2])
+    assert r"{\"form\":1,\"schemaVersion\":0,\"numbers\":" in pulumi.export()
+
+
+def test_panic_is_one_error_with_its_location(terraform, workspace):
+    (workspace.directory / "main.tf").write_text('resource "parity_exact" "a" { mode = "panic" }\n')
+    with pytest.raises(SetupError, match=r"Location: \S+main.rs:\d+") as failure:
+        terraform("plan", "-no-color")
+    assert "crashed" not in str(failure.value)
+
+
+@pytest.mark.parametrize("host", ["terraform", "tofu"])
+def test_host_attaches_in_debug_mode(terraform, workspace, providers, host):
+    (workspace.directory / "main.tf").write_text('resource "parity_root" "a" { key = "a" }\n')
+    with subprocess.Popen(
+        [providers["parity"], "-debug"], stdout=subprocess.PIPE, env=workspace.env, text=True
+    ) as server:
+        try:
+            line = next(line for line in server.stdout if "TF_REATTACH_PROVIDERS=" in line)
+            env = workspace.env | dict([shlex.split(line)[0].split("=", 1)])
+            assert "1 to add" in workspace.session.run([tool(f"bin/{host}"), "plan"], cwd=workspace.directory, env=env)
+        finally:
+            server.terminate()

@@ -40,7 +40,7 @@ pub(crate) struct Environment {
     pub is_required: bool,
 }
 
-/// The rules for a value and its parts. A model declares them, and [`Self::with_schema`] adds those of the schema.
+/// The rules for a value and its parts. A model declares them, and `with_schema` adds those of the schema.
 #[derive(Clone, Debug, Default)]
 pub struct FieldRules {
     /// By attribute name, or by index for a tuple.

@@ -44,7 +44,10 @@ resources:
     options: { provider: "${scripts}" }
 variables:
   found:
-    fn::invoke: { function: "everything:getLookup", arguments: { name: "${before}${named.name}" } }
+    fn::invoke:
+      function: everything:getLookup
+      # The ID is unknown in the first preview. A lookup would fail there, and Pulumi would cancel the other calls.
+      arguments: { name: { "fn::select": [0, ["${before}${named.name}", "${named.id}"]] } }
   borrowed:
     fn::invoke: { function: "everything:openToken", arguments: { owner: "${token}" } }
   read:

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use denobridge_core::cty::{Path, Type, Value, ValueKind};
+use denobridge_core::cty::{Path, PathStep, Type, Value, ValueKind};
 
 use super::equality::{is_unchanged, pair};
 use super::parts::{is_empty_collection, parts};
@@ -57,24 +57,47 @@ fn collect(rules: &FieldRules, prior: Option<&Value>, planned: Option<&Value>, p
     }
 }
 
-/// Whether the values that force replacement differ, however the changed elements are paired.
+/// Whether a value that forces replacement changes in a set.
+///
+/// Elements have no identity, so a changed element is an edit of the most similar one. It is updated in place only if
+/// no equally similar element would force replacement: `update` cannot move an immutable value between elements.
 fn changes_set(rules: &FieldRules, prior: &Value, planned: &Value) -> bool {
     let (prior, planned) = (prior.as_elements().unwrap_or_default(), planned.as_elements().unwrap_or_default());
-    let replaces = |prior: Option<&Value>, planned: Option<&Value>| {
+    let partners = pair(rules, prior, planned);
+    let paired: HashSet<usize> = partners.iter().flatten().copied().collect();
+    let removed: Vec<&Value> = (0..prior.len()).filter(|index| !paired.contains(index)).map(|at| &prior[at]).collect();
+    let added: Vec<&Value> = planned.iter().zip(&partners).filter(|(_, it)| it.is_none()).map(|(it, _)| it).collect();
+
+    // Every element of the shorter side has a partner.
+    let grows = removed.len() <= added.len();
+    let (mut pending, mut candidates) = if grows { (removed, added) } else { (added, removed) };
+    let edit = |own, other| if grows { (own, other) } else { (other, own) };
+    let replaces = |(prior, planned)| {
         let mut found = Vec::new();
         collect(rules, prior, planned, &mut Path::root(), &mut found);
         !found.is_empty()
     };
-    let partners = pair(rules, prior, planned);
-    let paired: HashSet<usize> = partners.iter().flatten().copied().collect();
-    let mut removed: Vec<&Value> =
-        (0..prior.len()).filter(|index| !paired.contains(index)).map(|at| &prior[at]).collect();
-    for (added, _) in planned.iter().zip(&partners).filter(|(_, partner)| partner.is_none()) {
-        match removed.iter().position(|removed| !replaces(Some(removed), Some(added))) {
-            Some(position) => drop(removed.swap_remove(position)),
-            None if replaces(None, Some(added)) => return true,
-            None => {}
+    while !pending.is_empty() {
+        let count = pending.len();
+        pending.retain(|element| {
+            let edits: Vec<_> = candidates.iter().map(|other| edit(Some(*element), Some(*other))).collect();
+            let distances: Vec<_> = edits.iter().map(|(prior, planned)| distance(rules, *prior, *planned)).collect();
+            let least = distances.iter().min();
+            let closest: Vec<_> = (0..edits.len()).filter(|index| Some(&distances[*index]) == least).collect();
+            let partner = closest.first().filter(|_| !closest.iter().any(|index| replaces(edits[*index])));
+            partner.map(|index| candidates.swap_remove(*index)).is_none()
+        });
+        if pending.len() == count {
+            return true;
         }
     }
-    removed.into_iter().any(|removed| replaces(Some(removed), None))
+    candidates.into_iter().any(|other| replaces(edit(None, Some(other))))
+}
+
+/// The number of attributes in which two elements differ.
+fn distance(rules: &FieldRules, prior: Option<&Value>, planned: Option<&Value>) -> usize {
+    let is_kept = |step: &PathStep, wanted: &Value| {
+        prior.and_then(|prior| prior.step(step)).is_some_and(|prior| is_unchanged(rules.child(step), prior, wanted))
+    };
+    planned.into_iter().flat_map(parts).filter(|(step, wanted)| !is_kept(step, wanted)).count()
 }

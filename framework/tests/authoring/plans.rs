@@ -60,6 +60,29 @@ async fn replacement_works_in_every_nesting() {
     }
 }
 
+#[tokio::test]
+async fn value_that_moves_between_set_elements_replaces() {
+    let host = start(provider(Stored::<Disks>(|model| model))).await;
+    // Each word is the zone and the label of one disk.
+    let disks = |name: &str, words: &str| {
+        let disks = words.split(' ').map(|word| json!({"zone": &word[..1], "label": &word[1..]}));
+        json!({name: disks.collect::<Vec<_>>()})
+    };
+    for (before, after, expected) in [
+        ("a1 b2", "b1 a2", Replace),
+        ("a1 b2 c3", "b1 c2 a3", Replace),
+        ("a1 b2 c3", "b1 a2 c4", Replace),
+        ("a1 b2", "a3 b4", Update),
+        ("a1 b2", "a2 b3", Update),
+        ("a2 b3", "a1 b2", Update),
+        ("a1 a2 b3", "a4 a5 b3", Update),
+    ] {
+        for name in ["set_block", "set"] {
+            converge(&host, &[(disks(name, before), Create), (disks(name, after), expected)]).await;
+        }
+    }
+}
+
 #[derive(Model)]
 struct Rule {
     #[tf(required)]

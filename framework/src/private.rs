@@ -98,6 +98,12 @@ impl PrivateData {
         Ok(())
     }
 
+    /// Sets a reserved key to true.
+    pub(crate) fn set_flag(&mut self, key: &str) {
+        self.original = None;
+        self.entries.insert(key.to_owned(), b"true".into());
+    }
+
     /// Removes the value of `key`, if there is one.
     pub fn remove(&mut self, key: &str) {
         if self.entries.remove(key).is_some() {

@@ -18,6 +18,10 @@ use crate::schema::{ProviderSchema, SchemaCatalog};
 
 pub use messages::*;
 
+/// A key in private data. It marks a partly created object whose resource type has no update that could finish it.
+#[doc(hidden)]
+pub const NO_UPDATE_KEY: &str = ".no_update";
+
 /// Requests a provider's schema.
 ///
 /// # Errors

@@ -43,7 +43,7 @@ impl EngineRequest {
             }
             None => None,
             Some(state) if state.is_same_state(&plan.prior) => None,
-            Some(state) if !self.is_bridged() => Some((state, Status::Ready)),
+            Some(state) if !self.is_bridged() && state.is_repairable() => Some((state, Status::Ready)),
             Some(state) if provider_failed => Some((state, Status::Tainted)),
             Some(state) => Some((state, Status::Unconfirmed(Attempted::new()))),
         };

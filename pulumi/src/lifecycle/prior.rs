@@ -6,7 +6,7 @@ use bytes::Bytes;
 use denobridge_core::CallError;
 use denobridge_core::cty::{Value, json};
 use denobridge_core::planning::{rules, same_value};
-use denobridge_core::provider::{RawState, UpgradeResourceStateRequest};
+use denobridge_core::provider::{NO_UPDATE_KEY, RawState, UpgradeResourceStateRequest};
 use denobridge_core::recording::MarkedState;
 use denobridge_sdk_gen::PropertyPath;
 
@@ -30,6 +30,12 @@ pub(crate) struct Prior {
 impl Prior {
     pub(crate) fn new(value: Value, private: Bytes) -> Self {
         Self { value, private, private_is_secret: false, identity: None }
+    }
+
+    /// Whether an update can finish the object after its creation failed.
+    pub(super) fn is_repairable(&self) -> bool {
+        let entries = serde_json::from_slice::<serde_json::Value>(&self.private);
+        !entries.is_ok_and(|entries| entries.get(NO_UPDATE_KEY).is_some())
     }
 
     /// Whether both have the same attributes and private data, ignoring secret marks.

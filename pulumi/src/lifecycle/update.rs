@@ -44,8 +44,9 @@ impl EngineRequest {
         if self.is_preview() {
             return Ok(self.previewed(&plan));
         }
+        let finishes_create = !self.is_bridged() && stored.is_repairable();
         let only_state_changes = plan.action == Action::NoOp
-            && ((refreshed && self.is_bridged()) || self.needs_rewrite(edit.outputs, &stored.value));
+            && ((refreshed && !finishes_create) || self.needs_rewrite(edit.outputs, &stored.value));
         let outputs = if only_state_changes {
             self.written_anew(&plan.prior, &plan.config)?
         } else {

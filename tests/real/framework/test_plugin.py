@@ -37,11 +37,31 @@ def test_numbers_stay_exact_under_terraform(terraform, workspace):
     assert "1 to change" in terraform("plan")
 
 
-def test_numbers_stay_exact_under_pulumi(workspace, providers):
+@pytest.fixture
+def pulumi(workspace, providers):
     pulumi = Pulumi(workspace)
     plugin = workspace.session.mkdir("plugin") / "pulumi-resource-parity"
     plugin.symlink_to(providers["parity"])
     workspace.env["PATH"] = f"{plugin.parent}:{workspace.env['PATH']}"
+    return pulumi
+
+
+def test_pulumi_replaces_a_failed_create_without_an_update(pulumi, workspace):
+    blocker = workspace.directory / "blocker"
+    resource, resources = {"type": "parity:Fixed", "properties": {"file": str(blocker)}}, {}
+    for name, expected in (("replaced", "replace"), ("kept", "update")):
+        blocker.touch()
+        resources[name] = resource
+        pulumi.write(resources=resources)
+        assert "Blocked" in pulumi.deploy(preview=False).diagnostics
+        blocker.unlink()
+        workspace.env["DENOBRIDGE_UNTAINT"] = "kept"
+        assert pulumi.deploy().check().applied == {name: expected}
+        del workspace.env["DENOBRIDGE_UNTAINT"]
+    assert pulumi.preview().check().planned == {}
+
+
+def test_numbers_stay_exact_under_pulumi(pulumi):
     # A program cannot write more digits than a double has, so those come from the default.
     doubles = list(map(float, DIGITS[2:]))
     resource = {"type": "parity:Exact", "properties": {"anything": doubles}}

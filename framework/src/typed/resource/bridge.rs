@@ -3,7 +3,8 @@
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
 use denobridge_core::cty::{Path, Value};
-use denobridge_core::provider::Deferred;
+use denobridge_core::planning::same_value;
+use denobridge_core::provider::{Deferred, NO_UPDATE_KEY};
 use denobridge_core::schema::{IdentitySchema, Schema};
 
 use super::by_name::value_of;
@@ -83,6 +84,11 @@ impl<R: Resource> ErasedResource for Bridge<R> {
     }
 
     async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
+        // Every change forces replacement, so this is Pulumi's retry of a failed create that was stored without a mark.
+        if !R::UPDATES && same_value(&request.prior, &request.planned) {
+            let detail = "Its creation failed, and its type cannot be updated. Run `pulumi up --replace URN`.";
+            return Outcome::failed(Failure::new("The resource must be replaced", detail));
+        }
         merge(self.updated(context, request).await)
     }
 
@@ -187,6 +193,9 @@ impl<R: Resource> Bridge<R> {
             warnings: &mut warnings,
         };
         let outcome = self.0.create(context, plan).await;
+        if !R::UPDATES && outcome.is_err() {
+            request.private.set_flag(NO_UPDATE_KEY);
+        }
         let made = settle::<R>(context, outcome, warnings, &private, request.private);
         Ok(completed(&given, made))
     }

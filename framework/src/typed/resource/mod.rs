@@ -167,7 +167,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
     ) -> impl Future<Output = Outcome<Self::Model>> + Send {
         let _ = request;
         let reason = format!(
-            "Resource type {} does not implement `update`. The provider must implement it, or add `#[resource]` to the `impl` so that changes force replacement.",
+            "Resource type {} has no update method. The provider must implement it, or add `#[resource]` to the `impl` so that changes force replacement.",
             context.type_name()
         );
         async { Err(Failure::new("Update is not implemented", reason).into()) }
@@ -236,7 +236,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
         async { upgraded }
     }
 
-    /// Returns the steps that upgrade state one schema version at a time. Called when the provider is built. ReadRequest
+    /// Returns the steps that upgrade state one schema version at a time. Called when the provider is built. Stored
     /// versions that the steps do not cover go to [`Resource::upgrade`].
     fn upgrades(&self) -> Upgrades {
         Upgrades::default()

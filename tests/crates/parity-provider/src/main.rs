@@ -62,6 +62,35 @@ fn fail_on_request(mode: &str) -> Result<(), String> {
     Ok(())
 }
 
+/// A resource without an update. Its creation fails partway while the file exists.
+struct Fixed;
+
+#[derive(Model)]
+struct Blocker {
+    #[tf(required)]
+    file: String,
+}
+
+#[resource]
+impl Resource for Fixed {
+    type Model = Blocker;
+
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Blocker> {
+        if std::fs::exists(&request.plan.file)? {
+            return Err(Failure::new("Blocked", "The file exists.").with_partial_state(request.plan));
+        }
+        Ok(request.plan)
+    }
+
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Blocker>, Failure> {
+        Ok(Some(request.state))
+    }
+
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
 /// Parses and prints JSON in the ways that `arbitrary_precision` and `preserve_order` break.
 #[function]
 fn reprint(text: &str) -> Result<String, FunctionFailure> {
@@ -77,6 +106,6 @@ fn reprint(text: &str) -> Result<String, FunctionFailure> {
 fn main() -> ExitCode {
     serve(Plugin::new("example.com/test/parity", "1.0.0"), || {
         let provider = ProviderBuilder::new("parity").add_resource("parity_exact", Echo::<Exact>(PhantomData));
-        nestings::add(provider).add_function::<reprint>()
+        nestings::add(provider).add_resource("parity_fixed", Fixed).add_function::<reprint>()
     })
 }

@@ -13,12 +13,18 @@ PARITY = "example.com/test/parity"
 
 
 @pytest.fixture(scope="session")
-def providers():
-    """The executables by provider name."""
+def artifacts():
+    """Cargo's messages about the providers and their dependencies."""
     packages = ["--package=denobridge-example-gitea", "--package=denobridge-parity-provider"]
     command = ["cargo", "build", "--locked", "--message-format=json-render-diagnostics", *packages]
     messages = map(json.loads, subprocess.check_output(command, cwd=ROOT).splitlines())
-    paths = [Path(message["executable"]) for message in messages if message.get("executable")]
+    return [message for message in messages if message["reason"] == "compiler-artifact"]
+
+
+@pytest.fixture(scope="session")
+def providers(artifacts):
+    """The executables by provider name."""
+    paths = [Path(artifact["executable"]) for artifact in artifacts if artifact["executable"]]
     return {path.name.removeprefix("terraform-provider-"): path for path in paths}
 
 

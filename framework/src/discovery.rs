@@ -144,7 +144,7 @@ impl Discovery {
         }
         let counts = [self.added.len(), self.known, self.left_out.len()].map(|count| count.to_string());
         let fields = [("added", &*counts[0]), ("known", &*counts[1]), ("left_out", &*counts[2])];
-        log.log(LogLevel::Info, "discovery", "discovered components", &fields);
+        log.log(LogLevel::Debug, "discovery", "discovered components", &fields);
     }
 }
 

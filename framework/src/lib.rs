@@ -51,6 +51,7 @@ pub mod validators;
 pub use blocking::blocking;
 pub use composite::Composite;
 pub use context::Context;
+pub use denobridge_core::call::LogLevel;
 pub use denobridge_core::mask;
 pub use erased::{ErasedResource, Outcome};
 pub use explained::explained;

@@ -200,9 +200,9 @@ async fn f22_f23_marked_and_registered_by_hand_every_kind_is_the_same() {
 
     let lines = lines.0.lock().unwrap();
     let at = |level: LogLevel| lines.iter().filter(move |(of, _)| *of == level).map(|(_, line)| line.clone());
-    assert_eq!(at(LogLevel::Debug).count(), 8, "{lines:?}");
+    assert_eq!(at(LogLevel::Debug).count(), 9, "{lines:?}");
     let total = r#"discovered components [("added", "8"), ("known", "0"), ("left_out", "0")]"#;
-    assert_eq!(at(LogLevel::Info).collect::<Vec<_>>(), [total]);
+    assert_eq!(at(LogLevel::Debug).next_back().unwrap(), total);
 }
 
 #[test]

@@ -88,7 +88,7 @@ pub trait ToValue {
 /// A type that can be a field of a [`Model`].
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no Terraform type, so it cannot be a field of a model",
-    note = "supported types are String, bool, Number, integers, f64, Vec, sets, maps with String keys, \
+    note = "supported types are String, bool, Number, i8 to i64, u8 to u64, f64, Vec, sets, maps with String keys, \
          tuples, Option, Tf, Secret, cty::Value and types with #[derive(Model)]"
 )]
 pub trait ModelValue: ToValue + Sized {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use denobridge_core::cty::{PathStep, Type, Value};
 use denobridge_core::schema::{Attribute, AttributeType, Block, NestedBlock, Nesting};
 
-use super::ModelValue;
+use super::{Checks, ModelValue};
 use crate::schema::AttributeDefinition;
 
 /// Compares two values of one field.
@@ -124,6 +124,10 @@ impl FieldRules {
                 rules.problems.push("the default is not one of the allowed values".to_owned());
             } else if let Err(error) = F::from_value(default) {
                 rules.problems.push(format!("invalid default: {error}"));
+            } else {
+                let mut checks = Checks::default();
+                checks.at(PathStep::Attribute("default".into()), |checks| F::check(default, checks));
+                rules.problems.extend(checks.into_diagnostics().into_iter().map(|error| error.detail));
             }
         }
         if !variables.is_empty() {

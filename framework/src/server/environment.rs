@@ -1,6 +1,8 @@
 //! Reads the provider settings that a configuration omits from environment variables.
 
-use denobridge_core::cty::{Path, Value, convert};
+use std::ffi::OsString;
+
+use denobridge_core::cty::{Path, Type, Value, convert};
 use denobridge_core::{Diagnostic, Diagnostics};
 
 use crate::model::{Environment, FieldRules};
@@ -23,12 +25,32 @@ pub(super) fn resolve(rules: &FieldRules, config: &Value) -> Result<Value, Diagn
     if errors.is_empty() { Ok(resolved) } else { Err(errors) }
 }
 
+/// Names the variable in each diagnostic about a value from the environment.
+pub(super) fn with_sources(rules: &FieldRules, config: &Value, diagnostics: Diagnostics) -> Diagnostics {
+    let mut diagnostics: Vec<Diagnostic> = diagnostics.into_iter().collect();
+    fill(rules, config, &mut Path::root(), &mut |environment, null, path| {
+        if let Some((name, _)) = first_variable(environment) {
+            for diagnostic in diagnostics.iter_mut().filter(|diagnostic| diagnostic.attribute == *path) {
+                diagnostic.detail.push_str(&format!(" The value is from the environment variable {name}."));
+            }
+        }
+        null.clone()
+    });
+    diagnostics.into_iter().collect()
+}
+
+fn first_variable(environment: &Environment) -> Option<(&str, OsString)> {
+    let mut values = environment.variables.iter().filter_map(|name| Some((*name, std::env::var_os(name)?)));
+    values.find(|(_, value)| !value.is_empty())
+}
+
 fn read(environment: &Environment, null: &Value, path: &Path) -> Result<Value, Diagnostic> {
-    let mut values = environment.variables.iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
-    match values.find(|(_, value)| !value.is_empty()) {
+    match first_variable(environment) {
         Some((name, value)) => {
             let converted = value.to_str().and_then(|text| convert::convert(&Value::string(text), &null.ty()).ok());
-            let detail = || format!("The environment variable {name} sets \"{path}\", so it must be a {}.", null.ty());
+            let expected =
+                if null.ty() == Type::Bool { "true or false".to_owned() } else { format!("a {}", null.ty()) };
+            let detail = || format!("The environment variable {name} sets \"{path}\", so it must be {expected}.");
             converted.ok_or_else(|| Diagnostic::error("Invalid environment variable", detail()))
         }
         None if environment.is_required => {

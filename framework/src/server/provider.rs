@@ -107,10 +107,15 @@ fn decode_config(server: &Server, config: &DynamicValue) -> Result<Value, Diagno
 /// The configuration with its environment variables and defaults.
 fn complete_config(server: &Server, config: &DynamicValue) -> Result<Value, Diagnostics> {
     let rules = &server.catalog().config_rules;
-    let config = environment::resolve(rules, &decode_config(server, config)?)?;
+    let written = decode_config(server, config)?;
+    let config = environment::resolve(rules, &written)?;
     // Validation has not seen the variables, or the values that were unknown then.
     let found = if rules.kind == Kind::Model { checked(server, &config) } else { Diagnostics::new() };
-    if found.has_errors() { Err(found) } else { Ok(with_defaults(rules, &config)) }
+    if found.has_errors() {
+        Err(environment::with_sources(rules, &written, found))
+    } else {
+        Ok(with_defaults(rules, &config))
+    }
 }
 
 pub(super) async fn configure(

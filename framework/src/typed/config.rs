@@ -9,7 +9,7 @@ use denobridge_core::provider::ClientCapabilities;
 
 use super::capability::Capability;
 use super::failure::Failure;
-use crate::model::{Model, ModelError, ModelValue};
+use crate::model::{Model, ModelError, ModelProblem, ModelValue};
 use crate::provider::{ConfigModel, ConfigureContext, Configured, ProviderBuilder};
 
 /// The request for [`ProviderBuilder::configured_by`].
@@ -71,6 +71,14 @@ impl ProviderBuilder {
                             client_capabilities,
                         };
                         configure(given).await
+                    }
+                    Err(error) if *error.problem() == ModelProblem::Unknown => {
+                        let detail = format!(
+                            "The provider needs \"{}\" during planning. Apply the resources that it depends on first, \
+                             with `-target`, or set it to a known value.",
+                            error.path()
+                        );
+                        Err(Failure::new("Unknown provider setting", detail).at(error.path()))
                     }
                     Err(error) => Err(error.into()),
                 };

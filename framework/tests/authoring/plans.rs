@@ -257,6 +257,8 @@ fn ineffective_options_fail_the_build() {
         kind: String,
         #[tf(default = 70000)]
         port: u16,
+        #[tf(default = "soon")]
+        delay: DurationString,
         #[tf(write_only, requires_replace)]
         password: Option<String>,
         #[tf(env = "TEST_TOKEN")]
@@ -269,6 +271,7 @@ fn ineffective_options_fail_the_build() {
     for expected in [
         "kind: the default is not one of the allowed values",
         "port: invalid default: the number must be between 0 and 65535",
+        r#"delay: "default" must be a duration"#,
         "password: a write-only value is not stored",
         "token: only provider settings can have `env`",
         "rules.weight: `default` cannot work in a plain object",

@@ -97,5 +97,8 @@ async fn environment_values_are_validated() {
     let errors = |written| errors(written, |_: Invalid| String::new());
     assert!(errors(json!({"port": 1})).await.ends_with("or the environment variable TEST_UNSET."));
     assert!(errors(json!({"url": "a"})).await.ends_with("CARGO_MANIFEST_DIR sets \"port\", so it must be a number."));
-    assert_eq!(errors(json!({"url": "a", "port": 1})).await, r#""region" must be one of "eu"."#);
+    let expected = r#""region" must be one of "eu". The value is from the environment variable CARGO_MANIFEST_DIR."#;
+    assert_eq!(errors(json!({"url": "a", "port": 1})).await, expected);
+    let unknown = errors(json!({"url": "?", "port": 1, "region": "eu"})).await;
+    assert!(unknown.starts_with(r#"The provider needs "url" during planning."#), "{unknown}");
 }

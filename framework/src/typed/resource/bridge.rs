@@ -193,7 +193,7 @@ impl<R: Resource> Bridge<R> {
             warnings: &mut warnings,
         };
         let outcome = self.0.create(context, plan).await;
-        if !R::UPDATES && outcome.is_err() {
+        if !R::UPDATES && outcome.as_ref().is_err_and(|incomplete| incomplete.state.is_some()) {
             request.private.set_flag(NO_UPDATE_KEY);
         }
         let made = settle::<R>(context, outcome, warnings, &private, request.private);

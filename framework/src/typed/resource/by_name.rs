@@ -50,7 +50,7 @@ fn imported<M: Model>(
     M::from_value(&state).map_err(|error: ModelError| {
         let detail = format!(
             "The {by} alone is not enough to import {type_name}: {error}. The provider must implement import for \
-             this resource."
+             this resource, or declare the field with `Tf` or `Option`."
         );
         Failure::new("Import is not supported", detail).at(error.path())
     })

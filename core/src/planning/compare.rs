@@ -13,7 +13,8 @@ pub(super) fn member(object: &Value, name: &str, ty: impl FnOnce() -> Type) -> V
 }
 
 /// The elements of a known collection or structure, each with the step that leads to it.
-pub(super) fn elements(value: &Value) -> Vec<(PathStep, &Value)> {
+#[must_use]
+pub fn elements(value: &Value) -> Vec<(PathStep, &Value)> {
     match value.kind() {
         ValueKind::List(_, items) | ValueKind::Tuple(items) => {
             items.iter().enumerate().map(|(index, item)| (index_step(index), item)).collect()

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use denobridge_core::cty::{PathStep, Value};
+use denobridge_core::planning::elements;
 
 use super::{Checks, ModelValue, ToValue};
-use crate::plan::parts::{is_empty_collection, parts};
+use crate::plan::parts::is_empty_collection;
 use crate::validate;
 
 /// A field validator.
@@ -57,7 +58,7 @@ pub fn check_field<F: ModelValue>(object: &Value, name: &'static str, checks: &m
 /// Runs a validator on each known element of a field.
 pub fn check_elements<E: ModelValue>(object: &Value, name: &'static str, checks: &mut Checks, check: &Check<E>) {
     in_field(object, name, checks, |value, checks| {
-        for (step, element) in parts(value) {
+        for (step, element) in elements(value) {
             checks.at(step, |checks| check_value::<E>(element, checks, &[check]));
         }
     });

@@ -5,9 +5,9 @@ use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use denobridge_core::cty::{Value, ValueKind};
-use denobridge_core::planning::{same_value, unknowns_as_null, with_elements};
+use denobridge_core::planning::{elements, same_value, unknowns_as_null, with_elements};
 
-use super::parts::{map_parts, parts};
+use super::parts::map_parts;
 use crate::model::{FieldRules, Kind};
 
 /// Whether the field's own equality holds for two different values.
@@ -33,7 +33,7 @@ pub(super) fn is_unchanged(rules: &FieldRules, existing: &Value, wanted: &Value)
         | (ValueKind::Map(..), ValueKind::Map(..))
         | (ValueKind::Object(_), ValueKind::Object(_)) => {
             existing.children().count() == wanted.children().count()
-                && parts(wanted).iter().all(|(step, wanted)| {
+                && elements(wanted).iter().all(|(step, wanted)| {
                     existing.step(step).is_some_and(|existing| is_unchanged(rules.child(step), existing, wanted))
                 })
         }
@@ -66,7 +66,7 @@ fn fingerprint(rules: &FieldRules, value: &Value) -> u64 {
         _ if rules.schema.is_computed || rules.equality.is_some() => {}
         ValueKind::Null(_) | ValueKind::Unknown(..) | ValueKind::Set(..) => {}
         leaf @ (ValueKind::Bool(_) | ValueKind::Number(_) | ValueKind::String(_)) => leaf.hash(&mut hasher),
-        _ => parts(value).iter().for_each(|(step, part)| fingerprint(rules.child(step), part).hash(&mut hasher)),
+        _ => elements(value).iter().for_each(|(step, part)| fingerprint(rules.child(step), part).hash(&mut hasher)),
     }
     hasher.finish()
 }

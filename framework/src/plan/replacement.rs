@@ -3,9 +3,10 @@
 use std::collections::HashSet;
 
 use denobridge_core::cty::{Path, PathStep, Type, Value, ValueKind};
+use denobridge_core::planning::elements;
 
 use super::equality::{is_unchanged, pair};
-use super::parts::{is_empty_collection, parts};
+use super::parts::is_empty_collection;
 use crate::model::{FieldRules, Replacement};
 
 /// Returns the paths that force replacement. Computed attributes of `planned` must not be marked unknown yet, because
@@ -42,7 +43,7 @@ fn collect(rules: &FieldRules, prior: Option<&Value>, planned: Option<&Value>, p
         _ if is_set(before) || is_set(after) => changes_set(rules.elements(), before, after),
         _ => {
             let mut seen = HashSet::new();
-            let steps = parts(after).into_iter().chain(parts(before)).map(|(step, _)| step);
+            let steps = elements(after).into_iter().chain(elements(before)).map(|(step, _)| step);
             for step in steps.filter(|step| seen.insert(step.clone())) {
                 let (rules, prior, planned) = (rules.child(&step), before.step(&step), after.step(&step));
                 path.push(step);
@@ -99,5 +100,5 @@ fn distance(rules: &FieldRules, prior: Option<&Value>, planned: Option<&Value>) 
     let is_kept = |step: &PathStep, wanted: &Value| {
         prior.and_then(|prior| prior.step(step)).is_some_and(|prior| is_unchanged(rules.child(step), prior, wanted))
     };
-    planned.into_iter().flat_map(parts).filter(|(step, wanted)| !is_kept(step, wanted)).count()
+    planned.into_iter().flat_map(elements).filter(|(step, wanted)| !is_kept(step, wanted)).count()
 }

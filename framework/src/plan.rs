@@ -1,8 +1,8 @@
 //! Plan modification. The framework transforms the host's proposed new state in this order:
 //!
 //! 1. Apply defaults and `use_state_for_unknown`, ignore changes of spelling, and set write-only attributes to null.
-//! 2. If the plan differs from the prior state in more than its timeouts, find the changes that force replacement, mark
-//!    unconfigured computed attributes as unknown and apply each [`PlanModifier`].
+//! 2. If the plan differs from the prior state in more than its timeouts, or the object is partly created, find the
+//!    changes that force replacement, mark unconfigured computed attributes as unknown and apply each [`PlanModifier`].
 //! 3. Call the resource's `modify_plan`.
 //! 4. Sort and deduplicate the paths that require replacement.
 
@@ -24,7 +24,7 @@ pub(crate) use fallbacks::with_defaults;
 pub use generated::config_of;
 
 use crate::model::FieldRules;
-use crate::private::PrivateData;
+use crate::private::{PrivateData, UNFINISHED_KEY};
 
 /// Modifies the plan for one attribute.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -131,7 +131,8 @@ impl PlanEdit {
             write_only_nulled(&rules.block, &fallbacks::apply(&rules.fields, Some(&prior), &config, &proposed));
         let mut edit =
             Self { kind, config, prior, private, planned, requires_replace: Vec::new(), rules: rules.clone() };
-        if edit.has_changes() && !rules.changes_only_timeouts(&edit.prior, &edit.planned) {
+        let changes_object = edit.has_changes() && !rules.changes_only_timeouts(&edit.prior, &edit.planned);
+        if changes_object || edit.private.contains(UNFINISHED_KEY) {
             if kind == PlanKind::Update {
                 edit.requires_replace = replacement::paths(&rules.fields, &edit.prior, &edit.planned);
             }
@@ -150,7 +151,10 @@ impl PlanEdit {
         let mut paths = self.requires_replace;
         paths.sort_by_cached_key(ToString::to_string);
         paths.dedup();
-        (self.planned, paths, self.private)
+        // The final plan may use the prior spelling of a value, which need not have the prefix that is known now.
+        let has_equality = self.rules.fields.contains.equality;
+        let planned = if has_equality { unknowns::without_refinements(&self.planned) } else { self.planned };
+        (planned, paths, self.private)
     }
 
     /// Returns whether this plan is a create, update or delete.

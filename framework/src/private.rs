@@ -12,6 +12,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 
+/// Marks a partly created object until an update finishes it.
+pub(crate) const UNFINISHED_KEY: &str = ".unfinished";
+
 /// The private state of one object.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct PrivateData {

@@ -91,6 +91,15 @@ fn with_parts(object: &Value) -> Value {
     }
 }
 
+/// Removes the constraints from each unknown value, as providers in Go do.
+pub(super) fn without_refinements(value: &Value) -> Value {
+    match value.kind() {
+        ValueKind::Unknown(ty, _) => Value::unknown(ty.clone()).with_marks(value.marks()),
+        _ if value.is_wholly_known() => value.clone(),
+        _ => map_parts(value, |_, part| without_refinements(part)),
+    }
+}
+
 /// The value with its part at `steps` replaced; unchanged where there is no such part.
 pub(super) fn with_part(value: &Value, steps: &[PathStep], part: Value) -> Value {
     let Some((first, rest)) = steps.split_first() else { return part.with_marks(value.marks()) };

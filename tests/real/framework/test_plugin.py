@@ -75,6 +75,41 @@ def test_pulumi_replaces_a_failed_create_without_an_update(pulumi, workspace):
     assert pulumi.preview().check().planned == {}
 
 
+@pytest.mark.parametrize("timeout", ["1s", "60s"])
+def test_pulumi_finishes_a_failed_create(pulumi, workspace, timeout):
+    file = workspace.directory / "finished"
+
+    def deploy(limit):
+        properties = {"file": str(file), "timeouts": {"create": limit}}
+        resources = {"slow": {"type": "parity:Slow", "properties": properties}}
+        pulumi.write(resources=resources, outputs={"status": "${slow.status}"})
+        return pulumi.deploy()
+
+    assert "Not ready" in deploy("1s").diagnostics
+    assert deploy(timeout).check().applied == {"slow": "update"}
+    assert pulumi.outputs() == {"status": "ready"}
+    file.unlink()
+    deploy("2m").check()
+    assert not file.exists()
+
+
+def test_equal_value_can_be_partly_unknown(terraform, workspace):
+    for release, prefix in enumerate((r'{\"key\":', r'{ \"key\": ')):
+        (workspace.directory / "main.tf").write_text(f"""
+            resource "terraform_data" "source" {{
+              input            = 1
+              triggers_replace = {release}
+            }}
+            resource "parity_exact" "document" {{
+              document = "{prefix}${{terraform_data.source.output}}}}"
+            }}
+            output "document" {{ value = jsondecode(parity_exact.document.document).key }}
+        """)
+        terraform("apply", "-auto-approve")
+        assert terraform("output", "-raw", "document") == "1"
+    assert "No changes" in terraform("plan")
+
+
 def test_numbers_stay_exact_under_pulumi(pulumi):
     # A program cannot write more digits than a double has, so those come from the default.
     doubles = list(map(float, DIGITS[2:]))

@@ -12,7 +12,7 @@ use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
 use crate::plan::parts::map_parts;
 use crate::plan::with_requested_spelling;
-use crate::private::PrivateData;
+use crate::private::{PrivateData, UNFINISHED_KEY};
 use crate::server::timeouts;
 
 pub(in crate::server) async fn apply(
@@ -148,7 +148,7 @@ impl Change<'_> {
             let request = Create { config, planned: planned.clone(), private };
             let handler = |call| async { resource.create(&context(call), request).await };
             self.server.run_within(limit, self.call, self.operation, &self.secrets, handler).await
-        } else if rules.changes_only_timeouts(&prior, &planned) {
+        } else if rules.changes_only_timeouts(&prior, &planned) && !private.contains(UNFINISHED_KEY) {
             Ok(Outcome::of(planned.clone()))
         } else {
             let request = Update { config, prior, planned: planned.clone(), private };
@@ -156,6 +156,9 @@ impl Change<'_> {
             self.server.run_within(limit, self.call, self.operation, &self.secrets, handler).await
         };
         let Outcome { state, mut diagnostics } = outcome.unwrap_or_else(Outcome::failed);
+        if !diagnostics.has_errors() {
+            self.private.remove(UNFINISHED_KEY);
+        }
         let before = self.identity.clone().filter(|identity| phase == Phase::Updating && identity.is_wholly_known());
         let mut new_identity = before.clone().map(DynamicValue::from);
         let new_state = match state.filter(|state| !state.is_null()) {

@@ -18,7 +18,7 @@ use crate::erased::{
 };
 use crate::model::{FieldRules, Model, ModelValue, ToValue};
 use crate::plan::{PlanEdit, PlanKind, PlanModifier};
-use crate::private::PrivateData;
+use crate::private::{PrivateData, UNFINISHED_KEY};
 use crate::schema::SchemaProblem;
 use crate::typed::digits::Given;
 use crate::typed::failure::{Failure, Incomplete};
@@ -193,8 +193,8 @@ impl<R: Resource> Bridge<R> {
             warnings: &mut warnings,
         };
         let outcome = self.0.create(context, plan).await;
-        if !R::UPDATES && outcome.as_ref().is_err_and(|incomplete| incomplete.state.is_some()) {
-            request.private.set_flag(NO_UPDATE_KEY);
+        if outcome.as_ref().is_err_and(|incomplete| incomplete.state.is_some()) {
+            request.private.set_flag(if R::UPDATES { UNFINISHED_KEY } else { NO_UPDATE_KEY });
         }
         let made = settle::<R>(context, outcome, warnings, &private, request.private);
         Ok(completed(&given, made))

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use denobridge_core::cty::Type;
 use denobridge_core::planning::with_elements;
-use denobridge_framework::model::JsonString;
+use denobridge_framework::model::{JsonString, Timeouts};
 use denobridge_framework::prelude::*;
 use denobridge_plugin::{Plugin, serve};
 
@@ -91,6 +91,41 @@ impl Resource for Fixed {
     }
 }
 
+/// A resource whose creation always stops partway. An update finishes it and writes the file.
+struct Slow;
+
+#[derive(Model)]
+struct Progress {
+    #[tf(required)]
+    file: String,
+    #[tf(computed, use_state_for_unknown)]
+    status: Tf<String>,
+    #[tf(blocks = "single")]
+    timeouts: Option<Timeouts>,
+}
+
+#[resource]
+impl Resource for Slow {
+    type Model = Progress;
+
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Progress> {
+        Err(Failure::new("Not ready", "The object is still starting.").with_partial_state(request.plan))
+    }
+
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Progress>, Failure> {
+        Ok(Some(request.state))
+    }
+
+    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Progress> {
+        std::fs::write(&request.plan.file, "")?;
+        Ok(Progress { status: "ready".into(), ..request.plan })
+    }
+
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
 /// Parses and prints JSON in the ways that `arbitrary_precision` and `preserve_order` break.
 #[function]
 fn reprint(text: &str) -> Result<String, FunctionFailure> {
@@ -106,6 +141,9 @@ fn reprint(text: &str) -> Result<String, FunctionFailure> {
 fn main() -> ExitCode {
     serve(Plugin::new("example.com/test/parity", "1.0.0"), || {
         let provider = ProviderBuilder::new("parity").add_resource("parity_exact", Echo::<Exact>(PhantomData));
-        nestings::add(provider).add_resource("parity_fixed", Fixed).add_function::<reprint>()
+        nestings::add(provider)
+            .add_resource("parity_fixed", Fixed)
+            .add_resource("parity_slow", Slow)
+            .add_function::<reprint>()
     })
 }

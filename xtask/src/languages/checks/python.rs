@@ -30,7 +30,7 @@ pub fn check<'a>(workshop: &Workshop<'_>, packages: impl Iterator<Item = &'a Pac
 /// arguments.
 fn is_the_generators(path: &Path, error: &str) -> bool {
     path.file_name().is_some_and(|name| name == "_utilities.py")
-        || error.contains(r#"failed to be assigned to parameter "props" of type "Inputs | None""#)
+        || error.contains(r#"cannot be assigned to parameter "props" of type "Inputs | None""#)
 }
 
 /// The errors that pyright finds in a folder, each with its file.

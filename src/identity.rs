@@ -1,9 +1,13 @@
 //! The names and versions under which denobridge runs as a plugin.
 
 use denobridge_pulumi::PackageError;
+use denobridge_scripts::scripted::PROVIDER_NAME;
 
 /// The version of the plugin and of its generic package, without a `v` prefix.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// The plugin's download URL, set by `cargo xtask dist --download-url`.
+pub(crate) const DOWNLOAD_URL: Option<&str> = option_env!("DENOBRIDGE_PLUGIN_DOWNLOAD_URL");
 
 /// Every released version, in ascending order. Pulumi projects pin a plugin version, so later releases serve them all.
 pub(crate) const RELEASES: &[&str] = &["0.1.0"];
@@ -31,6 +35,11 @@ pub struct PluginIdentity {
 }
 
 impl PluginIdentity {
+    /// Where Pulumi downloads this plugin. A release has no archive for the Go plugin's name.
+    pub(crate) fn download_url(&self) -> Option<String> {
+        DOWNLOAD_URL.filter(|_| self.name == PROVIDER_NAME).map(str::to_owned)
+    }
+
     /// Rejects a package with the plugin's own name, because Pulumi could not tell the two apart.
     pub(crate) fn refuse_own_name(&self, package: &str) -> Result<(), PackageError> {
         if package != self.name {

@@ -12,7 +12,7 @@ use denobridge_scripts::scripted::PROVIDER_NAME;
 
 use crate::bridged::{self, AnyProvider, Bridge, Request};
 use crate::generic_package::describe;
-use crate::identity::PluginIdentity;
+use crate::identity::{DOWNLOAD_URL, PluginIdentity};
 use crate::lifecycle_flags::LifecycleFlags;
 use crate::typed::{ScriptPackages, ScriptParameter};
 
@@ -42,9 +42,6 @@ impl Unparameterized {
         Self::Scripts(Box::new(plugin.source_of_each(provider)))
     }
 }
-
-/// The plugin's download URL, set by `cargo xtask dist --download-url`.
-const DOWNLOAD_URL: Option<&str> = option_env!("DENOBRIDGE_PLUGIN_DOWNLOAD_URL");
 
 /// The generic package for a single provider, which may be a replay provider.
 ///

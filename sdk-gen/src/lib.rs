@@ -21,10 +21,12 @@ mod package;
 mod path;
 mod translate;
 
+#[doc(hidden)]
+pub use bridged::matches_filter;
 pub use bridged::{
-    BridgedOptions, Repair, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
-    generate_bridged_lazily, mapped_provider, mapping, mapping_with_functions, needs_identifier_repair,
-    unparameterized,
+    BridgedOptions, BridgedRefinements, Repair, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
+    generate_bridged_lazily, generate_bridged_refined, mapped_provider, mapping, mapping_with_functions,
+    needs_identifier_repair, unparameterized,
 };
 pub use error::{GenerateError, SchemaError};
 #[doc(hidden)]

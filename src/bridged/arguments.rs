@@ -56,12 +56,16 @@ struct Parameters {
     /// package.
     #[arg(value_name = "PROVIDER [VERSION] | PATH | URL")]
     provider: Vec<String>,
-    /// Include only these resources, data sources and functions (comma-separated Terraform names). Defaults to all.
+    /// Include only these resources, data sources and functions (comma-separated Terraform names, in which `*` matches
+    /// any text). Defaults to all.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     include: Vec<String>,
-    /// Exclude these resources, data sources and functions (comma-separated Terraform names).
+    /// Exclude these resources, data sources and functions, even if --include matches them.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     exclude: Vec<String>,
+    /// Group the SDK by service, as in aws.s3.Bucket. Large providers then generate and load much faster.
+    #[arg(long)]
+    modules: bool,
     /// Override the package name. Defaults to the name of the provider or script package.
     #[arg(long, visible_alias = "name", value_name = "NAME")]
     provider_name: Option<String>,
@@ -171,6 +175,7 @@ impl Parameters {
         let only_providers = [
             (!self.include.is_empty(), "--include"),
             (!self.exclude.is_empty(), "--exclude"),
+            (self.modules, "--modules"),
             (self.repairs != ["all"], "--repairs"),
             (self.full_docs.is_some(), "--fullDocs"),
             (self.upstream_repo_path.is_some(), "--upstreamRepoPath"),
@@ -245,6 +250,7 @@ impl Parameters {
             includes: names(self.include),
             excludes: names(self.exclude),
             package: self.provider_name.filter(|name| !name.is_empty()),
+            modules: self.modules,
             repairs,
             lifecycle: self.lifecycle,
         };

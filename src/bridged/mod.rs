@@ -43,6 +43,9 @@ pub(crate) use find::stored_path;
 pub use recorded::RecordedPackage;
 pub(crate) use start::{WatchedSpawner, start_limit};
 
+/// The number of components above which `--modules` is suggested.
+const LARGE_PACKAGE: usize = 500;
+
 /// The provider and package options that a parameter requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Wanted {
@@ -89,9 +92,22 @@ struct View {
     excludes: Vec<String>,
     /// Overrides the package name.
     package: Option<String>,
+    /// Whether the SDK has a module for each service.
+    modules: bool,
     /// The enabled fixes for the Go plugin's schema mapping.
     repairs: Repairs,
     lifecycle: LifecycleFlags,
+}
+
+fn suggest_modules(call: &Call, plugin: &str, served: &ServedPackage) {
+    let (name, count) = (&served.name, served.package.names.tokens().count());
+    if count > LARGE_PACKAGE {
+        let notice = format!(
+            "the package {name} has {count} components, so its SDK is slow to generate and to load\n\
+             hint: add it with --modules, or select components with --include"
+        );
+        call.log(denobridge_core::call::LogLevel::Info, plugin, &notice);
+    }
 }
 
 fn with_hint(mut error: PackageError, hint: Option<String>) -> PackageError {
@@ -236,6 +252,9 @@ impl Bridge {
         }
         let asked = self.layers.around(Arc::clone(&provider) as _, &found.address());
         let served = package.described(call, &self.plugin, asked, &wanted.view, without_identifiers).await?;
+        if purpose == Purpose::Add && !wanted.view.modules {
+            suggest_modules(call, &self.plugin.name, &served);
+        }
         self.keep(provider);
         Ok(served)
     }

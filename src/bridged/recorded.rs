@@ -6,7 +6,7 @@ use denobridge_core::provider::catalog_of;
 use denobridge_core::recording::Recorder;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{Conventions, PackageError, ServedPackage};
-use denobridge_sdk_gen::{BasePlugin, BridgedOptions, SchemaError, generate_bridged_lazily};
+use denobridge_sdk_gen::{BasePlugin, BridgedOptions, BridgedRefinements, SchemaError, generate_bridged_refined};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -83,11 +83,18 @@ impl RecordedPackage {
     ) -> Result<ServedPackage, PackageError> {
         let catalog = catalog_of(call, &*provider).await.map_err(|reason| self.unavailable(&reason))?;
         let options = self.options(plugin, view);
-        let package = generate_bridged_lazily(&catalog, &options, parameter_without_identifiers);
+        let mut refinements = BridgedRefinements::default();
+        refinements.modules = view.modules;
+        refinements.plugin_download_url = plugin.download_url();
+        let package = generate_bridged_refined(&catalog, &options, refinements, parameter_without_identifiers);
         let package = package.map_err(|error| match error {
             SchemaError::InvalidPackageName { .. } => {
                 self.unavailable(&format!("{error}\nhint: choose another name with --provider-name"))
             }
+            SchemaError::TokenCollision { first, second, token } => self.unavailable(&format!(
+                "{first} and {second} both map to the Pulumi token {token:?}\n\
+                 hint: omit the one that your program does not use with --exclude"
+            )),
             other => self.unavailable(&other),
         })?;
         Ok(ServedPackage {

@@ -7,6 +7,7 @@ use denobridge_core::call::LogLevel;
 use denobridge_core::provider::Provider as _;
 use denobridge_core::schema::{SchemaCatalog, SchemaKind};
 use denobridge_core::suggest::similar;
+use denobridge_sdk_gen::matches_filter;
 use denobridge_terraform::ForeignProvider;
 
 use super::View;
@@ -34,7 +35,7 @@ fn notices(catalog: &SchemaCatalog, view: &View) -> Vec<String> {
         .collect();
     let given = [("--include", &view.includes), ("--exclude", &view.excludes)];
     let named = given.into_iter().flat_map(|(option, names)| names.iter().map(move |name| (option, name)));
-    let unknown = named.filter(|(_, name)| !known.contains(&name.as_str()));
+    let unknown = named.filter(|(_, name)| !known.iter().any(|known| matches_filter(name, known)));
     let notice = |(option, name): (&str, &String)| {
         let hint = similar(name, known.iter().copied()).map(|known| format!("\nhint: did you mean {known}?"));
         format!("ignoring {option} {name}: not found in the provider schema{}", hint.unwrap_or_default())
@@ -55,7 +56,7 @@ mod tests {
         schema.data_sources.insert("time_zone".into(), Schema::default());
         let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
         let view = View {
-            includes: names(&["time_static", "time_zone", "time_statik"]),
+            includes: names(&["time_static", "time_z*", "time_statik"]),
             excludes: names(&["other"]),
             ..View::default()
         };

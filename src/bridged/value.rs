@@ -5,7 +5,8 @@
 //! {"local":{"path":"./terraform-provider-mine"}}
 //! ```
 //!
-//! `hashes`, `platforms`, `repairs`, `replacementOrder` and `refreshBeforeUpdate` are denobridge extensions, which the Go plugin ignores.
+//! `hashes`, `platforms`, `modules`, `repairs`, `replacementOrder` and `refreshBeforeUpdate` are denobridge extensions,
+//! which the Go plugin ignores.
 
 use denobridge_registry::{PackageHash, Platform};
 use denobridge_sdk_gen::{Repair, Repairs};
@@ -27,6 +28,8 @@ struct Value {
     excludes: Vec<String>,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     provider_name: String,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    modules: bool,
     /// The enabled repairs. Absent means all except `identifiers`, so that existing SDKs keep their property names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     repairs: Option<Vec<String>>,
@@ -91,6 +94,7 @@ pub(super) fn write(record: &Record, view: &View) -> Vec<u8> {
         includes: view.includes.clone(),
         excludes: view.excludes.clone(),
         provider_name: view.package.clone().unwrap_or_default(),
+        modules: view.modules,
         repairs: (view.repairs != Repairs::all()).then(|| view.repairs.names().map(str::to_owned).collect()),
         lifecycle: view.lifecycle,
     };
@@ -126,6 +130,7 @@ pub(super) fn read(parameter: &[u8]) -> Result<Wanted, String> {
         includes: value.includes,
         excludes: value.excludes,
         package: Some(value.provider_name).filter(|name| !name.is_empty()),
+        modules: value.modules,
         repairs,
         lifecycle: value.lifecycle,
     };

@@ -241,7 +241,11 @@ impl Described {
         let parameterization = parameter.map(|bytes| BasePlugin { name, version, parameter: bytes.to_vec() });
         let stored = parameter.and_then(|bytes| ScriptParameter::read(bytes).ok());
         let target = stored.map_or(Target::Portable, |stored| stored.denobridge.target);
-        let package = self.generate(&PackageOptions { parameterization, ..self.options.clone() }, target)?;
+        let mut options = PackageOptions { parameterization, ..self.options.clone() };
+        if parameter.is_some() {
+            options.plugin_download_url = self.plugin.download_url();
+        }
+        let package = self.generate(&options, target)?;
         Ok(ServedPackage {
             provider: self.provider,
             package,

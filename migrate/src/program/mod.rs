@@ -123,9 +123,13 @@ pub(crate) struct Declaration {
 }
 
 impl Declaration {
-    /// The class in the package's SDK.
-    fn class(&self) -> &str {
-        if self.token.starts_with(PROVIDER_PREFIX) { "Provider" } else { class_in(&self.token) }
+    /// The path of the class in the package's SDK. `spell` converts the name of a module.
+    fn class(&self, spell: fn(&str) -> String) -> String {
+        if self.token.starts_with(PROVIDER_PREFIX) {
+            return "Provider".to_owned();
+        }
+        let class = class_in(&self.token);
+        module_in(&self.token).map_or_else(|| class.to_owned(), |module| format!("{}.{class}", spell(module)))
     }
 
     /// The options, by their names in TypeScript.
@@ -138,6 +142,12 @@ impl Declaration {
         let options = options.into_iter().chain(flags).chain([("ignoreChanges", ignored)]);
         options.filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
     }
+}
+
+/// The SDK module in a type token, unless it is the root module.
+pub(crate) fn module_in(token: &str) -> Option<&str> {
+    let (_, module) = token.rsplit_once(':')?.0.split_once(':')?;
+    module.split('/').next().filter(|module| *module != "index")
 }
 
 /// The last part of a type token.

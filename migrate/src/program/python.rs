@@ -58,7 +58,7 @@ fn source(program: &Program) -> String {
         let options = keyword_arguments(&declaration.options());
         arguments.extend((!options.is_empty()).then(|| bracketed("opts=pulumi.ResourceOptions(", options, ")")));
         let (identifier, module) = (&declaration.identifier, &program.imports[declaration.package].identifier);
-        let call = format!("{identifier} = {module}.{}(", declaration.class());
+        let call = format!("{identifier} = {module}.{}(", declaration.class(python_name));
         let call = if arguments.len() > 1 { lines(&call, &arguments, ")") } else { bracketed(&call, arguments, ")") };
         let _ = writeln!(body, "\n{call}");
     }

@@ -70,7 +70,7 @@ fn source(program: &Program) -> String {
         let options = Some(declaration.options()).filter(|options| !options.is_empty());
         let options = options.map(|options| format!(", {}", object(&options))).unwrap_or_default();
         let (identifier, module) = (&declaration.identifier, &program.imports[declaration.package].identifier);
-        let (class, name) = (declaration.class(), string(&declaration.name));
+        let (class, name) = (declaration.class(str::to_owned), string(&declaration.name));
         let _ = writeln!(body, "\nconst {identifier} = new {module}.{class}({name}, {properties}{options});");
     }
     if body.contains("jsonencode(") {

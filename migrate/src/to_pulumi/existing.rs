@@ -6,7 +6,7 @@ use std::path::Path;
 use denobridge_process::user_file;
 use serde_yaml_ng::Value as Yaml;
 
-use crate::program::class_in;
+use crate::program::{class_in, module_in};
 
 const SEARCH_DEPTH: usize = 4;
 const EXTENSIONS: [&str; 9] = ["cs", "fs", "go", "java", "js", "py", "ts", "yaml", "yml"];
@@ -28,7 +28,7 @@ impl ExistingProgram {
     }
 
     pub fn identifier(&self, token: &str, name: &str) -> Option<&String> {
-        self.identifiers.get(&(class_in(token).to_owned(), name.to_owned()))
+        self.identifiers.get(&(qualified_class(token), name.to_owned()))
     }
 
     pub fn identifiers(&self) -> impl Iterator<Item = &String> {
@@ -58,26 +58,30 @@ impl ExistingProgram {
     }
 }
 
+/// The class with its module, because several modules can have a class of the same name.
+fn qualified_class(token: &str) -> String {
+    module_in(token).into_iter().chain([class_in(token)]).collect::<Vec<_>>().join(".")
+}
+
 type Declared = Vec<((String, String), String)>;
 
 fn in_yaml(text: &str) -> Declared {
     let program: Yaml = serde_yaml_ng::from_str(text).unwrap_or_default();
     let declared = |(key, resource): (&Yaml, &Yaml)| {
         let name = resource["name"].as_str().map(|name| name.replace("$$", "$")).or(key.as_str().map(str::to_owned))?;
-        Some(((class_in(resource["type"].as_str()?).to_owned(), name), key.as_str()?.to_owned()))
+        Some(((qualified_class(resource["type"].as_str()?), name), key.as_str()?.to_owned()))
     };
     program["resources"].as_mapping().into_iter().flatten().filter_map(declared).collect()
 }
 
-/// Finds statements of the form `IDENTIFIER = package.Class("name"`.
+/// Finds statements of the form `IDENTIFIER = package.Class("name"`, with an optional module.
 fn in_code(text: &str) -> Declared {
     let declared = |(position, _): (usize, &str)| {
         let (target, call) = text[..position].rsplit('\n').next()?.split_once('=')?;
         let identifier = target.trim_end().rsplit(' ').next()?;
-        Some((
-            (call.rsplit_once('.')?.1.to_owned(), string_at(text[position + 1..].trim_start())?),
-            identifier.to_owned(),
-        ))
+        // Python appends an underscore to a module whose name is a keyword.
+        let class = call.split_once('.')?.1.replace("_.", ".");
+        Some(((class, string_at(text[position + 1..].trim_start())?), identifier.to_owned()))
     };
     text.match_indices('(').filter_map(declared).collect()
 }
@@ -98,6 +102,14 @@ fn string_at(text: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn class_includes_its_module() {
+        let expected = [((qualified_class("aws:lambda/alias:Alias"), "a".to_owned()), "live".to_owned())];
+        assert_eq!(in_yaml("resources:\n  live: {type: 'aws:lambda:Alias', name: a}"), expected);
+        assert_eq!(in_code("live = aws.lambda_.Alias('a')"), expected);
+        assert_ne!(in_code("const live = new aws.kms.Alias('a', {});"), expected);
+    }
 
     #[test]
     fn finds_identifiers_in_each_language() {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use denobridge_process::files::{relative, without_dots};
 use denobridge_pulumi::Parameter;
 use denobridge_pulumi::conversion::Converter;
-use denobridge_sdk_gen::ComponentKind;
+use denobridge_sdk_gen::{ComponentKind, matches_filter};
 
 use super::source::Source;
 use crate::console::Console;
@@ -109,8 +109,8 @@ fn include(arguments: &mut Vec<String>, types: &BTreeSet<&str>) -> bool {
     let separate = arguments.windows(2).filter(|pair| pair[0] == "--include").map(|pair| pair[1].as_str());
     let lists = separate.chain(arguments.iter().filter_map(|argument| argument.strip_prefix("--include=")));
     let included: BTreeSet<_> = lists.flat_map(|list| list.split(',')).collect();
-    let missing: Vec<_> =
-        types.iter().copied().filter(|name| !included.is_empty() && !included.contains(name)).collect();
+    let is_included = |name: &str| included.iter().any(|pattern| matches_filter(pattern.trim(), name));
+    let missing: Vec<_> = types.iter().copied().filter(|name| !included.is_empty() && !is_included(name)).collect();
     arguments.extend((!missing.is_empty()).then(|| format!("--include={}", missing.join(","))));
     !missing.is_empty()
 }
@@ -153,7 +153,7 @@ async fn load(source: &str, context: &Source<'_>, report: &mut Report) -> Result
     let size = converter.package().package.names.tokens().filter(|(kind, _)| *kind == ComponentKind::Resource).count();
     if size > LARGE_PROVIDER
         && added.is_none()
-        && !arguments.iter().any(|it| it.starts_with("--include") || it.starts_with("--exclude"))
+        && !arguments.iter().any(|it| it.starts_with("--include") || it.starts_with("--exclude") || it == "--modules")
     {
         arguments.push(format!("--include={}", Vec::from_iter(types).join(",")));
         converter = package::load(host, Parameter::Arguments(arguments.clone()), folder).await?;

@@ -395,9 +395,9 @@ fn distinct(texts: impl IntoIterator<Item = String>) -> Vec<String> {
 
 fn unknown_resource(package: &LoadedPackage, token: &str) -> Failure {
     Failure::InvalidRequest(format!(
-        "{}\nhint: if the stack has resources of this type, restore the script or provider version that defined \
-         the type, and destroy those resources first. To remove a resource from the state without deleting it, \
-         run `pulumi state delete URN`.",
+        "{}\nhint: check the type's spelling and the package's options. If the stack has resources of this type, \
+         restore the script or provider version that defined the type, and destroy those resources first. To remove a \
+         resource from the state without deleting it, run `pulumi state delete URN`.",
         unknown(package, "resource type", token)
     ))
 }

@@ -4,10 +4,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use denobridge_core::schema::{Block, CatalogError, FunctionSignature, SchemaCatalog, SchemaKind};
+use rustc_hash::FxHashMap;
 
 use super::fields::Builder;
-use super::naming::component_token;
-use super::{BridgedOptions, Repair, kinds, tokens};
+use super::naming::{ROOT, component_token};
+use super::{BridgedOptions, BridgedRefinements, Repair, kinds, services, tokens};
 use crate::error::{GenerateError, SchemaError, skip_invalid};
 use crate::names::{ComponentNames, NameSource, ObjectNames, ResourceId, Returns, own_inputs};
 use crate::native::ComponentKind;
@@ -16,9 +17,12 @@ use crate::native::ComponentKind;
 pub(super) struct Components {
     pub(super) catalog: SchemaCatalog,
     pub(super) options: BridgedOptions,
+    pub(super) refinements: BridgedRefinements,
     pub(super) provider: Arc<ObjectNames>,
     /// Resources, data sources, functions, then the [new kinds](kinds). Each kind is sorted by type name.
     pub(super) all: Vec<Component>,
+    /// The indexes in `all`, by the token that a component has with the opposite setting of `modules`.
+    equivalents: OnceLock<FxHashMap<Arc<str>, Vec<usize>>>,
     prefix: String,
     renamed: AtomicBool,
 }
@@ -27,15 +31,23 @@ pub(super) struct Components {
 pub(super) struct Component {
     pub(super) kind: ComponentKind,
     pub(super) type_name: Arc<str>,
+    /// The SDK module.
+    pub(super) module: String,
     /// The last segment of the token.
     pub(super) name: String,
     pub(super) token: Arc<str>,
+    /// For a component in a service's module: its token in a package without modules.
+    pub(super) alias: Option<Arc<str>>,
     names: OnceLock<Arc<ComponentNames>>,
 }
 
 impl Components {
     /// Assigns tokens without decoding any component's schema.
-    pub(super) fn new(catalog: SchemaCatalog, options: BridgedOptions) -> Result<Self, SchemaError> {
+    pub(super) fn new(
+        catalog: SchemaCatalog,
+        options: BridgedOptions,
+        refinements: BridgedRefinements,
+    ) -> Result<Self, SchemaError> {
         let tokens = tokens::compute(&catalog, &options)?;
         let new_kinds = options.repairs.contains(Repair::NewKinds).then(|| kinds::names(&catalog, &options, &tokens));
         let go_bridge_kinds = [
@@ -46,14 +58,20 @@ impl Components {
         let mut all = Vec::new();
         for (kind, names) in go_bridge_kinds.into_iter().chain(new_kinds.into_iter().flatten()) {
             all.extend(names.into_iter().map(|(type_name, name)| {
-                let token = component_token(options.package_name(), &name).into();
-                Component { kind, type_name, name, token, names: OnceLock::new() }
+                let token = |module: &str, name: &str| component_token(options.package_name(), module, name).into();
+                let alias = refinements.modules.then(|| token(ROOT, &name));
+                let (module, name) =
+                    if refinements.modules { services::locate(kind, &type_name) } else { (ROOT.to_owned(), name) };
+                Component { kind, type_name, token: token(&module, &name), module, name, alias, names: OnceLock::new() }
             }));
+        }
+        if refinements.modules {
+            services::check_distinct(&all)?;
         }
         let (prefix, renamed) = (tokens.prefix, AtomicBool::new(false));
         let provider =
             Builder::new(&options, &prefix, &renamed).block(&catalog.provider().block, "provider configuration", 0)?;
-        Ok(Self { catalog, options, provider, all, prefix, renamed })
+        Ok(Self { catalog, options, refinements, provider, all, equivalents: OnceLock::new(), prefix, renamed })
     }
 
     /// Whether the `identifiers` repair renamed anything in the tables built so far.
@@ -129,18 +147,41 @@ impl Components {
     }
 
     fn resource_fields(&self, type_name: &str) -> Result<Option<Arc<ObjectNames>>, GenerateError> {
+        let Some(resource) = self.resource(type_name) else { return Ok(None) };
+        skip_invalid(self.names(resource).map(|names| Arc::clone(&names.fields)))
+    }
+
+    pub(super) fn resource(&self, type_name: &str) -> Option<&Component> {
         // Resources come first, both in `all` and in the order of kinds.
         let position = self
             .all
             .binary_search_by_key(&(ComponentKind::Resource, type_name), |other| (other.kind, &other.type_name));
-        let Some(resource) = position.ok().and_then(|position| self.all.get(position)) else { return Ok(None) };
-        skip_invalid(self.names(resource).map(|names| Arc::clone(&names.fields)))
+        self.all.get(position.ok()?)
     }
 }
 
 impl NameSource for Components {
     fn get(&self, index: usize) -> Result<Option<&Arc<ComponentNames>>, GenerateError> {
         self.all.get(index).map(|component| self.names(component)).transpose()
+    }
+
+    /// While a stack adds or removes `--modules`, the engine sends one provider the tokens of the state and of the program.
+    fn find_equivalent(&self, token: &str) -> Option<usize> {
+        let equivalents = self.equivalents.get_or_init(|| {
+            let mut indexes = FxHashMap::<_, Vec<_>>::default();
+            for (index, component) in self.all.iter().enumerate() {
+                let token = component.alias.clone().unwrap_or_else(|| {
+                    let (module, name) = services::locate(component.kind, &component.type_name);
+                    component_token(self.options.package_name(), &module, &name).into()
+                });
+                indexes.entry(token).or_default().push(index);
+            }
+            indexes
+        });
+        match equivalents.get(token)?[..] {
+            [index] => Some(index),
+            _ => None,
+        }
     }
 }
 

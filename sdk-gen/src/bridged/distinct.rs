@@ -5,28 +5,21 @@ use std::rc::Rc;
 use rustc_hash::FxHashMap;
 
 use super::module::Module;
+use super::naming::with_suffix;
 use super::template::{Definition, Template, Types};
-use crate::package::spec::TypeSpec;
 
 /// Renames the module's types that collide with `taken`, and updates the references to them.
 pub(super) fn rename_collisions(module: &mut Module, taken: &Types<Template>) -> serde_json::Result<()> {
     let mut renamed = FxHashMap::default();
     for token in collisions(&module.types, taken)? {
         let Some(ty) = module.types.remove(&token) else { continue };
-        let mut candidates = (2..).map(|number| numbered(&token, number));
+        let mut candidates = (2..).map(|number| Rc::<str>::from(with_suffix(&token, &format!("V{number}"))));
         let free = candidates.find(|free| !taken.contains_key(free) && !module.types.contains_key(free));
         let free = free.unwrap_or_default();
         module.types.insert(Rc::clone(&free), ty);
         renamed.insert(token, free);
     }
-    for reference in module.types.values_mut().flat_map(|ty| &mut ty.references) {
-        if let Some(token) = renamed.get(reference) {
-            *reference = Rc::clone(token);
-        }
-    }
-    let mut update = |ty: &mut TypeSpec| ty.replace_tokens(&mut |token| renamed.get(token).map(|token| &**token));
-    module.resources.values_mut().for_each(|resource| resource.for_each_type(&mut update));
-    module.functions.values_mut().for_each(|function| function.for_each_type(&mut update));
+    module.rename_references(&renamed);
     Ok(())
 }
 
@@ -51,11 +44,4 @@ fn collisions(types: &Types<Definition>, taken: &Types<Template>) -> serde_json:
         found.push(Rc::clone(token));
     }
     Ok(found)
-}
-
-/// `p:index/Foo:Foo` → `p:index/FooV2:FooV2`.
-fn numbered(token: &str, number: usize) -> Rc<str> {
-    let (module, name) = token.rsplit_once(':').unwrap_or(("", token));
-    let module = module.strip_suffix(name).unwrap_or(module);
-    format!("{module}{name}V{number}:{name}V{number}").into()
 }

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use super::module::Module;
 use super::template::{Definition, NamedType, Template, Types, write_escaped};
 use super::writer::Context;
-use super::{Repair, distinct};
+use super::{Repair, distinct, sharing};
 use crate::error::SchemaError;
 use crate::languages::dotnet;
 use crate::package::spec::PackageSpec;
@@ -19,11 +19,23 @@ pub(super) struct Document<'c> {
     types: Types<Template>,
     resources: BTreeMap<String, Box<str>>,
     functions: BTreeMap<String, Box<str>>,
+    /// The [`sharing::output_types`] of each resource.
+    output_types: BTreeMap<String, Vec<Rc<str>>>,
 }
 
 impl<'c> Document<'c> {
     pub(super) fn new(context: Context<'c>) -> Self {
-        Self { context, types: Types::new(), resources: BTreeMap::new(), functions: BTreeMap::new() }
+        let (types, resources, functions, output_types) = Default::default();
+        Self { context, types, resources, functions, output_types }
+    }
+
+    /// Like [`Self::add`], but shares identical types. `listed` is the resource whose objects a list returns.
+    pub(super) fn add_shared(&mut self, mut module: Module, listed: Option<&str>) -> Result<(), SchemaError> {
+        if let Some(types) = listed.and_then(|token| self.output_types.get(token)) {
+            sharing::use_resource_types(&mut module, types);
+        }
+        sharing::share_types(&mut module).map_err(|error| SchemaError::json(self.context.package, &error))?;
+        self.add(module)
     }
 
     /// Adds a module. If two different types have the same token, the first one keeps it. The second is numbered if the
@@ -45,6 +57,7 @@ impl<'c> Document<'c> {
             }
         }
         for (token, resource) in module.resources {
+            self.output_types.entry(token.clone()).or_insert_with(|| sharing::output_types(&resource));
             self.resources.entry(token).or_insert(serde_json::to_string(&resource)?.into());
         }
         for (token, function) in module.functions {

@@ -3,14 +3,15 @@
 use super::components::{Component, Components};
 use super::document::Document;
 use super::module::{self, Module};
-use super::naming::lower_first;
+use super::naming::{ROOT, lower_first};
 use super::references::References;
 use super::writer::Context;
 use super::{kinds, package};
 use crate::error::{GenerateError, skip_invalid};
 use crate::native::ComponentKind;
 use crate::options::BasePlugin;
-use crate::package::parameterization_spec;
+use crate::package::spec::AliasSpec;
+use crate::package::{functions, parameterization_spec};
 
 /// The package schema as JSON. See [`generate_bridged_lazily`](super::generate_bridged_lazily) for the parameter.
 pub(super) fn package_schema(
@@ -19,15 +20,22 @@ pub(super) fn package_schema(
 ) -> Result<String, GenerateError> {
     let options = &components.options;
     let references = references(components);
-    let context = Context { package: options.package_name(), references: &references, repairs: &options.repairs };
+    let context =
+        Context { package: options.package_name(), module: ROOT, references: &references, repairs: &options.repairs };
     let mut spec = package::package_spec(options)?;
+    spec.plugin_download_url = components.refinements.plugin_download_url.clone().unwrap_or_default();
     let mut document = Document::new(context);
 
     let settings = &components.catalog.provider().block;
     document.add(package::provider(context, &components.provider, settings, &mut spec))?;
     document.add(package::configuration(context, &components.provider, settings, &mut spec))?;
     for component in by_precedence(components) {
-        match skip_invalid(module_of(components, component, context)) {
+        match skip_invalid(module_of(components, component, Context { module: &component.module, ..context })) {
+            Ok(Some(module)) if components.refinements.modules => {
+                let listed = components.resource(&component.type_name);
+                let listed = listed.filter(|_| component.kind == ComponentKind::ListResource);
+                document.add_shared(in_service(module, component), listed.map(|resource| &*resource.token))?;
+            }
             Ok(module) => document.add(module.unwrap_or_default())?,
             // If several components fail, report the same one as `generate_bridged`.
             Err(error) => return components.build_all().and(Err(error)),
@@ -41,6 +49,19 @@ pub(super) fn package_schema(
             Some(parameterization_spec(&BasePlugin { parameter: parameter.into(), ..base.clone() }));
     }
     Ok(document.finish(spec)?)
+}
+
+/// Adds the aliases, and avoids the function signatures that Pulumi's generators fail on. Without modules, either
+/// would change existing SDKs.
+fn in_service(mut module: Module, component: &Component) -> Module {
+    for resource in module.resources.values_mut() {
+        resource.aliases.extend(component.alias.iter().map(|token| AliasSpec { token: token.to_string() }));
+    }
+    for function in module.functions.values_mut() {
+        functions::put_primitive_result_in_object(function);
+        functions::name_object_arguments(function);
+    }
+    module
 }
 
 /// Orders components by their claim to a contested type name. In the Go bridge, the module that sorts last wins. The
@@ -69,7 +90,11 @@ fn module_of(components: &Components, component: &Component, context: Context<'_
 fn references(components: &Components) -> References {
     let names = |kind| {
         let of_kind = components.all.iter().filter(|component| component.kind == kind);
-        of_kind.map(|component| (component.type_name.to_string(), component.name.clone())).collect()
+        let qualified = |Component { module, name, .. }: &Component| match &**module {
+            ROOT => name.clone(),
+            module => format!("{module}.{name}"),
+        };
+        of_kind.map(|component| (component.type_name.to_string(), qualified(component))).collect()
     };
     References {
         package: components.options.package_name().to_owned(),

@@ -60,7 +60,7 @@ fn free_name(name: &str, taken: &mut BTreeSet<String>) -> String {
 /// A component called `name`.
 pub(super) fn module(context: Context<'_>, name: &str, names: &ComponentNames, schema: &Schema) -> Module {
     let (fields, docs) = (&*names.fields, Docs::Block(&schema.block));
-    let mut writer = Writer::new(context, "index");
+    let mut writer = Writer::new(context);
     writer.objects.visit(name, fields.fields().filter(|field| field.is_input()), docs, Side::Input);
     writer.objects.visit(name, fields.fields().filter(|field| field.is_output()), docs, Side::Output);
     if let Returns::Object(result) = &names.returns {

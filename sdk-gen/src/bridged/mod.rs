@@ -11,17 +11,18 @@
 //!
 //! | Step | Modules |
 //! |---|---|
-//! | Derive names | [`inflect`], [`naming`], [`tokens`] |
+//! | Derive names | [`filter`], [`inflect`], [`naming`], [`tokens`], [`services`] |
 //! | Build name tables on first use | [`components`], [`fields`], [`repeated`], [`identifiers`] |
 //! | Describe one component | [`module`], [`kinds`], [`types`], [`writer`] |
 //! | Rewrite descriptions | [`text`], [`references`] |
-//! | Merge components into the package schema | [`generate`], [`document`], [`distinct`], [`template`] |
+//! | Merge components into the package schema | [`generate`], [`document`], [`sharing`], [`distinct`], [`template`] |
 //! | Serve `pulumi convert` | [`mod@mapping`] |
 
 mod components;
 mod distinct;
 mod document;
 mod fields;
+mod filter;
 mod generate;
 mod identifiers;
 mod inflect;
@@ -33,6 +34,8 @@ mod package;
 mod references;
 mod repairs;
 mod repeated;
+mod services;
+mod sharing;
 mod template;
 mod text;
 mod tokens;
@@ -45,6 +48,7 @@ use std::sync::Arc;
 use denobridge_core::schema::{ProviderSchema, SchemaCatalog};
 
 use self::components::Components;
+pub use self::filter::matches_filter;
 pub use self::mapping::{catalog_mapped_provider, catalog_mapping, mapped_provider, mapping, mapping_with_functions};
 pub use self::package::unparameterized;
 pub use self::repairs::{Repair, Repairs};
@@ -65,7 +69,7 @@ pub struct BridgedOptions {
     /// Overrides the package name, which defaults to the provider name.
     pub package: Option<String>,
     /// Terraform names of the resources, data sources and functions to include. Empty means all. Unknown names are
-    /// ignored.
+    /// ignored, and `*` matches any text.
     pub includes: BTreeSet<String>,
     /// Terraform names of the components to exclude.
     pub excludes: BTreeSet<String>,
@@ -99,8 +103,19 @@ impl BridgedOptions {
 
     /// Whether the filters include the component with this Terraform name.
     fn offers(&self, name: &str) -> bool {
-        !self.excludes.contains(name) && (self.includes.is_empty() || self.includes.contains(name))
+        let matches = |patterns: &BTreeSet<String>| patterns.iter().any(|pattern| matches_filter(pattern, name));
+        !matches(&self.excludes) && (self.includes.is_empty() || matches(&self.includes))
     }
+}
+
+/// Options that the Go bridge does not have.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BridgedRefinements {
+    /// Groups the components into one module for each service, and shares identical nested types.
+    pub modules: bool,
+    /// The URL from which the engine downloads the base plugin.
+    pub plugin_download_url: Option<String>,
 }
 
 /// Generates the package for a bridged provider.
@@ -108,7 +123,7 @@ impl BridgedOptions {
 /// # Errors
 /// The options are invalid, or Pulumi cannot represent a name or type. The latter is rare with all repairs enabled.
 pub fn generate_bridged(schema: &ProviderSchema, options: &BridgedOptions) -> Result<Package, SchemaError> {
-    let components = validated(schema.clone().into(), options)?;
+    let components = validated(schema.clone().into(), options, BridgedRefinements::default())?;
     let names = components.build_all().map_err(|error| schema_error(error, options))?;
     let text = generate::package_schema(&components, None).map_err(|error| schema_error(error, options))?;
     let names = PackageNames::new(options.package_name().into(), components.provider, names);
@@ -128,7 +143,20 @@ pub fn generate_bridged_lazily(
     options: &BridgedOptions,
     parameter_without_identifiers: Option<Vec<u8>>,
 ) -> Result<Package, SchemaError> {
-    let components = Arc::new(validated(catalog.clone(), options)?);
+    generate_bridged_refined(catalog, options, BridgedRefinements::default(), parameter_without_identifiers)
+}
+
+/// Like [`generate_bridged_lazily`], with further options.
+///
+/// # Errors
+/// See [`generate_bridged_lazily`].
+pub fn generate_bridged_refined(
+    catalog: &SchemaCatalog,
+    options: &BridgedOptions,
+    refinements: BridgedRefinements,
+    parameter_without_identifiers: Option<Vec<u8>>,
+) -> Result<Package, SchemaError> {
+    let components = Arc::new(validated(catalog.clone(), options, refinements)?);
     let listed = components.all.iter().map(|component| (component.kind, &component.type_name, &component.token));
     let provider = Arc::clone(&components.provider);
     let names = PackageNames::with_source(options.package_name().into(), provider, components.clone(), listed);
@@ -143,18 +171,23 @@ pub fn generate_bridged_lazily(
 /// The provider cannot become a package; see [`generate_bridged`].
 pub fn needs_identifier_repair(schema: &ProviderSchema, options: &BridgedOptions) -> Result<bool, SchemaError> {
     let repairs = options.repairs.clone().with_identifiers(true);
-    let components = Components::new(schema.clone().into(), BridgedOptions { repairs, ..options.clone() })?;
+    let repaired = BridgedOptions { repairs, ..options.clone() };
+    let components = Components::new(schema.clone().into(), repaired, BridgedRefinements::default())?;
     components.build_all().map_err(|error| schema_error(error, options))?;
     Ok(components.has_renamed_identifiers())
 }
 
 /// Lists the components and validates the options.
-fn validated(catalog: SchemaCatalog, options: &BridgedOptions) -> Result<Components, SchemaError> {
+fn validated(
+    catalog: SchemaCatalog,
+    options: &BridgedOptions,
+    refinements: BridgedRefinements,
+) -> Result<Components, SchemaError> {
     let both: Vec<_> = options.includes.intersection(&options.excludes).cloned().collect();
     if !both.is_empty() {
         return Err(SchemaError::IncludedAndExcluded { tokens: both.join(", ") });
     }
-    let components = Components::new(catalog, options.clone())?;
+    let components = Components::new(catalog, options.clone(), refinements)?;
     package::package_spec(options)?;
     Ok(components)
 }

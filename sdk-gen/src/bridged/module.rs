@@ -1,8 +1,10 @@
 //! Builds a module for each component and its types.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use denobridge_core::schema::{Block, FunctionSignature};
+use rustc_hash::FxHashMap;
 
 use super::naming::component_token;
 use super::template::{Definition, Types};
@@ -22,10 +24,28 @@ pub(super) struct Module {
     pub(super) functions: BTreeMap<String, FunctionSpec>,
 }
 
+impl Module {
+    /// Visits the types of the components' own properties.
+    pub(super) fn for_each_type(&mut self, visit: &mut impl FnMut(&mut TypeSpec)) {
+        self.resources.values_mut().for_each(|resource| resource.for_each_type(visit));
+        self.functions.values_mut().for_each(|function| function.for_each_type(visit));
+    }
+
+    /// Replaces each reference to a key of `renamed` with its value.
+    pub(super) fn rename_references(&mut self, renamed: &FxHashMap<Rc<str>, Rc<str>>) {
+        for reference in self.types.values_mut().flat_map(|ty| &mut ty.references) {
+            if let Some(token) = renamed.get(reference) {
+                *reference = Rc::clone(token);
+            }
+        }
+        self.for_each_type(&mut |ty| ty.replace_tokens(&mut |token| renamed.get(token).map(|token| &**token)));
+    }
+}
+
 /// A resource called `name`.
 pub(super) fn resource(context: Context<'_>, name: &str, names: &ComponentNames, block: &Block) -> Module {
     let (fields, docs) = (&*names.fields, Docs::Block(block));
-    let mut writer = Writer::new(context, "index");
+    let mut writer = Writer::new(context);
     writer.objects.visit(name, fields.fields().filter(|field| is_input(field)), docs, Side::Input);
     writer.objects.visit(name, fields.fields(), docs, Side::Output);
     writer.objects.visit(name, fields.fields(), docs, Side::Input);
@@ -52,7 +72,7 @@ pub(super) fn resource(context: Context<'_>, name: &str, names: &ComponentNames,
 /// A data source called `name`.
 pub(super) fn data_source(context: Context<'_>, name: &str, names: &ComponentNames, block: &Block) -> Module {
     let (fields, docs) = (&*names.fields, Docs::Block(block));
-    let mut writer = Writer::new(context, "index");
+    let mut writer = Writer::new(context);
     writer.objects.visit(name, fields.fields().filter(|field| is_input(field)), docs, Side::Input);
     writer.objects.visit(name, fields.fields(), docs, Side::Output);
     let object = |what: &str, side, keep: fn(&Field) -> bool| ObjectTypeSpec {
@@ -81,7 +101,7 @@ pub(super) fn function(
     returns: &Returns,
     signature: &FunctionSignature,
 ) -> Result<Module, SchemaError> {
-    let mut types = FunctionTypes { package: context.package, types: BTreeMap::new() };
+    let mut types = FunctionTypes { context, types: BTreeMap::new() };
     let mut inputs = ObjectTypeSpec::default();
     let documented = signature.parameters.iter().chain(&signature.variadic);
     for (field, parameter) in parameters.iter().zip(documented) {
@@ -107,7 +127,7 @@ pub(super) fn function(
         outputs: Some(outputs),
         deprecation_message: signature.deprecation.clone().filter(|text| !text.is_empty()),
     };
-    let functions = [(component_token(context.package, name), spec)].into();
+    let functions = [(component_token(context.package, context.module, name), spec)].into();
     Ok(Module { types: types.types, functions, ..Module::default() })
 }
 

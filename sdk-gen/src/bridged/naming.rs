@@ -5,6 +5,9 @@ use std::collections::BTreeSet;
 use super::inflect;
 pub(super) use crate::languages::title as upper_first;
 
+/// The module of every component, unless the package has [services](super::services).
+pub(super) const ROOT: &str = "index";
+
 /// The Pulumi name of an attribute or block. For an array, `plural_of` holds the sibling names, and the name is
 /// pluralized unless a sibling already uses the plural.
 pub(super) fn property_name(terraform: &str, plural_of: Option<&BTreeSet<&str>>) -> String {
@@ -101,8 +104,15 @@ pub(super) fn type_name(parent: &str, property: &str, is_array: bool) -> String 
 }
 
 /// The token of a resource, data source or function.
-pub(super) fn component_token(package: &str, name: &str) -> String {
-    format!("{package}:index/{}:{name}", lower_first(name))
+pub(super) fn component_token(package: &str, module: &str, name: &str) -> String {
+    format!("{package}:{module}/{}:{name}", lower_first(name))
+}
+
+/// Extends the name in a type's token: `p:index/Foo:Foo` → `p:index/FooV2:FooV2`.
+pub(super) fn with_suffix(token: &str, suffix: &str) -> String {
+    let (module, name) = token.rsplit_once(':').unwrap_or(("", token));
+    let module = module.strip_suffix(name).unwrap_or(module);
+    format!("{module}{name}{suffix}:{name}{suffix}")
 }
 
 /// The token of a type.
@@ -147,7 +157,7 @@ mod tests {
             assert_eq!(pascal(name), expected, "{name}");
         }
         assert_eq!(function_name("rfc3339_parse"), "rfc3339Parse");
-        assert_eq!(component_token("p", "MyToken"), "p:index/myToken:MyToken");
+        assert_eq!(component_token("p", ROOT, "MyToken"), "p:index/myToken:MyToken");
     }
 
     /// Results from `golang.org/x/text/cases` with `NoLower`.
@@ -194,7 +204,7 @@ mod tests {
             match line.split('\t').collect::<Vec<_>>()[..] {
                 ["component", token] => {
                     let (package, name) = (token.split(':').next().unwrap(), token.rsplit(':').next().unwrap());
-                    assert_eq!(component_token(package, name), token);
+                    assert_eq!(component_token(package, ROOT, name), token);
                     seen[0] += 1;
                 }
                 // A plural is unchanged, whether it comes from the provider or the Go bridge.

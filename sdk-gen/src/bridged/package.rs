@@ -144,7 +144,7 @@ pub(super) fn configuration(
     spec: &mut PackageSpec,
 ) -> Module {
     let docs = Docs::Block(block);
-    let mut writer = Writer::new(context, "config");
+    let mut writer = Writer::new(Context { module: "config", ..context });
     for field in fields.fields() {
         let inside = docs.find(&field.terraform).inside;
         writer.objects.visit_shape(&field.pulumi, super::types::visible(field), inside, Side::Output);
@@ -163,7 +163,7 @@ pub(super) fn configuration(
 pub(super) fn provider(context: Context<'_>, fields: &ObjectNames, block: &Block, spec: &mut PackageSpec) -> Module {
     let docs = Docs::Block(block);
     let is_input = |field: &Field| field.optional || field.required;
-    let mut writer = Writer::new(context, "index");
+    let mut writer = Writer::new(context);
     writer.objects.visit("Provider", fields.fields().filter(|field| is_input(field)), docs, Side::Input);
     let is_input = |field: &Field| is_input(field) && &*field.pulumi != "id";
     let properties = writer.properties("Provider", fields, docs, Place::TopLevel, is_input);

@@ -9,7 +9,7 @@ use crate::languages::python;
 #[derive(Debug, Default)]
 pub(super) struct References {
     pub(super) package: String,
-    /// The Pulumi names of the resources of the package, by Terraform name.
+    /// The Pulumi names of the resources of the package, with any module, by Terraform name.
     pub(super) resources: BTreeMap<String, String>,
     /// The Pulumi names of the data sources, by Terraform name.
     pub(super) data_sources: BTreeMap<String, String>,
@@ -28,6 +28,15 @@ impl References {
     /// Rewrites likely identifiers: snake_case names between spaces, quotes, backticks or brackets, and single
     /// lowercase alphanumeric words between backticks.
     pub(super) fn rewrite(&self, text: &str) -> String {
+        self.replace(text, |spellings| spellings.span())
+    }
+
+    /// Like [`Self::rewrite`], but with one spelling for all languages.
+    pub(super) fn rewrite_plainly(&self, text: &str) -> String {
+        self.replace(text, |spellings| spellings.others)
+    }
+
+    fn replace(&self, text: &str, format: fn(Spellings) -> String) -> String {
         if !text.contains(['`', '_']) {
             return text.to_owned();
         }
@@ -37,7 +46,7 @@ impl References {
             let taken = match reference(rest) {
                 Some((name, length)) => {
                     let whole = &rest[..length];
-                    out.push_str(&self.spell(name, whole).span());
+                    out.push_str(&format(self.spell(name, whole)));
                     length
                 }
                 None => {

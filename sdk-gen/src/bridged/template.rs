@@ -37,6 +37,12 @@ pub(super) struct Template {
     shape: Box<str>,
 }
 
+impl Template {
+    pub(super) fn json(&self) -> &str {
+        &self.json
+    }
+}
+
 impl Definition {
     pub(super) fn new(spec: ObjectTypeSpec) -> Self {
         Self { spec, template: OnceCell::new() }

@@ -5,6 +5,15 @@ use super::references::References;
 
 /// Cleans a description. Code blocks are left alone.
 pub(super) fn clean(text: &str, references: &References) -> String {
+    clean_with(text, &|prose| references.rewrite(prose))
+}
+
+/// Like [`clean`], but without markup. Names have their TypeScript spelling.
+pub(super) fn plain(text: &str, references: &References) -> String {
+    clean_with(text, &|prose| references.rewrite_plainly(prose))
+}
+
+fn clean_with(text: &str, rewrite: &dyn Fn(&str) -> String) -> String {
     // Every rule needs one of these characters, and most descriptions have none.
     if !text.bytes().any(|byte| matches!(byte, b'`' | b'_' | b'>' | b'[' | b'\n')) {
         return text.trim().to_owned();
@@ -14,11 +23,11 @@ pub(super) fn clean(text: &str, references: &References) -> String {
     while let Some((start, end)) = code_block(rest) {
         let (before, after) = rest.split_at(end);
         let (prose, code) = before.split_at(start);
-        out.push_str(&clean_prose(prose, references));
+        out.push_str(&clean_prose(prose, rewrite));
         out.push_str(code);
         rest = after;
     }
-    out.push_str(&clean_prose(rest, references));
+    out.push_str(&clean_prose(rest, rewrite));
     out.trim().to_owned()
 }
 
@@ -34,7 +43,7 @@ pub(super) fn lines(text: &str) -> String {
     format!("{text}\n")
 }
 
-fn clean_prose(text: &str, references: &References) -> String {
+fn clean_prose(text: &str, rewrite: &dyn Fn(&str) -> String) -> String {
     if text.is_empty() {
         return String::new();
     }
@@ -42,7 +51,7 @@ fn clean_prose(text: &str, references: &References) -> String {
     let text = ["\n(Required)\n", "\n(Optional)\n"]
         .iter()
         .fold(text.as_str(), |text, prefix| text.strip_prefix(prefix).unwrap_or(text));
-    references.rewrite(&links(&footers(text)))
+    rewrite(&links(&footers(text)))
 }
 
 /// The range of the first fenced code block. The closing fence must end its line.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use denobridge_core::schema::{SchemaCatalog, SchemaKind};
 
-use super::naming::{component_token, function_name, pascal};
+use super::naming::{ROOT, component_token, function_name, pascal};
 use super::{BridgedOptions, Repair};
 use crate::error::SchemaError;
 use crate::native::ComponentKind;
@@ -33,7 +33,7 @@ pub(super) fn compute(catalog: &SchemaCatalog, options: &BridgedOptions) -> Resu
         catalog.functions().keys().filter(offered).map(|name| (Arc::clone(name), function_name(name))).collect();
     for (function, name) in &functions {
         if let Some((source, _)) = data_sources.iter().find(|(_, other)| *other == name) {
-            let token = component_token(options.package_name(), name);
+            let token = component_token(options.package_name(), ROOT, name);
             let (first, second) = (format!("the data source {source}"), format!("the function {function}"));
             return Err(SchemaError::TokenCollision { first, second, token });
         }

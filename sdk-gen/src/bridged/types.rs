@@ -24,8 +24,8 @@ pub(super) enum Side {
 /// The objects of a component, by the names of their types.
 pub(super) struct Objects<'s> {
     package: &'s str,
-    /// The module that types are in: `index` or `config`.
-    module: &'static str,
+    /// The SDK module that the types are in.
+    module: &'s str,
     /// Whether objects with the same name but different shapes get separate types.
     distinct: bool,
     /// Type names with their objects, in the order of their first visit.
@@ -57,7 +57,7 @@ pub(super) struct Child<'s> {
 }
 
 impl<'s> Objects<'s> {
-    pub(super) fn new(package: &'s str, module: &'static str, distinct: bool) -> Self {
+    pub(super) fn new(package: &'s str, module: &'s str, distinct: bool) -> Self {
         let (named, positions, children) = Default::default();
         Self { package, module, distinct, named, positions, children }
     }

@@ -18,10 +18,12 @@ use crate::names::{Field, ObjectNames, Shape};
 use crate::package::docs::{Docs, Entry};
 use crate::package::spec::{ObjectTypeSpec, Properties, PropertySpec, TypeSpec};
 
-/// Settings shared by the whole package.
+/// The settings for writing a component.
 #[derive(Clone, Copy)]
 pub(super) struct Context<'c> {
     pub(super) package: &'c str,
+    /// The SDK module of the component that is being written.
+    pub(super) module: &'c str,
     pub(super) references: &'c References,
     pub(super) repairs: &'c Repairs,
 }
@@ -49,10 +51,10 @@ impl Context<'_> {
         text::clean(text, self.references)
     }
 
-    /// Formats a deprecation message.
+    /// Formats a deprecation message. Pulumi prints these verbatim, so they cannot have the markup of descriptions.
     pub(super) fn deprecation(self, text: Option<&str>) -> Option<String> {
         let own_words = text.filter(|text| !text.is_empty() && self.repairs.contains(Repair::Deprecations));
-        text.map(|_| own_words.map_or_else(|| "Deprecated".to_owned(), |text| self.describe(text)))
+        text.map(|_| own_words.map_or_else(|| "Deprecated".to_owned(), |text| text::plain(text, self.references)))
     }
 
     pub(super) fn property(self, field: &Field, entry: &Entry<'_>, place: Place, ty: TypeSpec) -> PropertySpec {
@@ -106,9 +108,8 @@ impl Context<'_> {
 }
 
 impl<'s> Writer<'s> {
-    /// `module` is the module that types are in: `index` or `config`.
-    pub(super) fn new(context: Context<'s>, module: &'static str) -> Self {
-        let objects = Objects::new(context.package, module, context.repairs.contains(Repair::DistinctTypes));
+    pub(super) fn new(context: Context<'s>) -> Self {
+        let objects = Objects::new(context.package, context.module, context.repairs.contains(Repair::DistinctTypes));
         Self { context, objects }
     }
 
@@ -169,7 +170,7 @@ pub(super) fn required(fields: &ObjectNames, side: Side, keep: impl Fn(&Field) -
 
 /// The types of a function. Unlike resource types, array element types keep the plural name.
 pub(super) struct FunctionTypes<'c> {
-    pub(super) package: &'c str,
+    pub(super) context: Context<'c>,
     pub(super) types: Types<Definition>,
 }
 
@@ -189,7 +190,7 @@ impl FunctionTypes<'_> {
 
     fn named(&mut self, name: &str, table: &Arc<ObjectNames>) -> Result<TypeSpec, SchemaError> {
         let object = self.object(name, table)?;
-        let token = type_token(self.package, "index", name);
+        let token = type_token(self.context.package, self.context.module, name);
         let reference = TypeSpec::named(&token);
         match self.types.insert(token.as_str().into(), object.into()) {
             None => Ok(reference),

@@ -29,6 +29,11 @@ pub struct PackageNames {
 /// A list of components' tables, which may be built on demand.
 pub(crate) trait NameSource: Send + Sync + RefUnwindSafe {
     fn get(&self, index: usize) -> Result<Option<&Arc<ComponentNames>>, GenerateError>;
+
+    /// The index of the component that has this token with other package options.
+    fn find_equivalent(&self, _token: &str) -> Option<usize> {
+        None
+    }
 }
 
 struct Built(Vec<Arc<ComponentNames>>);
@@ -75,7 +80,8 @@ impl PackageNames {
     /// # Errors
     /// The package is lazy, and the component's schema cannot be decoded or represented in Pulumi.
     pub fn try_component(&self, token: &str) -> Result<Option<&Arc<ComponentNames>>, GenerateError> {
-        self.indexes.get(token).map_or(Ok(None), |index| self.source.get(*index))
+        let index = self.indexes.get(token).copied().or_else(|| self.source.find_equivalent(token));
+        index.map_or(Ok(None), |index| self.source.get(index))
     }
 
     /// Looks up a component by token.

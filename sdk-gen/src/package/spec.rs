@@ -97,6 +97,15 @@ pub(crate) struct ResourceSpec {
     pub(crate) methods: BTreeMap<&'static str, String>,
     #[serde(skip_serializing_if = "Option::is_none", serialize_with = "comments::deprecation")]
     pub(crate) deprecation_message: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) aliases: Vec<AliasSpec>,
+}
+
+/// A former token of a resource.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct AliasSpec {
+    #[serde(rename = "type")]
+    pub(crate) token: String,
 }
 
 /// A function.

@@ -6,8 +6,8 @@ use denobridge_core::cty::Type;
 use denobridge_core::provider::GetProviderSchemaResponse;
 use denobridge_core::schema::{CatalogError, ProviderSchema, Schema, SchemaCatalog, SchemaDecoder, SchemaKind};
 use denobridge_sdk_gen::{
-    BridgedOptions, GenerateError, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
-    generate_bridged_lazily, mapping_with_functions,
+    BridgedOptions, BridgedRefinements, GenerateError, Repairs, catalog_mapped_provider, catalog_mapping,
+    generate_bridged, generate_bridged_lazily, generate_bridged_refined, mapping_with_functions,
 };
 use denobridge_test_fixtures::odd_names::{self, component, options};
 use denobridge_test_fixtures::recorded;
@@ -128,4 +128,12 @@ fn the_parameter_depends_on_whether_identifiers_were_renamed() {
     // Base64 for `{}` from the options, and for `[]`.
     assert_eq!(parameter("with-dash"), "e30=");
     assert_eq!(parameter("valid"), "W10=");
+}
+
+#[test]
+fn schema_has_the_download_url() {
+    let mut refinements = BridgedRefinements::default();
+    refinements.plugin_download_url = Some("https://example.com/plugins".to_owned());
+    let package = generate_bridged_refined(&odd_names::provider().into(), &options(), refinements, None).unwrap();
+    assert_eq!(package.schema.to_value()["pluginDownloadURL"], "https://example.com/plugins");
 }

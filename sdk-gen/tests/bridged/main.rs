@@ -7,6 +7,7 @@ mod difference;
 mod goldens;
 mod identifiers;
 mod lazy;
+mod modules;
 mod pairs;
 mod repairs;
 mod repeated;

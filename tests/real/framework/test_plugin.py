@@ -94,7 +94,7 @@ def test_pulumi_finishes_a_failed_create(pulumi, workspace, timeout):
 
 
 def test_equal_value_can_be_partly_unknown(terraform, workspace):
-    for release, prefix in enumerate((r'{\"key\":', r'{ \"key\": ')):
+    for release, prefix in enumerate((r"{\"key\":", r"{ \"key\": ")):
         (workspace.directory / "main.tf").write_text(f"""
             resource "terraform_data" "source" {{
               input            = 1

@@ -61,7 +61,11 @@ class Package:
     def token(self, resource_type: str) -> str:
         if resource_type == self.schema["name"]:
             return f"pulumi:providers:{resource_type}"
-        tokens: dict[str, str] = {token.rpartition(":")[2].lower(): token for token in self.schema["resources"]}
+        tokens: dict[str, str] = {}
+        for token, definition in self.schema["resources"].items():
+            # With `--modules`, only the alias has the whole Terraform name.
+            flat = definition["aliases"][0]["type"] if "aliases" in definition else token
+            tokens[flat.rpartition(":")[2].lower()] = token
         return tokens["".join(resource_type.split("_")[1:])]
 
     def _properties(self, values: dict[str, Any], specs: dict[str, Any]) -> dict[str, Any]:

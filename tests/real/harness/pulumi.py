@@ -67,6 +67,11 @@ class Pulumi:
         for name, package in self.packages.items():
             self.packages[name] = package.released_as(mirror.publish(name, version), version)
 
+    def use_options(self, *options: str) -> None:
+        """Add every package again with these package options."""
+        self.packages = {name: self._package(name, *options) for name in self.packages}
+        self.configure()
+
     def configure(self) -> None:
         """Write the SDKs and the workspace's provider settings."""
         settings: dict[str, Any] = {}
@@ -156,10 +161,10 @@ class Pulumi:
             ok, applied, stderr = self._events("up", "--yes", "--skip-preview", "--plan=plan.json", fault=fault)
         return engine_events.outcome(ok, previewed + applied, stderr, previews=True)
 
-    def _package(self, provider: str) -> Package:
+    def _package(self, provider: str, *options: str) -> Package:
         # The YAML host loads the schema on every command, so the package includes only the types in use.
         types = ",".join(name for name in self.workspace.types if provider_of(name) == provider)
-        arguments = (str(self._installation.plugin), "--", str(provider_binary(provider)), "--include", types)
+        arguments = (str(self._installation.plugin), "--", str(provider_binary(provider)), "--include", types, *options)
         return self.workspace.session.once(
             arguments, lambda: Package(json.loads(self._query("package", "get-schema", *arguments)))
         )
@@ -193,8 +198,8 @@ class GoBridge(Pulumi):
     def _install(self, session: Session) -> Installation:
         return session.once(GoBridge, lambda: Installation(session, go_bridge_binary()))
 
-    def _package(self, provider: str) -> Package:
-        return replace(super()._package(provider), fill_required=True)
+    def _package(self, provider: str, *options: str) -> Package:
+        return replace(super()._package(provider, *options), fill_required=True)
 
 
 def _kill_processes_in(directory: Path) -> None:

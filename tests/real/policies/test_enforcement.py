@@ -173,3 +173,26 @@ def test_update_may_skip_a_previewed_replacement(open_project):
     result = project.run("pulumi", *project.apply, project.replace.replace("database", "a"))
     assert result.returncode == 0, result.stdout + result.stderr
     assert project.objects()["a.object"] != before["a.object"]
+
+
+def test_policy_covers_adopted_modules(open_project):
+    project = open_project("pulumi")
+    create(project)
+    before = project.objects()
+    project.pulumi.use_options("--modules")
+
+    def run(*arguments, **contents):
+        inputs = {name: {"filename": f"{name}.object", "content": text} for name, text in contents.items()}
+        project.pulumi.write(
+            resources={name: {"type": "local:file:File", "properties": inputs[name]} for name in inputs}
+        )
+        return project.run("pulumi", *arguments)
+
+    # The state has the old token in the first round, and the new one in the second.
+    for _ in range(2):
+        project.use_policy("guide")
+        for result in (run(*project.apply, database="other"), run(*project.apply), run(*project.destroy)):
+            assert re.search(r"^error: \[policy\] .*database", result.stderr, re.MULTILINE), result.stderr
+        result = run(*project.apply, database="orders")
+        assert result.returncode == 0, result.stdout + result.stderr
+        assert project.objects() == before

@@ -1,0 +1,76 @@
+//! Groups components into one SDK module for each service.
+//!
+//! A token depends on nothing but the component's own kind and name, so no other component or provider version can
+//! change it. Changing a rule or a word list here moves components in existing programs.
+
+use std::collections::BTreeMap;
+
+use super::components::Component;
+use super::naming::{function_name, pascal};
+use crate::error::SchemaError;
+use crate::languages::{is_reserved_in_javascript, is_taken_by_packages};
+use crate::native::ComponentKind;
+
+/// The module of provider functions, whose names have no service.
+const FUNCTIONS: &str = "functions";
+
+/// Go and Java keywords, and the folders and imports of generated SDKs. Pulumi escapes Python keywords itself.
+const RESERVED_MODULES: &str = "abstract assert bin boolean byte chan char defer double exports fallthrough final float \
+                                func go goto init input int internal long main map module native output range require \
+                                scripts select short strictfp struct synchronized throws transient type types undefined \
+                                vendor volatile";
+
+/// Names that the generated TypeScript and Python classes use, in lowercase.
+const RESERVED_CLASSES: &str = "any array boolean callable error false mapping none object optional promise sequence \
+                                string true typeerror union valueerror";
+
+/// The module of a component, and its name in that module.
+pub(super) fn locate(kind: ComponentKind, type_name: &str) -> (String, String) {
+    if kind == ComponentKind::Function {
+        let name = function_name(type_name);
+        let is_reserved = is_reserved_in_javascript(&name) || is_taken_by_packages(&name);
+        return (FUNCTIONS.to_owned(), if is_reserved { format!("{name}Function") } else { name });
+    }
+    let mut words: Vec<&str> = type_name.split('_').filter(|word| !word.is_empty()).collect();
+    if words.len() > 1 {
+        words.remove(0);
+    }
+    let (service, rest) = words.split_first().unwrap_or((&"", &[]));
+    let short = pascal(&rest.join("_"));
+    // This covers `aws_vpc`, and keeps `aws_vpc_vpc` distinct from it.
+    let repeats_service = rest.iter().all(|word| word == service);
+    let is_reserved = is_taken_by_packages(&short) || is_listed(RESERVED_CLASSES, &short.to_lowercase());
+    let name = if repeats_service || is_reserved { pascal(&words.join("_")) } else { short };
+    let name = match kind {
+        ComponentKind::DataSource => format!("get{name}"),
+        ComponentKind::EphemeralResource => format!("open{name}"),
+        ComponentKind::ListResource => format!("list{name}"),
+        ComponentKind::Action => format!("{name}Action"),
+        ComponentKind::Resource | ComponentKind::Function => name,
+    };
+    (module_name(service), name)
+}
+
+fn module_name(service: &str) -> String {
+    let name = pascal(&service.replace(|character: char| !character.is_ascii_alphanumeric(), "")).to_lowercase();
+    let is_reserved = is_reserved_in_javascript(&name) || is_taken_by_packages(&name);
+    if name.is_empty() || is_reserved || is_listed(RESERVED_MODULES, &name) { name + "service" } else { name }
+}
+
+fn is_listed(words: &str, word: &str) -> bool {
+    words.split_ascii_whitespace().any(|listed| listed == word)
+}
+
+/// Rejects tokens that differ at most in case. Numbering one of them could rename the component that programs already
+/// use, because a schema does not tell which one is older.
+pub(super) fn check_distinct(components: &[Component]) -> Result<(), SchemaError> {
+    let mut seen = BTreeMap::new();
+    for component in components {
+        if let Some(first) = seen.insert(component.token.to_lowercase(), component) {
+            let describe = |component: &Component| format!("the {}", component.place());
+            let token = component.token.to_string();
+            return Err(SchemaError::TokenCollision { first: describe(first), second: describe(component), token });
+        }
+    }
+    Ok(())
+}

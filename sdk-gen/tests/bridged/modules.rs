@@ -1,0 +1,147 @@
+//! Packages with a module for each service.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use denobridge_core::cty::Type;
+use denobridge_core::schema::ProviderSchema;
+use denobridge_sdk_gen::{BridgedOptions, Package, SchemaError, generate_bridged};
+use denobridge_test_fixtures::odd_names::{self, component, options, with_modules};
+use denobridge_test_fixtures::recorded;
+use serde_json::{Value, json};
+
+fn schema_of(package: &Package) -> Value {
+    serde_json::from_str(package.schema.text()).expect("a valid schema")
+}
+
+fn resources(names: &[&str]) -> ProviderSchema {
+    let resources = names.iter().map(|name| ((*name).into(), component([("value", Type::String)])));
+    ProviderSchema { resources: resources.collect(), ..ProviderSchema::default() }
+}
+
+fn tokens(package: &Package) -> BTreeSet<String> {
+    package.names.components().map(|names| names.token.to_string()).collect()
+}
+
+/// Numbers types by their content, so that two schemas can be compared. Descriptions and .NET names depend on class
+/// names, so they are ignored.
+#[derive(Default)]
+struct Shapes {
+    numbers: BTreeMap<String, usize>,
+}
+
+impl Shapes {
+    fn of(&mut self, value: &Value, schema: &Value, known: &mut BTreeMap<String, usize>) -> Value {
+        let Some(fields) = value.as_object() else { return value.clone() };
+        let mut shape = json!({});
+        for (key, field) in fields {
+            if let Some(token) = field.as_str().and_then(|it| it.strip_prefix("#/types/")) {
+                if !known.contains_key(token) {
+                    let ty = &schema["types"][token.replace("%2F", "/")];
+                    assert!(ty.is_object(), "{token} is not declared");
+                    let (content, next) = (self.of(ty, schema, known).to_string(), self.numbers.len());
+                    known.insert(token.to_owned(), *self.numbers.entry(content).or_insert(next));
+                }
+                shape[key] = json!(known[token]);
+            } else if key != "aliases" && !(key == "description" && field.is_string()) && field.get("csharp").is_none()
+            {
+                shape[key] = self.of(field, schema, known);
+            }
+        }
+        shape
+    }
+}
+
+#[test]
+fn tokens_follow_the_documented_rule() {
+    for (name, token) in [
+        ("odd_s3_bucket", "odd:s3/bucket:Bucket"),
+        ("odd_iam_role_policy", "odd:iam/rolePolicy:RolePolicy"),
+        ("odd_vpc", "odd:vpc/vpc:Vpc"),
+        ("odd_vpc_vpc", "odd:vpc/vpcVpc:VpcVpc"),
+        ("odd_s3_object", "odd:s3/s3Object:S3Object"),
+        ("odd_lambda_alias", "odd:lambda/alias:Alias"),
+        ("odd_default_vpc", "odd:defaultservice/vpc:Vpc"),
+        ("odd_config_rule", "odd:configservice/rule:Rule"),
+    ] {
+        assert_eq!(tokens(&with_modules(&resources(&[name]), &options()).unwrap()), [token.to_owned()].into());
+    }
+}
+
+#[test]
+fn other_components_never_change_a_token() {
+    let schema = odd_names::services();
+    let all = tokens(&with_modules(&schema, &options()).unwrap());
+    for name in schema.resources.keys() {
+        let alone = tokens(&with_modules(&resources(&[name]), &options()).unwrap());
+        assert!(alone.is_subset(&all), "{alone:?}");
+    }
+}
+
+#[test]
+fn rejects_colliding_tokens() {
+    let schema = resources(&["odd_db_read_only", "odd_db_readonly"]);
+    assert!(matches!(with_modules(&schema, &options()), Err(SchemaError::TokenCollision { .. })));
+    let options = BridgedOptions { excludes: ["*_readonly".to_owned()].into(), ..options() };
+    assert_eq!(tokens(&with_modules(&schema, &options).unwrap()), ["odd:db/readOnly:ReadOnly".to_owned()].into());
+}
+
+#[test]
+fn resolves_unambiguous_tokens_of_both_formats() {
+    let schema = resources(&["odd_s3_bucket"]);
+    for package in [with_modules(&schema, &options()).unwrap(), generate_bridged(&schema, &options()).unwrap()] {
+        for token in ["odd:s3/bucket:Bucket", "odd:index/s3Bucket:S3Bucket"] {
+            assert_eq!(&*package.names.resource(token).unwrap().type_name, "odd_s3_bucket");
+        }
+    }
+    // `object` is a reserved class name, so both types would be `s3.S3Object`.
+    let ambiguous = generate_bridged(&resources(&["odd_s3_object", "odd_s3_s3_object"]), &options()).unwrap();
+    assert!(ambiguous.names.resource("odd:s3/s3Object:S3Object").is_none());
+}
+
+#[test]
+fn identical_nested_types_are_shared() {
+    let schema = schema_of(&with_modules(&odd_names::services(), &options()).unwrap());
+    let properties = &schema["resources"]["odd:kms/alias:Alias"]["properties"];
+    assert_eq!(properties["rules"]["items"]["$ref"], properties["fallback"]["$ref"]);
+    let listed = &schema["types"]["odd:kms/listAliasResultResource:listAliasResultResource"]["properties"];
+    assert_eq!(listed["fallback"]["$ref"].as_str(), Some(properties["fallback"]["$ref"].as_str().unwrap()));
+}
+
+#[test]
+fn each_resource_equals_its_alias() {
+    for provider in recorded::PROVIDERS.map(recorded::schema).into_iter().chain([odd_names::provider()]) {
+        let package = with_modules(&provider, &options()).unwrap();
+        let (grouped, flat) = (schema_of(&package), schema_of(&generate_bridged(&provider, &options()).unwrap()));
+        let resources = grouped["resources"].as_object().unwrap();
+        assert_eq!(resources.len(), flat["resources"].as_object().unwrap().len());
+        let (mut shapes, mut in_grouped, mut in_flat) = (Shapes::default(), BTreeMap::new(), BTreeMap::new());
+        for (token, resource) in resources {
+            let alias = resource["aliases"][0]["type"].as_str().unwrap();
+            let expected = shapes.of(&flat["resources"][alias], &flat, &mut in_flat);
+            assert_eq!(shapes.of(resource, &grouped, &mut in_grouped), expected, "{token}");
+        }
+        // This verifies the references of functions.
+        shapes.of(&grouped["functions"], &grouped, &mut in_grouped);
+    }
+}
+
+#[test]
+fn patterns_select_components() {
+    let schema = resources(&["odd_s3_bucket", "odd_s3_bucket_acl", "odd_s3control_job", "odd_vpc"]);
+    let (includes, excludes) = (["odd_s3_*".to_owned()].into(), ["*_acl".to_owned()].into());
+    let package = generate_bridged(&schema, &BridgedOptions { includes, excludes, ..options() }).unwrap();
+    assert_eq!(tokens(&package), ["odd:index/s3Bucket:S3Bucket".to_owned()].into());
+}
+
+#[test]
+fn deprecation_messages_have_no_markup() {
+    let mut provider = resources(&["odd_old_thing", "odd_new_thing"]);
+    let block = &mut provider.resources.get_mut("odd_old_thing").unwrap().block;
+    block.deprecation = Some("Use `odd_new_thing` and its `display_name`.".into());
+    block.attributes[0].deprecation = block.deprecation.clone();
+    let schema = schema_of(&generate_bridged(&provider, &options()).unwrap());
+    let resource = &schema["resources"]["odd:index/oldThing:OldThing"];
+    for deprecated in [resource, &resource["inputProperties"]["value"]] {
+        assert_eq!(deprecated["deprecationMessage"], "Use `odd.NewThing` and its `displayName`.");
+    }
+}

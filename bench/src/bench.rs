@@ -80,7 +80,7 @@ impl Bench {
 
     /// Builds a program whose own speed affects the results.
     pub fn build(&self, package: &str, program: &str) -> Result<PathBuf> {
-        self.project.build(package, program, if self.options.unoptimized { Profile::Dev } else { Profile::Release })
+        self.project.build(package, program, if self.options.unoptimized { Profile::Dev } else { Profile::Dist })
     }
 
     /// The denobridge executable to compare with.

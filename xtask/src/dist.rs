@@ -88,7 +88,7 @@ fn build(project: &Project, download_url: Option<&str>) -> Result<Target> {
     let mut cargo = project.cargo();
     // Cargo passes its environment to the compiler, where `option_env!` reads the variable.
     cargo.envs(download_url.map(|url| (DOWNLOAD_URL, url)));
-    let program = project.build_with(cargo, "denobridge", "denobridge", Profile::Release)?;
+    let program = project.build_with(cargo, "denobridge", "denobridge", Profile::Dist)?;
     let (system, architecture) = this_platform();
     Ok(Target { system: system.to_owned(), architecture: architecture.to_owned(), program })
 }

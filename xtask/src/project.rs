@@ -18,7 +18,7 @@ pub enum Profile {
     /// Quick to build: demo and tests.
     Dev,
     /// Optimized, and statically linked on Linux: releases and benchmarks.
-    Release,
+    Dist,
 }
 
 impl Project {
@@ -58,13 +58,13 @@ impl Project {
         println!("building {program} …");
         match profile {
             // Use only this package's features, as a release does.
-            Profile::Release => build.args(["rustc", "--release", "--locked", "--package", package]),
+            Profile::Dist => build.args(["rustc", "--profile=dist", "--locked", "--package", package]),
             // Including a workspace test selects the same dependency features as `cargo test`, which avoids a rebuild.
             Profile::Dev => build.args(["build", "--workspace", "--test", "bounded"]),
         };
         build.args(["--bin", program]);
         build.arg("--message-format=json-render-diagnostics").stderr(std::process::Stdio::inherit());
-        if matches!(profile, Profile::Release) && cfg!(target_os = "linux") {
+        if matches!(profile, Profile::Dist) && cfg!(target_os = "linux") {
             build.args(["--", "-C", "target-feature=+crt-static"]);
         }
         let messages = process::capture(&mut build)?.success()?;

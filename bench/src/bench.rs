@@ -29,6 +29,9 @@ pub struct Options {
     /// Multiply the numbers of resources and calls by this factor. The targets assume the default.
     #[arg(long, value_name = "FACTOR", default_value_t = 1.0)]
     scale: f64,
+    /// Stop each command of the `preview` and `add-*` workloads after this many seconds.
+    #[arg(long, value_name = "SECONDS", default_value_t = 1200)]
+    time_limit: u32,
     /// Build without optimization, to test the workloads rather than measure them.
     #[arg(long)]
     unoptimized: bool,
@@ -57,6 +60,11 @@ impl Bench {
 
     pub fn rounds(&self) -> usize {
         self.options.rounds.get()
+    }
+
+    /// The `--time-limit`, in seconds.
+    pub fn time_limit(&self) -> u32 {
+        self.options.time_limit
     }
 
     /// Measures each case once per round.

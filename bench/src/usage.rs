@@ -11,7 +11,7 @@ use xtask::process;
 
 pub use kernel::adopt_orphans;
 
-/// The cost and the output of a successful command.
+/// The cost and the output of a command.
 pub struct Usage {
     /// The user and system time of all processes.
     pub cpu: Duration,
@@ -35,11 +35,17 @@ impl Usage {
 ///
 /// # Errors
 /// The command failed.
-pub fn measure(
+pub fn measure(command: &mut Command, interval: Duration, observe: impl FnMut(Vec<Process>) + Send) -> Result<Usage> {
+    let (usage, outcome) = measure_attempt(command, interval, observe)?;
+    outcome.map(|()| usage)
+}
+
+/// Like [`measure`], but returns the command's failure together with its cost.
+pub fn measure_attempt(
     command: &mut Command,
     interval: Duration,
     mut observe: impl FnMut(Vec<Process>) + Send,
-) -> Result<Usage> {
+) -> Result<(Usage, Result<()>)> {
     // Otherwise init would reap the children of a killed plugin, and their CPU time would be lost.
     adopt_orphans()?;
     let unrelated = &Process::current().children();
@@ -54,7 +60,8 @@ pub fn measure(
         (process::capture(command), started.elapsed())
     });
     kill_orphans(unrelated)?;
-    Ok(Usage { cpu: kernel::cpu_of_reaped_children()? - cpu_before, elapsed, stdout: captured?.success()? })
+    let (cpu, captured) = (kernel::cpu_of_reaped_children()? - cpu_before, captured?);
+    Ok((Usage { cpu, elapsed, stdout: captured.stdout.clone() }, captured.success().map(drop)))
 }
 
 /// Kills and reaps the children of this process, except `unrelated`. The Go bridge often leaves its provider running.

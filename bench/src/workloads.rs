@@ -45,8 +45,12 @@ pub enum Workload {
     MigrateAws,
     /// 50 scripts under Pulumi, with and without the limit on Deno processes.
     Pool,
-    /// A no-change preview of 46 AWS resources, compared with the Go bridge and Terraform.
+    /// Adding the AWS provider and previewing 46 resources with generated SDKs, compared with the Go bridge.
     Preview,
+    /// Adding the Google provider to a project, compared with the Go bridge.
+    AddGoogle,
+    /// Adding the azurerm provider to a project, compared with the Go bridge.
+    AddAzurerm,
     /// Scripted resources under Terraform, compared with a native Go provider.
     Scripts,
     /// Sequential script calls, compared with a minimal JSON-RPC client.
@@ -74,7 +78,9 @@ impl Workload {
             Self::Migrate => migrate::run(bench),
             Self::MigrateAws => migrate_aws::run(bench),
             Self::Pool => pool::run(bench),
-            Self::Preview => preview::run(bench),
+            Self::Preview => preview::aws(bench),
+            Self::AddGoogle => preview::google(bench),
+            Self::AddAzurerm => preview::azurerm(bench),
             Self::Scripts => scripts::under_terraform(bench),
             Self::ScriptCalls => scripts::calls(bench),
             Self::Redaction => scaling::redaction(bench),

@@ -1,7 +1,6 @@
-//! A whole no-change preview of an AWS stack, without `--include`. `tests/real/benchmark` deploys the stacks to moto.
+//! The commands that users of a large provider wait for: `pulumi package add`, and previews with the generated SDK.
 //!
-//! A program that uses an SDK never loads the package schema. The YAML host always does: the engine calls GetSchema on
-//! the first run and caches the result. The engine and the language host are the floor, which no bridge can avoid.
+//! `tests/real/benchmark` prepares the projects, and deploys their AWS resources to moto.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -12,115 +11,194 @@ use anyhow::{Context, Result};
 use denobridge_bench_procfs::Process;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use xtask::process;
 use xtask::tools::Tool;
 
 use crate::bench::Bench;
 use crate::fixture;
+use crate::samples::Samples;
 use crate::table::Table;
 use crate::usage;
 
 const RESOURCES: u32 = 46;
-const SAMPLING_INTERVAL: Duration = Duration::from_millis(10);
+const SAMPLING_INTERVAL: Duration = Duration::from_millis(20);
+const LANGUAGES: [&str; 3] = ["python", "typescript", "yaml"];
 
-/// The total is exact, but each process is sampled. "other" is mostly the time after a process's last sample.
-const COLUMNS: [(&str, &str); 8] = [
-    ("total", "cpu_s"),
+/// The total is exact. The other columns are sampled, and miss the end of each process.
+const COLUMNS: [(&str, &str); 7] = [
+    ("CPU, s", "cpu_s"),
     ("engine", "engine"),
-    ("language host", "host"),
+    ("language", "language"),
     ("plugin", "plugin"),
     ("provider", "provider"),
-    ("other", "other"),
-    ("engine and host, %", "floor_percent"),
+    ("peak, MiB", "peak_mib"),
     ("elapsed, s", "elapsed_s"),
 ];
 
-/// A command that previews a deployed stack, and fails if there are changes.
+/// The projects for one bridge.
 #[derive(Deserialize)]
-struct Invocation {
-    command: Vec<String>,
-    directory: PathBuf,
+struct Bridge {
+    pulumi: PathBuf,
     env: HashMap<String, String>,
+    /// The project of each language, for `flat` packages and for those with `modules`.
+    projects: HashMap<String, HashMap<String, PathBuf>>,
+    /// The Terraform types of the deployed resources, separated by commas.
+    types: String,
 }
 
-#[derive(Deserialize)]
-struct PulumiStack {
-    sdk: Invocation,
-    yaml: Invocation,
+/// One way to add a provider to a project.
+struct Case<'b> {
+    name: &'static str,
+    bridge: &'b Bridge,
+    provider: &'b Path,
+    options: Vec<&'b str>,
+    /// The number of deployed resources. An empty stack is not previewed.
+    resources: usize,
 }
 
-pub fn run(bench: &Bench) -> Result<Table> {
-    let hosts = [Tool::Python, Tool::PulumiSdk, Tool::Pulumi, Tool::PulumiYaml, Tool::Terraform];
-    let tools = bench.tools(&[&hosts[..], &[Tool::GoBridge, Tool::Provider("aws")]].concat())?;
+pub fn aws(bench: &Bench) -> Result<Table> {
     let count = bench.scaled(RESOURCES).min(RESOURCES as usize);
+    run(bench, Tool::Provider("aws"), count, &format!("The AWS provider and {count} unchanged resources"))
+}
+
+pub fn google(bench: &Bench) -> Result<Table> {
+    run(bench, Tool::GoogleProvider, 0, "Adding the Google provider")
+}
+
+pub fn azurerm(bench: &Bench) -> Result<Table> {
+    run(bench, Tool::AzureProvider, 0, "Adding the azurerm provider")
+}
+
+fn run(bench: &Bench, provider: Tool, resources: usize, title: &str) -> Result<Table> {
+    let hosts = [Tool::Pulumi, Tool::PulumiYaml, Tool::LanguageHosts, Tool::PulumiPython, Tool::LanguagePackages];
+    let others = [Tool::Python, Tool::GoBridge, Tool::Provider("local"), provider];
+    let tools = bench.tools(&[&hosts[..], &others].concat())?;
     let mut command = Command::new(tools.get(Tool::Python)?);
-    command.args(["-m", "benchmark", &count.to_string()]);
-    command.arg(tools.get(Tool::PulumiSdk)?).arg(bench.binary()?).arg(tools.get(Tool::GoBridge)?);
-    fixture::with(bench, command, |stacks| compare(bench, stacks, count))
+    command.args(["-m", "benchmark", &resources.to_string()]).arg(bench.binary()?).arg(tools.get(Tool::GoBridge)?);
+    let provider = tools.get(provider)?;
+    fixture::with(bench, command, |[ours, go]: [Bridge; 2]| {
+        let case = |name, bridge, options| Case { name, bridge, provider, options, resources };
+        let whole = [case("--modules", &ours, vec!["--modules"]), case("Go bridge", &go, Vec::new())];
+        let include = vec!["--include", &ours.types];
+        let subsets = [case("--include", &ours, include.clone()), case("Go bridge, --include", &go, include)];
+        let mut table = Table::new(title, &COLUMNS);
+        for language in LANGUAGES {
+            compare(bench, &mut table, language, &whole, (resources > 0).then_some(&subsets))?;
+        }
+        table.target("schema with --modules, MB", whole[0].schema_bytes()? as f64 / 1e6, 15.0);
+        Ok(table)
+    })
 }
 
 fn compare(
     bench: &Bench,
-    (ours, go, terraform): (PulumiStack, PulumiStack, Invocation),
-    count: usize,
-) -> Result<Table> {
-    let [ours, go] = bench.compare(&[ours, go], |stack| stack.measure(count))?;
-    let [terraform] = bench.compare(&[terraform], |plan| plan.measure("No changes."))?;
-
-    let mut table = Table::new(&format!("No-change preview of {count} AWS resources: CPU seconds"), &COLUMNS);
-    for (name, part) in [("Python SDK", "sdk"), ("YAML, first run", "first_yaml"), ("YAML, later runs", "later_yaml")] {
-        table.nested_row(&format!("{name}: denobridge"), &ours, part)?;
-        table.nested_row(&format!("{name}: Go bridge"), &go, part)?;
-        table.target(&format!("{name}: total CPU / Go bridge"), ours.ratio(&go, &format!("{part}/cpu_s"))?, 0.5);
+    table: &mut Table,
+    language: &str,
+    whole: &[Case<'_>; 2],
+    subsets: Option<&[Case<'_>; 2]>,
+) -> Result<()> {
+    let [modules, go] = measure(bench, table, language, whole)?;
+    let go_finished = go.median("add/finished")? > 0.0;
+    let baseline = if go_finished { "Go bridge" } else { "lower bound of the Go bridge" };
+    table.target(&format!("{language}: add, CPU / {baseline}"), modules.ratio(&go, "add/cpu_s")?, 0.1);
+    let Some(subsets) = subsets else { return Ok(()) };
+    let [include, go_include] = measure(bench, table, language, subsets)?;
+    if language != "yaml" {
+        // Without the whole SDK, the Go bridge's preview costs at least as much as with a part of it.
+        let (go, baseline) = match go.median("later/cpu_s") {
+            Ok(_) => (&go, "Go bridge"),
+            Err(_) => (&go_include, "lower bound of the Go bridge"),
+        };
+        table.target(&format!("{language}: later, CPU / {baseline}"), modules.ratio(go, "later/cpu_s")?, 0.2);
+        table.target(&format!("{language}: later, CPU / --include"), modules.ratio(&include, "later/cpu_s")?, 1.5);
     }
-    table.row("terraform plan -refresh=false", &terraform)?;
-    Ok(table)
+    Ok(())
 }
 
-impl PulumiStack {
-    fn measure(&self, count: usize) -> Result<Value> {
-        let engine_cache =
-            Path::new(self.yaml.env.get("PULUMI_HOME").context("PULUMI_HOME is not set")?).join("schemas");
-        if engine_cache.exists() {
-            std::fs::remove_dir_all(&engine_cache)?;
+/// Measures the cases and adds their rows to `table`.
+fn measure(bench: &Bench, table: &mut Table, language: &str, cases: &[Case<'_>; 2]) -> Result<[Samples; 2]> {
+    let measured = bench.compare(cases, |case| case.measure(bench, language))?;
+    for (case, samples) in cases.iter().zip(&measured) {
+        for step in ["add", "first", "later"] {
+            if let Ok(finished) = samples.median(&format!("{step}/finished")) {
+                let note = if finished > 0.0 { "" } else { " (not finished)" };
+                table.nested_row(&format!("{language}, {}: {step}{note}", case.name), samples, step)?;
+            }
         }
+    }
+    Ok(measured)
+}
+
+impl Case<'_> {
+    /// Runs the steps in a new copy of the project, with empty caches.
+    fn measure(&self, bench: &Bench, language: &str) -> Result<Value> {
+        let kind = if self.options.contains(&"--modules") { "modules" } else { "flat" };
+        let project = self.bridge.projects.get(kind).and_then(|projects| projects.get(language));
+        let (project, scratch) = (project.context("the project is missing")?, tempfile::tempdir()?);
+        let home = self.bridge.env.get("PULUMI_HOME").context("PULUMI_HOME is not set")?;
+        let (directory, own_home) = (scratch.path().join("project"), scratch.path().join("home"));
+        process::run(Command::new("cp").arg("-a").args([project, &directory]))?;
+        process::run(Command::new("cp").args(["-a", home]).arg(&own_home))?;
+        let pulumi = |arguments: &[&str]| {
+            let mut command = Command::new("timeout");
+            command.args(["--signal=KILL", &bench.time_limit().to_string()]).arg(&self.bridge.pulumi).args(arguments);
+            command.current_dir(&directory).env_clear().envs(&self.bridge.env);
+            command.env("PULUMI_HOME", &own_home).env("DENOBRIDGE_CACHE", scratch.path().join("cache"));
+            command
+        };
+        let mut add = pulumi(&["package", "add", "terraform-provider", "--"]);
+        add.arg(self.provider).args(&self.options);
         // Pulumi counts the stack as a resource.
-        let expected = format!(" {} unchanged", count + 1);
-        let runs = [("sdk", &self.sdk), ("first_yaml", &self.yaml), ("later_yaml", &self.yaml)];
-        runs.into_iter().map(|(part, preview)| Ok((part, preview.measure(&expected)?))).collect()
-    }
-}
-
-impl Invocation {
-    fn measure(&self, expected: &str) -> Result<Value> {
-        let (program, arguments) = self.command.split_first().context("the command is empty")?;
-        let mut command = Command::new(program);
-        command.args(arguments).current_dir(&self.directory).env_clear().envs(&self.env);
-        let mut latest = HashMap::new();
-        let usage = usage::measure(&mut command, SAMPLING_INTERVAL, |running| {
-            latest.extend(
-                running.into_iter().filter_map(|process| Some((process, (role(process)?, process.cpu().ok()?)))),
-            );
-        })?;
-        usage.expect_output(expected)?;
-
-        let cpu_of =
-            |role: &str| latest.values().filter(|sample| sample.0 == role).map(|sample| sample.1).sum::<Duration>();
-        let (mut measured, mut other) = (usage.to_json(), usage.cpu);
-        for role in ["engine", "host", "plugin", "provider"] {
-            measured[role] = json!(cpu_of(role).as_secs_f64());
-            other = other.saturating_sub(cpu_of(role));
+        let unchanged = format!(" {} unchanged", self.resources + 1);
+        let preview = || pulumi(&["preview", "--stack=dev", "--non-interactive", "--expect-no-changes"]);
+        let steps = [("add", add, ""), ("first", preview(), &*unchanged), ("later", preview(), &*unchanged)];
+        let mut measured = json!({});
+        for (step, mut command, expected) in steps.into_iter().take(if self.resources > 0 { 3 } else { 1 }) {
+            println!("{language}, {}: {step} …", self.name);
+            // A whole flat SDK can exceed the time limit, or the memory that Node.js allows.
+            measured[step] = measure_step(&mut command, expected, self.options.is_empty())?;
+            if measured[step]["finished"] == 0 {
+                break;
+            }
         }
-        measured["other"] = json!(other.as_secs_f64());
-        measured["floor_percent"] = json!(100.0 * (cpu_of("engine") + cpu_of("host")).div_duration_f64(usage.cpu));
         Ok(measured)
     }
+
+    fn schema_bytes(&self) -> Result<usize> {
+        let mut command = Command::new(&self.bridge.pulumi);
+        command.args(["package", "get-schema", "terraform-provider", "--"]).arg(self.provider).args(&self.options);
+        let printed = process::capture(command.env_clear().envs(&self.bridge.env))?.success()?;
+        // Pulumi indents the schema, but the plugin sends it compactly.
+        Ok(serde_json::from_str::<Value>(&printed)?.to_string().len())
+    }
 }
 
-fn role(process: Process) -> Option<&'static str> {
-    match process.name().ok()?.as_str() {
-        "pulumi" | "terraform" => Some("engine"),
-        "pulumi-language" | "python3" => Some("host"),
-        "pulumi-resource" => Some("plugin"),
-        _ => process.is_terraform_provider().then_some("provider"),
+fn measure_step(command: &mut Command, expected: &str, may_fail: bool) -> Result<Value> {
+    let (mut latest, mut peak) = (HashMap::new(), 0.0_f64);
+    let (usage, outcome) = usage::measure_attempt(command, SAMPLING_INTERVAL, |running| {
+        peak = peak.max(running.iter().filter_map(|process| process.resident_mib().ok()).sum());
+        latest.extend(running.into_iter().filter_map(|process| Some((process, (role(process)?, process.cpu().ok()?)))));
+    })?;
+    let mut measured = usage.to_json();
+    measured["finished"] = json!(u8::from(outcome.is_ok()));
+    match outcome {
+        Err(error) if may_fail => eprintln!("{error:#}"),
+        outcome => outcome.and_then(|()| usage.expect_output(expected))?,
     }
+    measured["peak_mib"] = json!(peak);
+    for role in ["engine", "language", "plugin", "provider"] {
+        let samples = latest.values().filter(|sample| sample.0 == role);
+        measured[role] = json!(samples.map(|sample| sample.1).sum::<Duration>().as_secs_f64());
+    }
+    Ok(measured)
+}
+
+/// `language` covers the language host, its SDK generator, the compiler and the program.
+fn role(process: Process) -> Option<&'static str> {
+    Some(match process.name().ok()?.as_str() {
+        "pulumi" => "engine",
+        "pulumi-resource" => "plugin",
+        _ if process.is_terraform_provider() => "provider",
+        _ => "language",
+    })
 }

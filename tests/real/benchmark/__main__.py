@@ -1,32 +1,35 @@
-"""Deploys the AWS stack with denobridge, the Go bridge and Terraform, each to its own moto server.
+"""Prepares Pulumi projects that have no package yet, for one provider and for each bridge and language.
 
-Prints one line of JSON with the commands that preview the stacks, then keeps the servers running until stdin closes.
+For AWS, each bridge first deploys the stack to its own moto server, and the projects get its state and its program.
+Prints one line of JSON with the projects, then keeps the servers running until stdin closes.
 """
 
 import argparse
-import base64
 import json
-import shlex
+import shutil
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import yaml
+
 from harness.config import Config
+from harness.language_hosts import LanguageHosts
+from harness.package import Package
 from harness.pulumi import Installation, Pulumi
-from harness.sandbox import Command, tool
+from harness.sandbox import provider_binary, tool
 from harness.session import Session
-from harness.terraform import Terraform
 from harness.workspace import GO_TUNING, Workspace
 from regressions import aws_stack
 
-# Selects the language host. denobridge's schema cache ignores variables with this prefix, so it stays warm.
-_USE_SDK = "PULUMI_BENCHMARK_USE_SDK"
+_PROGRAMS = Path(__file__).with_name("programs")
+_RUNTIMES = {"python": {"name": "python", "options": {"virtualenv": "venv"}}, "typescript": "nodejs", "yaml": "yaml"}
 
 
 def _simplify(config: Config) -> None:
-    """Remove the attributes that prevent an empty preview with one of the tools."""
+    """Remove the attributes that prevent an empty preview with one of the bridges."""
     bucket, function, group, table = (config[name].attributes for name in ("bucket", "function", "bare", "table"))
     del bucket["tags"]  # moto drops the tags of a new bucket.
     del function["timeouts"]  # The Go bridge fails to store the state of this block.
@@ -35,85 +38,96 @@ def _simplify(config: Config) -> None:
     table["attribute"] = table["attribute"][:1]
 
 
-def _workspace(session: Session, count: int) -> tuple[Workspace, Config]:
-    workspace = session.enter_context(Workspace(session, aws_stack.TYPES))
+def _resources(pulumi: Pulumi, config: Config) -> dict[str, Any]:
+    declared = {name: pulumi.packages["aws"].resource(resource) for name, resource in config.items()}
+    return dict(json.loads(pulumi.workspace.expand(json.dumps(declared))))
+
+
+def _deploy(workspace: Workspace, count: int, *, is_go: bool) -> dict[str, dict[str, Any]]:
+    """Deploy the stack, and return its resources for each kind of package."""
     config = aws_stack.prepare(workspace)
     _simplify(config)
-    return workspace, dict(list(config.items())[:count])
-
-
-def _remove_tuning(workspace: Workspace) -> None:
-    """Remove the settings that speed up the tests, because users do not have them."""
-    for name in (*GO_TUNING, "TF_DISABLE_PLUGIN_TLS", "TF_LOG_SDK"):
-        workspace.env.pop(name, None)
-
-
-def _invocation(workspace: Workspace, command: Command) -> dict[str, Any]:
-    return {"command": command, "directory": workspace.directory, "env": dict(workspace.env)}
-
-
-def _deploy_with_terraform(session: Session, count: int) -> dict[str, Any]:
-    workspace, config = _workspace(session, count)
-    Terraform(workspace).up(config).check()
-    _remove_tuning(workspace)
-    return _invocation(workspace, [tool("bin/terraform"), "plan", "-refresh=false", "-detailed-exitcode"])
-
-
-def _install_whole_package(pulumi: Pulumi, bridge: Path) -> None:
-    """Remove the harness's `--include`, and move the plugin from PATH to where Pulumi installs plugins."""
-    workspace = pulumi.workspace
-    declaration = pulumi.packages["aws"].declaration()
-    parameter = json.loads(base64.b64decode(declaration["parameterization"]["value"]))
-    del parameter["includes"]
-    declaration["parameterization"]["value"] = base64.b64encode(json.dumps(parameter).encode()).decode()
-    (workspace.directory / "sdks/aws.yaml").write_text(json.dumps(declaration))
-    name, version = declaration["name"], declaration["version"].removeprefix("v")
-    directory = Path(workspace.env["PULUMI_HOME"], "plugins", f"resource-{name}-v{version}")
-    directory.mkdir(parents=True)
-    (directory / f"pulumi-resource-{name}").symlink_to(bridge)
-    workspace.env["PATH"] = workspace.session.env["PATH"]
-
-
-def _install_sdk_host(workspace: Workspace, python: Path) -> None:
-    """Wrap the YAML host on PATH, so that either host can run the same project and stack."""
-    host = workspace.session.mkdir("host") / "pulumi-language-yaml"
-    command = shlex.join([str(python), str(Path(__file__).with_name("sdk_host.py"))])
-    yaml_host = shlex.quote(str(tool("bin/pulumi-language-yaml")))
-    host.write_text(f'#!/bin/sh\n[ "${_USE_SDK}" ] && exec {command} "$@"\nexec {yaml_host} "$@"\n')
-    host.chmod(0o755)
-    workspace.env["PATH"] = f"{host.parent}:{workspace.env['PATH']}"
-
-
-def _deploy_with_pulumi(session: Session, count: int, bridge: Path, python: Path) -> dict[str, Any]:
-    session.once(Installation, lambda: Installation(session, bridge, passphrase=True))
-    workspace, config = _workspace(session, count)
+    config = dict(list(config.items())[:count])
     pulumi = Pulumi(workspace)
-    pulumi.packages["aws"] = replace(pulumi.packages["aws"], fill_required=True)
-    _install_whole_package(pulumi, bridge)
-    _install_sdk_host(workspace, python)
-    _remove_tuning(workspace)
-    preview: Command = [tool("bin/pulumi"), "preview", "--stack=dev", "--non-interactive", "--expect-no-changes"]
-    with_yaml = _invocation(workspace, preview)
-    workspace.env[_USE_SDK] = "1"
+    pulumi.packages["aws"] = replace(pulumi.packages["aws"], fill_required=is_go)
     pulumi.up(config, preview=False).check()
-    return {"yaml": with_yaml, "sdk": _invocation(workspace, preview)}
+    programs = {"flat": _resources(pulumi, config)}
+    if not is_go:
+        pulumi.use_options("--modules")
+        programs["modules"] = _resources(pulumi, config)
+    return programs
+
+
+def _project(session: Session, stack: Path, language: str, resources: dict[str, Any]) -> Path:
+    folder = session.mkdir(language)
+    shutil.copytree(stack, folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("home", "sdks"))
+    project: dict[str, Any] = {"name": "test", "runtime": _RUNTIMES[language]}
+    (folder / "resources.json").write_text(json.dumps(resources))
+    if language == "python":
+        shutil.copy(_PROGRAMS / "program.py", folder / "__main__.py")
+        (folder / "requirements.txt").write_text("pulumi\n")
+    elif language == "typescript":
+        shutil.copy(_PROGRAMS / "program.ts", folder / "index.ts")
+        dependencies = dict.fromkeys(("@pulumi/pulumi", "@types/node", "typescript"), "*")
+        (folder / "package.json").write_text(json.dumps({"name": "test", "dependencies": dependencies}))
+        options = {
+            "strict": True,
+            "skipLibCheck": True,
+            "target": "es2020",
+            "module": "commonjs",
+            "moduleResolution": "node",
+        }
+        (folder / "tsconfig.json").write_text(json.dumps({"compilerOptions": options, "files": ["index.ts"]}))
+    else:
+        project["resources"] = resources
+    (folder / "Pulumi.yaml").write_text(yaml.safe_dump(project, sort_keys=False))
+    return folder
+
+
+def _home(session: Session, installation: Installation) -> Path:
+    """A Pulumi home directory that has the plugin."""
+    command = [tool("bin/pulumi"), "package", "get-schema", installation.plugin, "--", provider_binary("local")]
+    version = Package(json.loads(session.run(command, env=installation.env))).declaration()["version"]
+    home = session.mkdir("home")
+    directory = home / f"plugins/resource-terraform-provider-v{version.removeprefix('v')}"
+    directory.mkdir(parents=True)
+    (directory / installation.plugin.name).symlink_to(installation.plugin.resolve())
+    return home
+
+
+def _prepare(session: Session, bridge: Path, count: int, *, is_go: bool) -> dict[str, Any]:
+    installation = session.once(Installation, lambda: Installation(session, bridge, passphrase=True))
+    env, stack = session.env | installation.env, installation.template
+    programs: dict[str, dict[str, Any]] = {"flat": {}, "modules": {}}
+    if count:
+        workspace = session.enter_context(Workspace(session, aws_stack.TYPES))
+        programs, stack = _deploy(workspace, count, is_go=is_go), workspace.directory
+        # Users do not have the settings that speed up the tests.
+        env = {name: value for name, value in workspace.env.items() if name not in GO_TUNING}
+    # The engine caches schemas only for plugins in its own directory, so the plugin must not be on PATH.
+    env["PATH"] = f"{session.shared(LanguageHosts).bin}:{session.env['PATH']}"
+    projects = {
+        kind: {language: _project(session, stack, language, resources) for language in _RUNTIMES}
+        for kind, resources in programs.items()
+    }
+    env["PULUMI_HOME"] = str(_home(session, installation))
+    types = ",".join(sorted(aws_stack.TYPES))
+    return {"pulumi": tool("bin/pulumi"), "env": env, "projects": projects, "types": types}
 
 
 def _main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("count", type=int, help="the number of resources to deploy")
-    parser.add_argument("python", type=Path, help="an interpreter with Pulumi's SDK")
+    parser.add_argument("count", type=int, help="the number of AWS resources to deploy, or 0 for an empty stack")
     parser.add_argument("denobridge", type=Path)
     parser.add_argument("go_bridge", type=Path)
     args = parser.parse_args()
-    # A deployment mostly waits for the provider's polling intervals, so all three run concurrently.
-    with Session() as first, Session() as second, Session() as third, ThreadPoolExecutor() as pool:
-        deployments = [
-            pool.submit(_deploy_with_pulumi, first, args.count, args.denobridge, args.python),
-            pool.submit(_deploy_with_pulumi, second, args.count, args.go_bridge, args.python),
-            pool.submit(_deploy_with_terraform, third, args.count),
+    # A deployment mostly waits for the provider's polling intervals, so both run concurrently.
+    with Session() as first, Session() as second, ThreadPoolExecutor() as pool:
+        bridges = [
+            pool.submit(_prepare, first, args.denobridge, args.count, is_go=False),
+            pool.submit(_prepare, second, args.go_bridge, args.count, is_go=True),
         ]
-        print(json.dumps([deployment.result() for deployment in deployments], default=str), flush=True)
+        print(json.dumps([bridge.result() for bridge in bridges], default=str), flush=True)
         sys.stdin.read()
 
 

@@ -12,7 +12,12 @@ use crate::{files, process};
 const PROJECTS: [&str; 2] = ["script-sdk", "examples"];
 
 /// Node programs. Deno checks only their formatting; the tests that run them also compile them.
-const FOR_NODE: [&str; 3] = ["tests/languages", "tests/real/harness/inline_host.ts", "tests/real/programs/sources"];
+const FOR_NODE: [&str; 4] = [
+    "tests/languages",
+    "tests/real/benchmark/programs",
+    "tests/real/harness/inline_host.ts",
+    "tests/real/programs/sources",
+];
 
 /// The suffix of scripts with intentional syntax errors.
 const WRONG_ON_PURPOSE: &str = ".wrong.ts";

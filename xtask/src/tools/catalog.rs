@@ -89,6 +89,8 @@ pub enum Tool {
     Provider(&'static str),
     /// A large provider that only the benchmarks use.
     GoogleProvider,
+    /// Another large provider for the benchmarks.
+    AzureProvider,
     /// The AWS provider version that the recorded schemas use.
     AwsProviderV3,
     /// An AWS provider version built with terraform-plugin-sdk v1.
@@ -101,8 +103,6 @@ pub enum Tool {
     Actionlint,
     /// The interpreter of a virtual environment with moto, pytest, Ruff and mypy.
     Python,
-    /// The interpreter of a virtual environment with Pulumi's Python SDK, for the benchmarks.
-    PulumiSdk,
 }
 
 /// How a tool is installed.
@@ -178,13 +178,13 @@ impl Tool {
             Self::GoBridge => "pulumi-resource-terraform-provider",
             Self::Provider(name) => return format!("terraform-provider-{name}"),
             Self::GoogleProvider => "terraform-provider-google",
+            Self::AzureProvider => "terraform-provider-azurerm",
             Self::AwsProviderV3 => "terraform-provider-aws-3",
             Self::AwsProviderV2 => "terraform-provider-aws-2",
             Self::CondaEnvironment => "conda-environment",
             Self::CrossToolchain => "cross-environment",
             Self::Actionlint => "actionlint",
             Self::Python => "python-environment",
-            Self::PulumiSdk => "pulumi-sdk-environment",
         };
         name.to_owned()
     }
@@ -203,6 +203,7 @@ impl Tool {
             Self::OldestTerraform => conda("terraform", "1.11.2", "terraform", "terraform-1.11"),
             Self::OpenTofu => conda("opentofu", "1.11.5", "tofu", "bin"),
             Self::GoogleProvider => provider("google", "7.33.0", "peers"),
+            Self::AzureProvider => provider("azurerm", "4.74.0", "peers"),
             Self::AwsProviderV3 => provider("aws", "3.39.0", "peers/aws-3"),
             Self::AwsProviderV2 => provider("aws", "2.70.0", "peers/aws-2"),
             Self::Provider(name) => {
@@ -218,7 +219,6 @@ impl Tool {
             Self::LanguagePackages => Source::LanguagePackages,
             Self::Actionlint => conda("actionlint", "1.7.12", "actionlint", "bin"),
             Self::Python => Source::Python(python::TESTS),
-            Self::PulumiSdk => Source::Python(python::PULUMI_SDK),
             Self::Pulumi
             | Self::PulumiYaml
             | Self::LanguageHosts

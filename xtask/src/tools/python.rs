@@ -22,10 +22,6 @@ pub const TESTS: Environment = Environment { folder: "python", requirements: "te
 pub const INSTALLER: Environment =
     Environment { folder: "installer", requirements: "tests/tools/conda/requirements.txt" };
 
-/// Pulumi's Python SDK, which only the benchmarks use.
-pub const PULUMI_SDK: Environment =
-    Environment { folder: "pulumi-sdk", requirements: "tests/tools/pulumi-sdk/requirements.txt" };
-
 impl Environment {
     pub fn recipe(&self, project: &Project, store: &Store) -> Result<Recipe> {
         let file = project.path(self.requirements);

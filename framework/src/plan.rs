@@ -212,6 +212,7 @@ impl PlanEdit {
             return;
         }
         self.planned = unknowns::computed_unknown(&self.rules.block, &self.planned, &self.config);
+        self.planned = equality::with_prior_spelling_in_sets(&self.rules.fields, &self.planned, &self.prior);
         for modifier in &*Arc::clone(&self.rules.modifiers) {
             self.apply_modifier(modifier);
         }

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
-use denobridge_core::cty::{Value, ValueKind};
+use denobridge_core::cty::{PathStep, Value, ValueKind};
 use denobridge_core::planning::{elements, same_value, unknowns_as_null, with_elements};
 
 use super::parts::map_parts;
@@ -98,4 +98,35 @@ pub(crate) fn with_requested_spelling(rules: &FieldRules, result: &Value, reques
         Some(requested) => with_requested_spelling(rules.child(step), part, requested),
         None => part.clone(),
     })
+}
+
+/// Spells each part of a set element like an equal part of a prior element. The plan then stays the same if the element
+/// gets a partner once its unknown values are known.
+pub(super) fn with_prior_spelling_in_sets(rules: &FieldRules, planned: &Value, prior: &Value) -> Value {
+    match planned.kind() {
+        _ if !rules.contains.equality || !rules.schema.is_nested => planned.clone(),
+        ValueKind::Set(..) => with_prior_spelling(rules, planned, &[prior]),
+        _ => map_parts(planned, |step, part| match prior.step(step) {
+            Some(prior) => with_prior_spelling_in_sets(rules.child(step), part, prior),
+            None => part.clone(),
+        }),
+    }
+}
+
+fn with_prior_spelling(rules: &FieldRules, wanted: &Value, candidates: &[&Value]) -> Value {
+    if !rules.contains.equality || candidates.iter().any(|prior| same_value(prior, wanted)) {
+        return wanted.clone();
+    }
+    if let Some(prior) = candidates.iter().find(|prior| is_equal(rules, prior, wanted)) {
+        return (*prior).clone().with_marks(wanted.marks_deep());
+    }
+    let respelled = map_parts(wanted, |step, part| {
+        let candidates: Vec<&Value> = match step {
+            PathStep::Element(_) => candidates.iter().flat_map(|prior| prior.children()).collect(),
+            _ => candidates.iter().filter_map(|prior| prior.step(step)).collect(),
+        };
+        with_prior_spelling(rules.child(step), part, &candidates)
+    });
+    // Elements that differ only in spelling must stay distinct.
+    if respelled.children().count() == wanted.children().count() { respelled } else { wanted.clone() }
 }

@@ -110,6 +110,33 @@ def test_equal_value_can_be_partly_unknown(terraform, workspace):
     assert "No changes" in terraform("plan")
 
 
+def test_respelled_set_can_be_partly_unknown(terraform, workspace):
+    def apply(first, second):
+        (workspace.directory / "main.tf").write_text(f"""
+            resource "terraform_data" "source" {{
+              input            = "[]"
+              triggers_replace = {json.dumps(second)}
+            }}
+            resource "parity_exact" "set" {{
+              entries = [{{ name = "a", document = {first} }}, {{ name = "b", document = "{second}" }}]
+            }}
+        """)
+        terraform("apply", "-auto-approve")
+
+    apply('"1"', "{}")
+    apply("terraform_data.source.output", "{ }")
+    apply("terraform_data.source.output", "{  }")
+    assert "No changes" in terraform("plan")
+
+
+def test_pulumi_reverts_a_failed_update(pulumi, workspace):
+    file = workspace.directory / "file"
+    for text in ("first", "fail", "first"):
+        pulumi.write(resources={"file": {"type": "parity:File", "properties": {"path": str(file), "text": text}}})
+        assert pulumi.deploy().ok == (text != "fail")
+        assert file.read_text() == text
+
+
 def test_numbers_stay_exact_under_pulumi(pulumi):
     # A program cannot write more digits than a double has, so those come from the default.
     doubles = list(map(float, DIGITS[2:]))

@@ -212,8 +212,15 @@ impl<R: Resource> Bridge<R> {
             warnings: &mut warnings,
         };
         let outcome = self.0.update(context, change).await;
-        let made = settle::<R>(context, outcome, warnings, &private, request.private);
-        Ok(completed(&given, made))
+        let mut made = completed(&given, settle::<R>(context, outcome, warnings, &private, request.private));
+        // Pulumi does not refresh before its next update, so it would never see the part of the change that was made.
+        if made.state.is_none() && !context.call().cancellation().is_cancelled() {
+            let found =
+                merge(self.found(context, Read { state: request.prior.clone(), private: request.private }).await);
+            let state = found.state.filter(|_| !found.diagnostics.has_errors());
+            made.state = state.filter(|state| !same_value(state, &request.prior));
+        }
+        Ok(made)
     }
 
     async fn found(&self, context: &Context, request: Read<'_>) -> Erased {

@@ -53,8 +53,16 @@ struct Exact {
     numbers: Vec<Number>,
     anything: Value,
     document: Option<JsonString>,
+    #[tf(nested = "set")]
+    entries: Option<Vec<Entry>>,
     #[tf(validate = fail_on_request)]
     mode: Option<String>,
+}
+
+#[derive(Model)]
+struct Entry {
+    name: Option<String>,
+    document: Option<JsonString>,
 }
 
 fn fail_on_request(mode: &str) -> Result<(), String> {
@@ -126,6 +134,43 @@ impl Resource for Slow {
     }
 }
 
+/// A file. An update to the text `fail` reports an error after it has written that text.
+struct Files;
+
+#[derive(Model)]
+struct File {
+    #[tf(required)]
+    path: String,
+    #[tf(required)]
+    text: String,
+}
+
+#[resource]
+impl Resource for Files {
+    type Model = File;
+
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<File> {
+        std::fs::write(&request.plan.path, &request.plan.text)?;
+        Ok(request.plan)
+    }
+
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<File>, Failure> {
+        Ok(Some(File { text: std::fs::read_to_string(&request.state.path)?, ..request.state }))
+    }
+
+    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<File> {
+        std::fs::write(&request.plan.path, &request.plan.text)?;
+        if request.plan.text == "fail" {
+            return Err(Failure::new("Rejected", "The text is invalid.").into());
+        }
+        Ok(request.plan)
+    }
+
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
 /// Parses and prints JSON in the ways that `arbitrary_precision` and `preserve_order` break.
 #[function]
 fn reprint(text: &str) -> Result<String, FunctionFailure> {
@@ -144,6 +189,7 @@ fn main() -> ExitCode {
         nestings::add(provider)
             .add_resource("parity_fixed", Fixed)
             .add_resource("parity_slow", Slow)
+            .add_resource("parity_file", Files)
             .add_function::<reprint>()
     })
 }

@@ -259,7 +259,10 @@ impl Plan {
         let block = resource.provider_of(instance).ok_or_else(|| Error::new("its provider has an invalid address"))?;
         let provider = self.provider(source, block, report, console).await?;
         let package = &self.packages.all[self.providers[provider].package];
-        let missing = || Error::new(format!("the package {} has no such resource type", package.name()));
+        let missing = || {
+            Error::new(format!("the package {} has no such resource type", package.name()))
+                .hint("check the provider version and the package's --include and --exclude options")
+        };
         let tokens = &package.converter.package().package.names;
         let token = Arc::clone(tokens.token(ComponentKind::Resource, &address.type_name).ok_or_else(missing)?);
         let destination = source.destination(address);

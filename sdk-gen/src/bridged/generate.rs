@@ -5,13 +5,14 @@ use super::document::Document;
 use super::module::{self, Module};
 use super::naming::{ROOT, lower_first};
 use super::references::References;
+use super::sharing;
 use super::writer::Context;
 use super::{kinds, package};
 use crate::error::{GenerateError, skip_invalid};
 use crate::native::ComponentKind;
 use crate::options::BasePlugin;
-use crate::package::spec::AliasSpec;
-use crate::package::{functions, parameterization_spec};
+use crate::package::parameterization_spec;
+use crate::package::spec::{AliasSpec, FunctionSpec, ReturnSpec, TypeSpec};
 
 /// The package schema as JSON. See [`generate_bridged_lazily`](super::generate_bridged_lazily) for the parameter.
 pub(super) fn package_schema(
@@ -57,11 +58,22 @@ fn in_service(mut module: Module, component: &Component) -> Module {
     for resource in module.resources.values_mut() {
         resource.aliases.extend(component.alias.iter().map(|token| AliasSpec { token: token.to_string() }));
     }
-    for function in module.functions.values_mut() {
-        functions::put_primitive_result_in_object(function);
-        functions::name_object_arguments(function);
-    }
+    module.functions.values_mut().for_each(loosen_signature);
     module
+}
+
+/// The Go SDK cannot return a boolean, and the TypeScript SDK cannot take a positional object. Wrapping the result or
+/// naming the arguments would compile too, but would silently change the meaning of existing calls.
+fn loosen_signature(function: &mut FunctionSpec) {
+    if let Some(ReturnSpec::Value(ty)) = &mut function.outputs
+        && *ty == TypeSpec::boolean()
+    {
+        *ty = TypeSpec::any();
+    }
+    if !function.multi_argument_inputs.is_empty() {
+        let parameters = function.inputs.iter_mut().flat_map(|inputs| inputs.properties.values_mut());
+        parameters.filter(|it| !sharing::tokens(&it.ty).is_empty()).for_each(|it| it.ty = TypeSpec::any());
+    }
 }
 
 /// Orders components by their claim to a contested type name. In the Go bridge, the module that sorts last wins. The

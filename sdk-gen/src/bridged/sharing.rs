@@ -94,6 +94,7 @@ pub(super) fn use_resource_types(list: &mut Module, resource_types: &[Rc<str>]) 
     Some(())
 }
 
-fn tokens(ty: &TypeSpec) -> Vec<Rc<str>> {
+/// The named types that a type refers to directly.
+pub(super) fn tokens(ty: &TypeSpec) -> Vec<Rc<str>> {
     ty.token().map(Rc::from).into_iter().chain(ty.parts().flat_map(tokens)).collect()
 }

@@ -73,7 +73,7 @@ pub(super) fn of_signature(
 }
 
 /// See [`crate::PackageOptions::primitive_results_in_objects`]. The Invoke response already has this shape.
-pub(crate) fn put_primitive_result_in_object(function: &mut FunctionSpec) {
+pub(super) fn put_primitive_result_in_object(function: &mut FunctionSpec) {
     let primitives = [TypeSpec::string(), TypeSpec::number(), TypeSpec::integer(), TypeSpec::boolean()];
     if let Some(ReturnSpec::Value(ty)) = &function.outputs
         && primitives.contains(ty)
@@ -85,7 +85,7 @@ pub(crate) fn put_primitive_result_in_object(function: &mut FunctionSpec) {
 }
 
 /// See [`crate::Refinements::named_object_arguments`].
-pub(crate) fn name_object_arguments(function: &mut FunctionSpec) {
+pub(super) fn name_object_arguments(function: &mut FunctionSpec) {
     fn has_object(ty: &TypeSpec) -> bool {
         ty.token().is_some() || ty.parts().any(has_object)
     }

@@ -4,7 +4,7 @@ mod comments;
 mod defaults;
 pub(crate) mod docs;
 mod elements;
-pub(crate) mod functions;
+mod functions;
 pub(crate) mod spec;
 mod text;
 mod types;

@@ -87,7 +87,7 @@ fn rejects_colliding_tokens() {
 
 #[test]
 fn resolves_unambiguous_tokens_of_both_formats() {
-    let schema = resources(&["odd_s3_bucket"]);
+    let schema = resources(&["odd_s3_bucket", "odd_vpc"]);
     for package in [with_modules(&schema, &options()).unwrap(), generate_bridged(&schema, &options()).unwrap()] {
         for token in ["odd:s3/bucket:Bucket", "odd:index/s3Bucket:S3Bucket"] {
             assert_eq!(&*package.names.resource(token).unwrap().type_name, "odd_s3_bucket");
@@ -123,6 +123,16 @@ fn each_resource_equals_its_alias() {
         // This verifies the references of functions.
         shapes.of(&grouped["functions"], &grouped, &mut in_grouped);
     }
+}
+
+#[test]
+fn functions_keep_their_calling_convention() {
+    let functions = &schema_of(&with_modules(&odd_names::services(), &options()).unwrap())["functions"];
+    assert_eq!(functions["odd:functions/exists:exists"]["outputs"], json!({"$ref": "pulumi.json#/Any"}));
+    let count = &functions["odd:functions/count:count"];
+    assert_eq!(count["outputs"], json!({"type": "number"}));
+    assert_eq!(count["multiArgumentInputs"], json!(["value"]));
+    assert_eq!(count["inputs"]["properties"]["value"]["$ref"], "pulumi.json#/Any");
 }
 
 #[test]

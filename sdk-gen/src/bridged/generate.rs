@@ -62,11 +62,11 @@ fn in_service(mut module: Module, component: &Component) -> Module {
     module
 }
 
-/// The Go SDK cannot return a boolean, and the TypeScript SDK cannot take a positional object. Wrapping the result or
-/// naming the arguments would compile too, but would silently change the meaning of existing calls.
+/// The Go SDK cannot return a primitive, and the TypeScript SDK cannot take a positional object. Wrapping the result
+/// or naming the arguments would compile too, but would silently change the meaning of existing calls.
 fn loosen_signature(function: &mut FunctionSpec) {
     if let Some(ReturnSpec::Value(ty)) = &mut function.outputs
-        && *ty == TypeSpec::boolean()
+        && [TypeSpec::string(), TypeSpec::number(), TypeSpec::integer(), TypeSpec::boolean()].contains(ty)
     {
         *ty = TypeSpec::any();
     }

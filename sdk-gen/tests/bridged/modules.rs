@@ -128,9 +128,10 @@ fn each_resource_equals_its_alias() {
 #[test]
 fn functions_keep_their_calling_convention() {
     let functions = &schema_of(&with_modules(&odd_names::services(), &options()).unwrap())["functions"];
-    assert_eq!(functions["odd:functions/exists:exists"]["outputs"], json!({"$ref": "pulumi.json#/Any"}));
+    for name in ["exists", "count", "label"] {
+        assert_eq!(functions[format!("odd:functions/{name}:{name}")]["outputs"], json!({"$ref": "pulumi.json#/Any"}));
+    }
     let count = &functions["odd:functions/count:count"];
-    assert_eq!(count["outputs"], json!({"type": "number"}));
     assert_eq!(count["multiArgumentInputs"], json!(["value"]));
     assert_eq!(count["inputs"]["properties"]["value"]["$ref"], "pulumi.json#/Any");
 }

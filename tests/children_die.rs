@@ -17,7 +17,7 @@ fn main() {
     let arguments: Vec<String> = std::env::args().collect();
     match arguments.get(1).map(String::as_str) {
         Some("owner") => linux::own(&arguments[2], arguments[3].as_ref()),
-        // Support libtest's `--list`, so that a checklist can cite this test.
+        // Support libtest's `--list`, which `cargo xtask test` calls.
         Some("--list") => println!("children_die: test"),
         _ => {
             linux::test();

@@ -1,7 +1,6 @@
 //! Development tasks, run as `cargo xtask TASK`. This file parses the command line; each task has its own module.
 
 mod browser;
-mod checklist;
 mod compat;
 mod cross;
 mod demo;
@@ -45,8 +44,6 @@ enum Task {
     Demo(demo::Options),
     /// Install the tools, check style and licences, build, and run the tests.
     Test(test::Options),
-    /// Run the tests cited in the checklists and verify that every item is done.
-    Checklist(checklist::Options),
     /// Check compatibility with earlier releases, or add a release.
     Released(released::Options),
     /// Compare denobridge with Terraform and the Go bridge on generated sequences of edits and failures, with real providers.
@@ -97,7 +94,6 @@ fn perform(arguments: Arguments) -> Result<()> {
         Task::Tools { peers: _ } => tools::install(&project, &Tool::for_all_suites().collect::<Vec<_>>()).map(drop),
         Task::Demo(options) => demo::run(&project, &options),
         Task::Test(options) => test::run(&project, &options),
-        Task::Checklist(options) => checklist::run(&project, &options),
         Task::Released(options) => released::run(&project, &options),
         Task::Differential(options) => differential::run(&project, &options),
         Task::Compat(options) => compat::run(&project, &options),

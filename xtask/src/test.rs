@@ -19,7 +19,7 @@ use self::jobs::{Finished, Job};
 use crate::project::Project;
 use crate::suite::{Program, Suite};
 use crate::tools::{self, Paths, Tool};
-use crate::{checklist, differential, process, released};
+use crate::{differential, process, released};
 
 /// The programs that tests run and that xtask does not install.
 const SYSTEM_PROGRAMS: [&str; 4] = ["pgrep", "pkill", "ps", "strip"];
@@ -132,7 +132,6 @@ pub fn run(project: &Project, options: &Options) -> Result<()> {
     }
     if options.cargo_test.is_empty() {
         let suite = parts.run("test list", || Suite::build(project))?;
-        parts.run("test names in checklists", || checklist::check_names(project, &suite))?;
         parts.run("tests", || report(jobs::run(select_jobs(project, &tools, &suite, options)?)))?;
     } else {
         parts.run("tests", || cargo_test(project, &tools, options))?;

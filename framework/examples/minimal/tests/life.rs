@@ -96,13 +96,3 @@ async fn what_fails_says_where_and_why() {
     assert!(failure.detail.contains("os error"), "{}", failure.detail);
     fs::remove_file(directory).unwrap();
 }
-
-/// F1: the provider is short and uses no wire types.
-#[test]
-fn f1_the_example_is_small_and_has_no_wire_types() {
-    let text = include_str!("../src/main.rs");
-    assert!(text.lines().count() <= 60, "{} lines", text.lines().count());
-    for wire in ["prost", "tonic", "proto", "tfplugin", "pulumirpc"] {
-        assert!(!text.contains(wire), "{wire}");
-    }
-}

@@ -1,5 +1,4 @@
-//! The lifecycle and failure handling of a real integration process. Tests are named after the items of
-//! `integrations/CHECKLIST.md`.
+//! The lifecycle and failure handling of a real integration process.
 
 use std::sync::Arc;
 use std::time::Duration;

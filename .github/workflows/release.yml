@@ -8,6 +8,9 @@ on:
 permissions:
   contents: read
 
+env:
+  CARGO_INCREMENTAL: 0
+
 defaults:
   run:
     shell: bash
@@ -19,17 +22,29 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - name: Check that the tag matches the version
-        run: test "v$(cargo pkgid --package denobridge | sed 's/.*[#@]//')" = "$GITHUB_REF_NAME"
       - uses: actions/setup-go@v6
         with:
           go-version: stable
           cache: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - name: Install the other prerequisites
+        run: |
+          rustup toolchain install
+          sudo apt-get update
+          sudo apt-get install --yes build-essential procps python3-venv
+      - name: Free disk space for the test tools and the build
+        run: sudo rm -rf /usr/local/lib/android
       - name: Allow the user namespaces that some tests create
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
-      - run: cargo xtask test
+      - name: Check that the tag matches the version
+        run: test "v$(cargo pkgid --package denobridge | sed 's/.*[#@]//')" = "$GITHUB_REF_NAME"
+      - run: cargo xtask test --all
+      - run: cargo xtask cross
 
   build:
+    needs: test
     strategy:
       matrix:
         include:
@@ -47,6 +62,7 @@ jobs:
           persist-credentials: false
       - name: Build and run the executable
         run: |
+          rustup toolchain install
           cargo xtask dist --download-url "github://api.github.com/$GITHUB_REPOSITORY"
           mkdir unpacked
           tar -xzf dist/cli/*.tar.gz -C unpacked
@@ -58,7 +74,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: [test, build]
+    needs: build
     runs-on: ubuntu-24.04
     environment: release
     permissions:
@@ -76,6 +92,7 @@ jobs:
         run: gpg --batch --import <<< "$GPG_PRIVATE_KEY"
       - name: Package and sign
         run: |
+          rustup toolchain install
           chmod +x binaries/*/denobridge*
           arguments=()
           for folder in binaries/*; do

@@ -1,6 +1,6 @@
 //! The middleware that wraps every provider: integrations and recording.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
@@ -8,6 +8,7 @@ use denobridge_core::provider::reencode::Reencode;
 use denobridge_core::recording::Recorder;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run::CommandFolder;
+use parking_lot::Mutex;
 use thiserror::Error;
 
 use crate::identity::PluginIdentity;
@@ -79,14 +80,14 @@ impl Layers {
 
     /// Tells `denobridge run` that the provider sends events.
     pub(crate) fn announce(&self, address: &str) {
-        *self.latest_address.lock().unwrap_or_else(PoisonError::into_inner) = Some(address.to_owned());
+        *self.latest_address.lock() = Some(address.to_owned());
         if let Some(folder) = CommandFolder::of_process() {
             folder.add_participant(address);
         }
     }
 
     pub(crate) fn take_latest_address(&self) -> Option<String> {
-        self.latest_address.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.latest_address.lock().take()
     }
 
     /// Wraps the generic provider in all layers, including integrations specified in its configuration.

@@ -1,8 +1,9 @@
 //! The IDs that scripts give to objects.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::cty::Number;
+use parking_lot::Mutex;
 use serde_json::Value;
 
 /// An ID as it is stored: a non-empty string, or a number with all its digits and no exponent.
@@ -20,11 +21,11 @@ pub struct ReportedId(Arc<Mutex<Option<String>>>);
 
 impl ReportedId {
     pub(super) fn set(&self, id: String) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(id);
+        *self.0.lock() = Some(id);
     }
 
     /// The last ID that the script reported.
     pub fn get(&self) -> Option<String> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().clone()
     }
 }

@@ -33,11 +33,12 @@ use super::program::Deno;
 use budget::Budget;
 use denobridge_process::children::Watcher;
 use entry::Entry;
+use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 use serde_json::Value;
 use std::ffi::OsString;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -246,7 +247,7 @@ impl Pool {
     }
 
     fn entry(&self, spec: &ScriptSpec) -> Result<Arc<Entry>, ScriptErrorKind> {
-        let mut entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut entries = self.entries.lock();
         if let Some(entry) = entries.get(spec) {
             return Ok(Arc::clone(entry));
         }
@@ -257,14 +258,14 @@ impl Pool {
 
     /// The number of running and starting processes.
     pub fn process_count(&self) -> usize {
-        let entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+        let entries = self.entries.lock();
         entries.values().map(|entry| entry.process_count()).sum()
     }
 
     /// The number of processes that accept calls. An exited process stays in the pool until the next call.
     #[cfg(test)]
     pub(crate) fn usable_count(&self) -> usize {
-        let entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+        let entries = self.entries.lock();
         entries.values().map(|entry| entry.usable_count()).sum()
     }
 
@@ -273,7 +274,7 @@ impl Pool {
         self.shared.closed.cancel();
         {
             // Hold the lock throughout, so a concurrent shutdown that finds no entries also waits for these.
-            let mut entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut entries = self.entries.lock();
             entries.drain().for_each(|(_, entry)| entry.stop_all());
         }
         self.shared.tasks.close();

@@ -6,7 +6,9 @@
 use super::log::{LogLevel, LogSink};
 use super::message::RpcError;
 use denobridge_core::mask::Secrets;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 #[derive(Clone)]
 pub(crate) struct ScriptLog {
@@ -46,14 +48,10 @@ impl ScriptLog {
         Self { script: script.into(), provider, starter, callers, secrets: Arc::default() }
     }
 
-    fn callers(&self) -> MutexGuard<'_, Callers> {
-        self.callers.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Routes output to `caller`. Returns a handle for [`release`](Self::release).
     pub(crate) fn serve(&self, caller: Option<&Arc<dyn LogSink>>) -> u64 {
         let caller = Arc::clone(caller.unwrap_or(&self.provider));
-        let mut callers = self.callers();
+        let mut callers = self.callers.lock();
         callers.last_number += 1;
         let number = callers.last_number;
         callers.serving.push((number, caller));
@@ -62,7 +60,7 @@ impl ScriptLog {
 
     /// Marks a call as finished. An `exclusive` call still receives output until the next call starts.
     pub(crate) fn release(&self, number: u64, exclusive: bool) {
-        let mut callers = self.callers();
+        let mut callers = self.callers.lock();
         let Some(index) = callers.serving.iter().position(|(other, _)| *other == number) else { return };
         let (_, caller) = callers.serving.swap_remove(index);
         callers.idle = exclusive.then_some(caller);
@@ -70,23 +68,19 @@ impl ScriptLog {
 
     /// Routes output between calls to the provider's log. Used after startup and before shutdown.
     pub(crate) fn detach_caller(&self) {
-        self.callers().idle = None;
-    }
-
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.secrets.lock().unwrap_or_else(PoisonError::into_inner)
+        self.callers.lock().idle = None;
     }
 
     /// Redacts `secrets` for the life of the process.
     pub(crate) fn add_secrets(&self, secrets: &Secrets) {
-        self.known().lasting.extend(secrets);
+        self.secrets.lock().lasting.extend(secrets);
     }
 
     /// Adds the secrets of a call. Returns the short ones, which are redacted while the caller holds them.
     #[must_use]
     pub(crate) fn begin_call(&self, secrets: &Secrets) -> Arc<Secrets> {
         let own = Arc::new(secrets.short());
-        let Known { lasting, calls, short } = &mut *self.known();
+        let Known { lasting, calls, short } = &mut *self.secrets.lock();
         lasting.extend(&secrets.long());
         calls.retain(|call| Arc::strong_count(call) > 1);
         calls.push(Arc::clone(&own));
@@ -97,13 +91,13 @@ impl ScriptLog {
 
     /// Redacts output that could come from any running call.
     pub(crate) fn masked(&self, text: &str) -> String {
-        let known = self.known();
+        let known = self.secrets.lock();
         known.lasting.mask_with(&known.short, text).into_owned()
     }
 
     /// Redacts the error of the call whose short secrets are `own`.
     pub(crate) fn masked_error(&self, mut error: RpcError, own: &Secrets) -> RpcError {
-        let known = self.known();
+        let known = self.secrets.lock();
         error.message = known.lasting.mask_with(own, &error.message).into_owned();
         error.data = error.data.map(|data| own.mask_json(known.lasting.mask_json(data)));
         error
@@ -112,7 +106,7 @@ impl ScriptLog {
     /// Logs process output or a message about it.
     pub(crate) fn write(&self, level: LogLevel, message: &str) {
         let sink = {
-            let callers = self.callers();
+            let callers = self.callers.lock();
             match callers.serving.as_slice() {
                 [] => callers.idle.as_ref().map(Arc::clone),
                 [(_, only)] => Some(Arc::clone(only)),

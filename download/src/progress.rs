@@ -5,11 +5,12 @@
 
 use std::io::{self, IsTerminal as _, Write as _};
 use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use denobridge_core::call::ProgressSink;
+use parking_lot::Mutex;
 use reqwest::Url;
 
 const FIRST_REPORT: Duration = Duration::from_secs(1);
@@ -119,12 +120,12 @@ impl Transfer {
     }
 
     pub(crate) fn advance(&self, received: u64, expected: Option<u64>) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         *state = State { received, expected, ..*state };
     }
 
     pub(crate) fn restart(&self) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         *state = State { retries: state.retries + 1, ..State::default() };
     }
 
@@ -133,7 +134,7 @@ impl Transfer {
         let mut reporter = Reporter::new();
         let output = reporter.during(|| self.status(), download).await?;
         if reporter.has_reported {
-            let size = mebibytes(self.state().received);
+            let size = mebibytes(self.state.lock().received);
             reporter.report(&format!("Downloaded {size} MiB: {}", self.name));
         }
         Ok(output)
@@ -141,14 +142,10 @@ impl Transfer {
 
     /// The name comes last, because a terminal may truncate the line.
     fn status(&self) -> String {
-        let State { received, expected, retries } = *self.state();
+        let State { received, expected, retries } = *self.state.lock();
         let total = expected.map(|total| format!(" of {}", mebibytes(total))).unwrap_or_default();
         let retry = if retries > 0 { format!(" (retry {retries})") } else { String::new() };
         format!("Downloading {}{total} MiB{retry}: {}", mebibytes(received), self.name)
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

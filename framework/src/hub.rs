@@ -5,9 +5,10 @@
 //! registration fails.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, LazyLock};
 
 use denobridge_core::{Diagnostic, Diagnostics};
+use parking_lot::Mutex;
 use thiserror::Error;
 
 use crate::composite::Composite;
@@ -223,17 +224,17 @@ impl Hub {
 
     /// Records a marker and returns whether it is new.
     pub(crate) fn first_time(&self, marker: MarkerKey) -> bool {
-        self.state().discovered.insert(marker)
+        self.state.lock().discovered.insert(marker)
     }
 
     /// Adds a warning to the schema response.
     pub(crate) fn warn(&self, warning: Diagnostic) {
-        self.state().warnings.push(warning);
+        self.state.lock().warnings.push(warning);
     }
 
     pub(crate) fn add(&self, name: Arc<str>, registration: Registration) -> Result<Registered, HubError> {
         let kind = registration.component.kind();
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let existing = state.components.get(&(kind, Arc::clone(&name)));
         if existing.is_some_and(|existing| {
             existing.component.is(&registration.component) && existing.capability == registration.capability
@@ -263,36 +264,32 @@ impl Hub {
     /// Looks up a component by kind and name.
     #[must_use]
     pub fn get(&self, kind: ComponentKind, name: &str) -> Option<Component> {
-        self.state().components.get(&(kind, Arc::from(name))).map(|registration| registration.component.clone())
+        self.state.lock().components.get(&(kind, Arc::from(name))).map(|registration| registration.component.clone())
     }
 
     /// All components, or those of one kind.
     #[must_use]
     pub fn list(&self, kind: Option<ComponentKind>) -> BTreeMap<(ComponentKind, Arc<str>), Component> {
-        let state = self.state();
+        let state = self.state.lock();
         let wanted = state.components.iter().filter(|((found, _), _)| kind.is_none_or(|kind| kind == *found));
         wanted.map(|(key, registration)| (key.clone(), registration.component.clone())).collect()
     }
 
     /// Returns the registrations and warnings.
     pub(crate) fn contents(&self) -> (Vec<(Arc<str>, Registration)>, Diagnostics) {
-        let state = self.state();
+        let state = self.state.lock();
         let all = state.components.iter().map(|((_, name), registration)| (Arc::clone(name), registration.clone()));
         (all.collect(), state.warnings.clone())
     }
 
     /// Rejects further registrations.
     pub(crate) fn seal(&self) {
-        self.state().sealed = true;
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().sealed = true;
     }
 }
 
 impl std::fmt::Debug for Hub {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_set().entries(self.state().components.keys()).finish()
+        f.debug_set().entries(self.state.lock().components.keys()).finish()
     }
 }

@@ -1,12 +1,13 @@
 //! Per-object locking and lifecycle tracking.
 
 use std::collections::{HashMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::SystemTime;
 
 use denobridge_core::call::LogLevel;
 use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::{Call, Diagnostics};
+use parking_lot::Mutex;
 use tokio::sync::{Mutex as Turn, OwnedMutexGuard};
 
 /// The maximum number of records. The least recently updated record is evicted first.
@@ -101,7 +102,7 @@ impl Turns {
     /// Acquires the object's lock. Different objects never block each other.
     pub async fn take(&self, instance: Option<&Instance>) -> Option<OwnedMutexGuard<()>> {
         let turn = {
-            let mut turns = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut turns = self.0.lock();
             let instance = instance?;
             let turn = turns.get(instance).and_then(Weak::upgrade).unwrap_or_default();
             // Remove unused locks before the table grows.
@@ -131,7 +132,7 @@ impl Lifecycle {
     /// Returns an object's record. Objects in [`Phase::Unknown`] have none.
     #[must_use]
     pub fn record(&self, instance: &Instance) -> Option<Record> {
-        self.records().by_instance.get(instance).map(|(_, record)| record.clone())
+        self.0.lock().by_instance.get(instance).map(|(_, record)| record.clone())
     }
 
     pub(crate) fn change(
@@ -152,7 +153,7 @@ impl Lifecycle {
         }
         let Some(instance) = instance else { return };
         let record = Record { phase, operation, changed: SystemTime::now(), error };
-        let mut records = self.records();
+        let mut records = self.0.lock();
         let number = records.next;
         records.next += 1;
         records.by_instance.insert(instance.clone(), (number, record));
@@ -179,10 +180,6 @@ impl Lifecycle {
         let phase = if error.is_some() { Phase::Failed } else { done };
         self.change(call, type_name, instance, operation, phase, error);
     }
-
-    fn records(&self) -> MutexGuard<'_, Records> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 #[cfg(test)]
@@ -203,8 +200,8 @@ mod tests {
         }
         assert_eq!(lifecycle.record(&instance(0)), None);
         assert_eq!(lifecycle.record(&instance(1)).unwrap().phase, Phase::Updating);
-        assert!(lifecycle.records().by_instance.len() <= MAX_RECORDS);
-        assert!(lifecycle.records().order.len() <= 2 * MAX_RECORDS);
+        assert!(lifecycle.0.lock().by_instance.len() <= MAX_RECORDS);
+        assert!(lifecycle.0.lock().order.len() <= 2 * MAX_RECORDS);
     }
 
     #[tokio::test]
@@ -213,6 +210,6 @@ mod tests {
         for key in 0..1000 {
             drop(turns.take(Some(&instance(key))).await);
         }
-        assert!(turns.0.lock().unwrap().len() < 100);
+        assert!(turns.0.lock().len() < 100);
     }
 }

@@ -44,7 +44,7 @@ pub(crate) fn is_catching() -> bool {
     IS_CATCHING.get()
 }
 
-/// Runs `work`. After a panic, partially updated data is either behind poisoned locks or dropped.
+/// Runs `work`. After a panic, its locks are released and its own data is dropped.
 pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
     static HOOK: Once = Once::new();
     HOOK.call_once(install_hook);

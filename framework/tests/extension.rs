@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 use std::future::Future;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::provider::{Around, GetProviderSchemaRequest, PROCEDURES, Provider, Surrounded};
 use denobridge_core::{Call, CallError};
@@ -10,6 +10,7 @@ use denobridge_framework::host::{Host, HostOptions};
 use denobridge_framework::hub::{Component, ComponentKind, Hub, HubError, Registered};
 use denobridge_framework::prelude::*;
 use denobridge_framework::{BuildError, Composite};
+use parking_lot::Mutex;
 
 /// A switch is on or off.
 #[derive(Model)]
@@ -82,11 +83,11 @@ struct Lamp(Mutex<bool>);
 
 impl Switch for Lamp {
     fn is_on(&self) -> bool {
-        *self.0.lock().unwrap()
+        *self.0.lock()
     }
 
     fn turn(&self) {
-        let mut on = self.0.lock().unwrap();
+        let mut on = self.0.lock();
         *on = !*on;
     }
 }
@@ -196,7 +197,7 @@ impl<P: Provider> Around for Watch<P> {
         _: &Call,
         answer: impl Future<Output = Result<T, CallError>> + Send,
     ) -> Result<T, CallError> {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner).push(procedure);
+        self.seen.lock().push(procedure);
         match self.locked.contains(&procedure) {
             true => Err(CallError::Internal { message: "locked".to_owned() }),
             false => answer.await,
@@ -232,7 +233,7 @@ async fn f5_a_layer_is_around_every_procedure() {
     };
     let _ = watched.write_state_bytes(&Call::new(), write).await;
     let mut all = PROCEDURES.to_vec();
-    let mut called = seen.lock().unwrap().clone();
+    let mut called = seen.lock().clone();
     all.sort_unstable();
     called.sort_unstable();
     assert_eq!(called, all);

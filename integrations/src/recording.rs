@@ -1,12 +1,13 @@
 //! Under `denobridge run`, keeps the secrets of other providers out of this provider's recording.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use denobridge_core::provider::*;
 use denobridge_core::recording::Recorder;
 use denobridge_core::{Call, CallError, Provider};
+use parking_lot::Mutex;
 
 use crate::hooks::Hooks;
 
@@ -38,7 +39,7 @@ impl RunSecrets {
         if self.has_joined.load(Ordering::Relaxed) {
             engine.sync_secrets().await;
         }
-        let mut cursor = self.cursor.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cursor = self.cursor.lock();
         for secret in engine.known().export_shared(&mut cursor) {
             self.recorder.placeholders().text(&secret.text);
         }

@@ -1,11 +1,12 @@
 //! Stores a provider's configuration for the `terraformConfig` method.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderResponse, Layer, Layered};
 use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, DynamicValue, Provider};
+use parking_lot::Mutex;
 
 /// The most recent configuration of a provider.
 #[derive(Clone, Default)]
@@ -14,7 +15,7 @@ pub(crate) struct LastConfiguration(Arc<Mutex<Option<DynamicValue>>>);
 impl LastConfiguration {
     /// Returns the configuration, or `None` if the provider is not configured.
     pub(crate) fn get(&self) -> Option<DynamicValue> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().clone()
     }
 
     /// Wraps a provider to capture each configuration that it receives.
@@ -43,7 +44,7 @@ impl Layer for Kept {
         call: &Call,
         request: ConfigureProviderRequest,
     ) -> Result<ConfigureProviderResponse, CallError> {
-        *self.last.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(request.config.clone());
+        *self.last.0.lock() = Some(request.config.clone());
         self.inner.configure_provider(call, request).await
     }
 }

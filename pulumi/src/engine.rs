@@ -6,14 +6,15 @@
 //! Blocking could deadlock, because the engine may be waiting for the call that is logging.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use denobridge_core::call::{LogLevel, LogSink, ProgressSink};
 use denobridge_core::cty::Value;
 use denobridge_core::mask::Secrets;
 use denobridge_core::schema::Block;
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 use tonic::transport::{Channel, Endpoint};
 
@@ -70,13 +71,13 @@ impl EngineLog {
     /// Sets the engine's address.
     pub fn set_address(&self, address: &str) {
         if !address.is_empty() {
-            *self.inner.address.lock().unwrap_or_else(PoisonError::into_inner) = Some(address.to_owned());
+            *self.inner.address.lock() = Some(address.to_owned());
         }
     }
 
     /// The engine's address, if there is an engine.
     pub(crate) fn address(&self) -> Option<String> {
-        self.inner.address.lock().unwrap_or_else(PoisonError::into_inner).clone().filter(|address| !address.is_empty())
+        self.inner.address.lock().clone().filter(|address| !address.is_empty())
     }
 
     /// Registers the secrets in these properties for redaction.
@@ -114,7 +115,7 @@ impl EngineLog {
     }
 
     pub(crate) fn log_once(&self, severity: LogSeverity, urn: &str, message: String) {
-        let new = self.told().insert((urn.to_owned(), message.clone()));
+        let new = self.inner.told.lock().insert((urn.to_owned(), message.clone()));
         if new {
             self.line(severity, urn, message);
         }
@@ -122,11 +123,7 @@ impl EngineLog {
 
     /// Resets warning deduplication at the end of a deployment.
     pub fn forget_warnings(&self) {
-        self.told().clear();
-    }
-
-    fn told(&self) -> MutexGuard<'_, HashSet<(String, String)>> {
-        self.inner.told.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.told.lock().clear();
     }
 
     /// Replaces the message in the resource's status column.
@@ -213,7 +210,7 @@ impl Sender {
 
     async fn client(&mut self) -> Option<&mut EngineClient<Channel>> {
         let inner = self.inner.upgrade()?;
-        let address = inner.address.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
+        let address = inner.address.lock().clone()?;
         if self.connection.as_ref().is_none_or(|(connected, _)| *connected != address) {
             let channel = Endpoint::from_shared(format!("http://{address}")).ok()?.connect().await.ok()?;
             self.connection = Some((address, EngineClient::new(channel)));

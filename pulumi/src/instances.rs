@@ -5,9 +5,10 @@
 //! v3.274). In that mode, each connection has its own instance, which closes with the connection.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -40,7 +41,7 @@ impl Instances {
             Self::One(shared) => Connection { stream, instance: Instance(Arc::clone(shared)), _end: None },
             Self::PerConnection { host, options, source, open } => {
                 let shared = Arc::new(Shared::new(Host::clone(host), options.clone(), Arc::clone(source)));
-                let mut open = open.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut open = open.lock();
                 open.retain(|shared| shared.strong_count() > 0);
                 open.push(Arc::downgrade(&shared));
                 let (ended, ending) = (CancellationToken::new(), Arc::clone(&shared));
@@ -67,9 +68,7 @@ impl Instances {
     fn all(&self) -> Vec<Arc<Shared>> {
         match self {
             Self::One(shared) => vec![Arc::clone(shared)],
-            Self::PerConnection { open, .. } => {
-                open.lock().unwrap_or_else(PoisonError::into_inner).iter().filter_map(Weak::upgrade).collect()
-            }
+            Self::PerConnection { open, .. } => open.lock().iter().filter_map(Weak::upgrade).collect(),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Tracks open ephemeral resources. Each has a task that renews it on schedule and closes it at shutdown.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
@@ -9,6 +9,7 @@ use denobridge_core::provider::{
 };
 use denobridge_core::{Call, Diagnostics, Severity};
 use denobridge_sdk_gen::ObjectNames;
+use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -51,12 +52,12 @@ impl Leases {
     pub(crate) fn hold(&self, lease: Lease) {
         let end = CancellationToken::new();
         let held = Held { name: lease.name.clone(), end: end.clone(), task: tokio::spawn(lease.live(end)) };
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(held);
+        self.0.lock().push(held);
     }
 
     /// Closes all resources concurrently. Returns the names of those that timed out.
     pub(crate) async fn close(&self, limit: Duration) -> Vec<String> {
-        let held = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let held = std::mem::take(&mut *self.0.lock());
         held.iter().for_each(|held| held.end.cancel());
         let deadline = tokio::time::Instant::now() + limit;
         let mut left = Vec::new();

@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 use std::fmt::Display;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -12,6 +12,7 @@ use denobridge_core::provider::catalog_of;
 use denobridge_core::schema::{Schema, SchemaCatalog};
 use denobridge_core::{Call, Provider};
 use denobridge_sdk_gen::{ComponentNames, Package};
+use parking_lot::{Mutex, RwLock};
 use thiserror::Error;
 
 use crate::configured::LastConfiguration;
@@ -161,7 +162,7 @@ impl LoadedPackage {
 
     /// Caches the implied type of a resource's schema. Deriving it walks the whole schema, however small the state is.
     pub(crate) fn state_type(&self, token: &Arc<str>, schema: &Schema) -> Type {
-        let mut types = self.state_types.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut types = self.state_types.lock();
         types.entry(Arc::clone(token)).or_insert_with(|| schema.implied_type()).clone()
     }
 

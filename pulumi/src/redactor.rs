@@ -3,9 +3,10 @@
 //! A provider may repeat one resource's secret in its log or in another resource's error, so long secrets are stored for
 //! the life of the process. Short ones apply only to the operation that received them.
 
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use denobridge_core::mask::Secrets;
+use parking_lot::RwLock;
 
 use crate::errors::PROPERTY_LABEL;
 use crate::property_value::{PropertyMap, PropertyValue};
@@ -38,17 +39,17 @@ impl Redactor {
     }
 
     pub(crate) fn add(&self, secrets: &Secrets) {
-        self.process.write().unwrap_or_else(PoisonError::into_inner).extend(&secrets.long());
+        self.process.write().extend(&secrets.long());
         if let Some(operation) = &self.operation {
-            operation.write().unwrap_or_else(PoisonError::into_inner).extend(&secrets.short());
+            operation.write().extend(&secrets.short());
         }
     }
 
     /// Redacts a message, but not the property names in the paths of its diagnostics.
     pub(crate) fn redact(&self, message: &str) -> String {
-        let short = self.operation.as_ref().map(|short| short.read().unwrap_or_else(PoisonError::into_inner).clone());
+        let short = self.operation.as_ref().map(|short| short.read().clone());
         let short = short.unwrap_or_default();
-        let long = self.process.read().unwrap_or_else(PoisonError::into_inner);
+        let long = self.process.read();
         let mut redacted = String::with_capacity(message.len());
         let mut rest = message;
         while let Some((text, labelled)) = rest.split_once(PROPERTY_LABEL)

@@ -19,7 +19,7 @@ mod start;
 mod unknown;
 mod value;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::Call;
 use denobridge_core::provider::schema_of;
@@ -30,6 +30,7 @@ use denobridge_scripts::scripted::PROVIDER_NAME;
 use denobridge_sdk_gen::{Repairs, needs_identifier_repair};
 use denobridge_terraform::ForeignProvider;
 use futures::future::join_all;
+use parking_lot::Mutex;
 
 use crate::layers::Layers;
 use crate::lifecycle_flags::{LifecycleFlags, Order};
@@ -195,7 +196,7 @@ impl Bridge {
 
     /// Stops all providers that this bridge started.
     pub async fn shutdown(&self) {
-        let running = std::mem::take(&mut *self.running.lock().unwrap_or_else(PoisonError::into_inner));
+        let running = std::mem::take(&mut *self.running.lock());
         end(&running).await;
     }
 
@@ -274,7 +275,7 @@ impl Bridge {
     /// Tracks a provider for shutdown and stops unused ones: a manually started plugin serves many deployments, and
     /// each starts new providers.
     fn keep(&self, provider: Arc<ForeignProvider>) {
-        let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut running = self.running.lock();
         let (needed, idle): (Vec<_>, Vec<_>) =
             std::mem::take(&mut *running).into_iter().partition(|kept| Arc::strong_count(kept) > 1);
         *running = needed;

@@ -5,8 +5,8 @@ mod named;
 mod refusal;
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use denobridge_core::Provider;
@@ -18,6 +18,7 @@ use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run::{HostProcess, RunFolder};
 use denobridge_integrations::wrapper::{Endpoint, PATIENCE};
 use denobridge_integrations::{Engine, EngineOptions, Hooks, HooksOptions, Integrated, RunSecrets, WithinOptions};
+use parking_lot::Mutex;
 use tokio::time::timeout;
 
 use crate::identity::VERSION;
@@ -113,7 +114,7 @@ impl Integrations {
         match &self.engine {
             Ok(engine) => {
                 let hooks = Arc::new(Hooks::new(Arc::clone(engine), self.options(address)));
-                self.hooks.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::clone(&hooks));
+                self.hooks.lock().push(Arc::clone(&hooks));
                 let provider = match recorder {
                     Some(recorder) => RunSecrets::around(provider, Arc::clone(&hooks), Arc::clone(recorder)),
                     None => provider,
@@ -126,7 +127,7 @@ impl Integrations {
 
     /// Whether any integration needs destroy plans, which providers must opt in to.
     pub(crate) fn wants_plans_of_deletions(&self) -> bool {
-        let hooks = self.hooks.lock().unwrap_or_else(PoisonError::into_inner);
+        let hooks = self.hooks.lock();
         hooks.iter().any(|hooks| hooks.wants_plans_of_deletions())
     }
 
@@ -158,7 +159,7 @@ impl Integrations {
         if is_orphaned || reason == ShutdownReason::Interrupted {
             self.interrupt();
         }
-        let hooks = std::mem::take(&mut *self.hooks.lock().unwrap_or_else(PoisonError::into_inner));
+        let hooks = std::mem::take(&mut *self.hooks.lock());
         let end = async {
             for hooks in hooks {
                 hooks.finish().await;

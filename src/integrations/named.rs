@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Path as ValuePath, Value};
@@ -11,6 +11,7 @@ use denobridge_core::{Call, CallError, Diagnostic, Provider};
 use denobridge_integrations::configuration::VARIABLE;
 use denobridge_integrations::protocol::HostKind;
 use denobridge_scripts::scripted::INTEGRATIONS_SETTING as SETTING;
+use parking_lot::Mutex;
 
 use super::Integrations;
 
@@ -29,13 +30,13 @@ impl NamedFiles {
 
     fn open(&self, file: &Path) -> Arc<Integrations> {
         let file = std::env::current_dir().unwrap_or_default().join(file);
-        let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut opened = self.opened.lock();
         Arc::clone(opened.entry(file.clone()).or_insert_with(|| Integrations::of(self.kind, Ok(file))))
     }
 
     /// The integrations loaded so far.
     pub(crate) fn all(&self) -> Vec<Arc<Integrations>> {
-        self.opened.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
+        self.opened.lock().values().cloned().collect()
     }
 }
 

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::{Mutex, PoisonError};
 use std::{env, fs};
 
 use anyhow::{Context as _, Result, bail, ensure};
+use parking_lot::Mutex;
 use regex::Regex;
 
 use denobridge::plugins::GO_PLUGIN_NAMES;
@@ -200,7 +200,7 @@ impl Harness {
 
     /// Installs an example provider as a plugin for both tools, once.
     fn example(&self, name: &str) -> Result<()> {
-        let mut linked = self.linked.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut linked = self.linked.lock();
         if !linked.contains(name) {
             self.build()?;
             let binary = built_binary(&format!("terraform-provider-{name}"))?;
@@ -214,7 +214,7 @@ impl Harness {
 
     /// Puts the third-party providers and the test registry on PATH, once.
     fn foreign_providers(&self) -> Result<()> {
-        let mut linked = self.linked.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut linked = self.linked.lock();
         if linked.contains("loopback-registry") {
             return Ok(());
         }
@@ -240,7 +240,7 @@ impl Harness {
     ///
     /// Including a workspace test selects the same dependency features as `cargo test --workspace`, which avoids a rebuild.
     fn build(&self) -> Result<()> {
-        let mut is_built = self.is_built.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut is_built = self.is_built.lock();
         if *is_built {
             return Ok(());
         }

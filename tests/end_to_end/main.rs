@@ -28,11 +28,12 @@ mod transcript;
 
 use std::env;
 use std::process::ExitCode;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
+use parking_lot::Mutex;
 
 /// The number of slowest cases that a run prints.
 const SLOWEST: usize = 20;
@@ -88,13 +89,13 @@ fn case_trials() -> Result<Vec<Trial>> {
 fn timed(name: String, case: impl FnOnce() -> Result<()>) -> Result<(), Failed> {
     let started = Instant::now();
     let outcome = case();
-    DURATIONS.lock().unwrap_or_else(PoisonError::into_inner).push((started.elapsed(), name));
+    DURATIONS.lock().push((started.elapsed(), name));
     outcome.map_err(|error| format!("{error:#}").into())
 }
 
 /// After a large run, prints the slowest cases.
 fn report_durations() {
-    let mut durations = DURATIONS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut durations = DURATIONS.lock();
     if durations.len() < 2 * SLOWEST {
         return;
     }

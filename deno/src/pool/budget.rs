@@ -13,9 +13,10 @@ mod tests;
 use super::entry::Entry;
 use crate::log::{LogLevel, LogSink};
 use crate::process::Activity;
+use parking_lot::{Mutex, MutexGuard};
 use policy::{Decision, Status};
 use std::num::NonZeroUsize;
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, LazyLock, OnceLock, Weak};
 use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 
@@ -130,7 +131,7 @@ impl Budget {
     }
 
     fn members(&self) -> MutexGuard<'_, Vec<Member>> {
-        let mut members = self.members.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut members = self.members.lock();
         members.retain(|member| member.activity.strong_count() > 0);
         members
     }

@@ -16,11 +16,12 @@ use crate::lock::Lock;
 use crate::log::{LogLevel, LogSink};
 use crate::process::{Phase, Process};
 use crate::release::Prepared;
+use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::{OnceCell, Semaphore, oneshot};
 use tokio::task::JoinHandle;
@@ -183,18 +184,10 @@ impl Entry {
         })
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn seen(&self) -> MutexGuard<'_, Option<(Instant, Stamp)>> {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The script's current stamp, briefly cached.
     fn stamp(&self) -> Result<Stamp, ScriptErrorKind> {
         let now = Instant::now();
-        let mut seen = self.seen();
+        let mut seen = self.seen.lock();
         if let Some((when, stamp)) = &*seen
             && now.duration_since(*when) < STAMP_TTL
         {
@@ -209,13 +202,13 @@ impl Entry {
     }
 
     pub(super) fn process_count(&self) -> usize {
-        let state = self.state();
+        let state = self.state.lock();
         state.slots.len() + state.starting
     }
 
     #[cfg(test)]
     pub(super) fn usable_count(&self) -> usize {
-        self.state().slots.iter().filter(|slot| slot.process.is_usable()).count()
+        self.state.lock().slots.iter().filter(|slot| slot.process.is_usable()).count()
     }
 
     pub(super) fn set_exclusive(&self, exclusive: bool) {
@@ -243,10 +236,10 @@ impl Entry {
         }
         let mut current = Some(current);
         let (reply, mut lease) = oneshot::channel();
-        self.state().waiters.push_back(Waiter { since: Instant::now(), log: caller.cloned(), reply });
+        self.state.lock().waiters.push_back(Waiter { since: Instant::now(), log: caller.cloned(), reply });
         loop {
             self.pump(current.take().or_else(|| self.stamp().ok()).as_ref());
-            let again = self.state().pace.start() / 2;
+            let again = self.state.lock().pace.start() / 2;
             tokio::select! {
                 biased;
                 lease = &mut lease => return lease.unwrap_or(Err(ScriptErrorKind::ShutDown)),
@@ -257,7 +250,7 @@ impl Entry {
 
     /// Leases a free process, unless calls are queued.
     fn acquire_free(self: &Arc<Self>, current: &Stamp) -> Option<Lease> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if !state.waiters.is_empty()
             || state.slots.iter().any(|slot| slot.calls == 0 && !slot.is_current(Some(current)))
         {
@@ -290,9 +283,9 @@ impl Entry {
     fn release(self: &Arc<Self>, id: u64) {
         let now = Instant::now();
         let settled = {
-            let seen = self.seen();
+            let seen = self.seen.lock();
             let seen = seen.as_ref().map(|(_, stamp)| stamp);
-            let mut state = self.state();
+            let mut state = self.state.lock();
             let calls_wait = !state.waiters.is_empty();
             state.pace.freed(calls_wait, now);
             state.last_used = Some(now);
@@ -319,7 +312,7 @@ impl Entry {
         let now = Instant::now();
         let (mut useless, mut grants) = (Vec::new(), Vec::new());
         {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             let state = &mut *state;
             let is_current = |slot: &Slot| slot.is_current(current);
             useless.extend(state.slots.extract_if(.., |slot| slot.calls == 0 && !is_current(slot)));
@@ -385,7 +378,7 @@ impl Entry {
         let now = Instant::now();
         let mut failed = Vec::new();
         {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             let state = &mut *state;
             state.starting -= 1;
             match started {
@@ -432,7 +425,7 @@ impl Entry {
 
     pub(super) fn stop_all(&self) {
         let (slots, waiters) = {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             (std::mem::take(&mut state.slots), std::mem::take(&mut state.waiters))
         };
         for waiter in waiters {
@@ -447,7 +440,7 @@ impl Entry {
     fn end_idle(&self) -> Option<Duration> {
         let idle = self.pool.options.limits.idle;
         let now = Instant::now();
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let expired: Vec<Slot> =
             state.slots.extract_if(.., |slot| slot.calls == 0 && now.duration_since(slot.last_used) >= idle).collect();
         let next = state.slots.iter().filter(|slot| slot.calls == 0).map(|slot| slot.last_used + idle).min();

@@ -9,7 +9,9 @@ use crate::script_log::ScriptLog;
 use denobridge_core::mask::Secrets;
 use serde_json::Value;
 use std::collections::HashSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 /// The URLs that passed the health check.
 pub(super) type Healthy = Mutex<HashSet<String>>;
@@ -51,7 +53,7 @@ impl Pool {
 
     /// Checks health before the first call, so an incorrect URL produces a clear error.
     async fn healthy(&self, endpoint: &Endpoint) -> Result<(), ScriptErrorKind> {
-        let known = || self.healthy.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = || self.healthy.lock();
         if known().contains(endpoint.address()) {
             return Ok(());
         }

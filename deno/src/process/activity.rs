@@ -1,8 +1,9 @@
 //! Tracks whether a process is idle, needs the CPU or waits for something else.
 
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 /// A call counts as blocked if its process is asleep after this time.
 const SLOW_CALL: Duration = Duration::from_millis(250);
@@ -37,11 +38,11 @@ impl Activity {
     }
 
     pub(crate) fn enter(&self, phase: Phase, now: Instant) {
-        *self.phase.lock().unwrap_or_else(PoisonError::into_inner) = (phase, now);
+        *self.phase.lock() = (phase, now);
     }
 
     fn phase(&self) -> (Phase, Instant) {
-        *self.phase.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.phase.lock()
     }
 
     pub(crate) fn idle_since(&self) -> Option<Instant> {

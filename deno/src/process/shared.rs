@@ -9,10 +9,10 @@ use crate::object_id::{self, ReportedId};
 use crate::script_log::ScriptLog;
 use crate::stderr;
 use denobridge_process::rpc::{Call, Protocol, Session, Tail};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::process::ExitStatus;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::mpsc::UnboundedSender;
 
@@ -132,13 +132,13 @@ impl Shared {
     }
 
     fn unfinished(&self) -> Option<Box<Begun>> {
-        let mut begun = self.unfinished.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
+        let mut begun = self.unfinished.lock().clone()?;
         begun.excerpt = self.log.masked(&begun.excerpt);
         Some(begun)
     }
 
     pub(super) fn set_unfinished(&self, begun: Option<Box<Begun>>) {
-        *self.unfinished.lock().unwrap_or_else(PoisonError::into_inner) = begun;
+        *self.unfinished.lock() = begun;
     }
 
     pub(super) fn stderr_line(&self, level: LogLevel, line: &str) {

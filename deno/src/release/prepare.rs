@@ -5,10 +5,11 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::{env, fs, io};
 
 use denobridge_process::files::{copy_atomically, write_if_changed};
+use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tempfile::TempDir;
 
@@ -106,7 +107,7 @@ impl ReleaseFolder {
         name: &str,
         lock: &[u8],
     ) -> io::Result<(PathBuf, Option<Arc<TempDir>>)> {
-        let mut shared = TEMPORARY.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut shared = TEMPORARY.lock();
         if let Some(copy) = cache.map(|cache| cache.join("releases").join(name))
             && self.copy_to(&copy, lock).is_ok()
         {

@@ -1,10 +1,9 @@
 //! Records validation and function results to check that they are deterministic.
 
-use std::sync::{Mutex, PoisonError};
-
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::diagnostics::{Diagnostics, Severity};
 use denobridge_core::planning::rules::{Rule, Violation};
+use parking_lot::Mutex;
 
 /// The maximum number of results of each kind. The oldest is evicted first.
 const REMEMBERED: usize = 256;
@@ -34,7 +33,7 @@ struct Call {
 impl Memory {
     /// Clears the validation results, which may depend on the provider configuration.
     pub(super) fn configured(&self) {
-        self.validations.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        self.validations.lock().clear();
     }
 
     /// Compares a validation with the last one of the same configuration.
@@ -47,7 +46,7 @@ impl Memory {
     ) -> Vec<Violation> {
         let verdict: Vec<Verdict> =
             diagnostics.iter().map(|said| (said.severity, said.summary.clone(), said.attribute.clone())).collect();
-        let mut known = self.validations.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.validations.lock();
         let same = known.iter().find(|earlier| {
             earlier.procedure == procedure && earlier.type_name == type_name && earlier.config == *config
         });
@@ -73,7 +72,7 @@ impl Memory {
 
     /// Compares a function's result with the last one for the same arguments.
     pub(super) fn called(&self, function: &str, arguments: &[Value], result: &Value) -> Vec<Violation> {
-        let mut known = self.results.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.results.lock();
         let same = known.iter().find(|earlier| earlier.function == function && earlier.arguments == arguments);
         match same {
             Some(earlier) if earlier.result == *result => Vec::new(),

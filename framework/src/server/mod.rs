@@ -18,13 +18,14 @@ mod timeouts;
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::pin;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock, RwLockReadGuard};
+use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::provider::*;
 use denobridge_core::schema::Block;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Provider};
+use parking_lot::{Mutex, RwLock};
 use tokio_util::sync::CancellationToken;
 
 use crate::context::Context;
@@ -169,7 +170,7 @@ impl Server {
     /// Checks that the component's capability is configured.
     fn ready(&self, component: &str, capability: Option<&Arc<str>>) -> Result<(), Diagnostic> {
         let Some(capability) = capability else { return Ok(()) };
-        let configured = self.settings().missing.clone();
+        let configured = self.0.configured.read().missing.clone();
         let missing = configured.unwrap_or_else(|| self.catalog().all_missing());
         let names: Vec<String> =
             missing.get(capability).into_iter().flatten().map(|name| format!("\"{name}\"")).collect();
@@ -186,12 +187,8 @@ impl Server {
         ))
     }
 
-    fn settings(&self) -> RwLockReadGuard<'_, Settings> {
-        self.0.configured.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn context(&self, call: Call, type_name: &Arc<str>) -> Context {
-        let data = self.settings().data.clone();
+        let data = self.0.configured.read().data.clone();
         Context::new(call, Arc::clone(type_name), data)
     }
 
@@ -204,11 +201,11 @@ impl Server {
 
     /// The provider-wide deferral reason, if the client allows deferral.
     fn deferred(&self, client: ClientCapabilities) -> Option<Deferred> {
-        self.settings().deferred.filter(|_| client.deferral_allowed)
+        self.0.configured.read().deferred.filter(|_| client.deferral_allowed)
     }
 
     fn stop_token(&self) -> CancellationToken {
-        self.0.stop.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.stop.lock().clone()
     }
 
     /// Runs a handler, catching panics and redacting `secrets` and the provider's secrets from its logs. StopProvider
@@ -269,11 +266,11 @@ impl Server {
     }
 
     fn secrets_of_text(&self, text: &str, secrets: &Secrets) -> String {
-        secrets.mask_with(&self.settings().secrets, text).into_owned()
+        secrets.mask_with(&self.0.configured.read().secrets, text).into_owned()
     }
 
     fn with_provider_secrets(&self, secrets: &Secrets) -> Secrets {
-        let mut all = self.settings().secrets.clone();
+        let mut all = self.0.configured.read().secrets.clone();
         all.extend(secrets);
         all
     }

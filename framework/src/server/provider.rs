@@ -1,7 +1,7 @@
 //! Provider-level RPCs.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::provider::*;
@@ -17,7 +17,7 @@ use crate::provider::{ConfigureContext, Configured};
 
 /// Logs the discovery result on the first request, because no log exists at build time.
 fn log_discovery(server: &Server, call: &Call) {
-    let discovery = server.0.discovery.lock().unwrap_or_else(PoisonError::into_inner).take();
+    let discovery = server.0.discovery.lock().take();
     if let Some(discovery) = discovery {
         discovery.log(&**call.log_sink());
     }
@@ -53,7 +53,7 @@ pub(super) async fn schema(server: &Server, call: &Call, _: GetProviderSchemaReq
 }
 
 pub(super) async fn stop(server: &Server, _: &Call, _: StopProviderRequest) -> StopProviderResponse {
-    let mut stop = server.0.stop.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut stop = server.0.stop.lock();
     std::mem::take(&mut *stop).cancel();
     StopProviderResponse::default()
 }
@@ -155,7 +155,7 @@ pub(super) async fn configure(
     };
     if !configured.diagnostics.has_errors() {
         settings.data = configured.data;
-        *server.0.configured.write().unwrap_or_else(PoisonError::into_inner) = settings;
+        *server.0.configured.write() = settings;
     }
     ConfigureProviderResponse { diagnostics: server.finalize(operation, &secrets, configured.diagnostics) }
 }

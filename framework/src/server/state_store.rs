@@ -1,6 +1,6 @@
 //! State store RPCs. This module splits and joins chunks so that stores handle complete states.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use denobridge_core::limits::MAX_MESSAGE_BYTES;
@@ -37,7 +37,7 @@ fn context(server: &Server, entry: &Store, call: Call, type_name: &Arc<str>) -> 
 
 /// The secrets in the store's configuration, which are redacted from all later requests.
 fn secrets(server: &Server, type_name: &str) -> Secrets {
-    let stores = server.0.stores.lock().unwrap_or_else(PoisonError::into_inner);
+    let stores = server.0.stores.lock();
     stores.get(type_name).map(|settings| settings.secrets.clone()).unwrap_or_default()
 }
 
@@ -80,7 +80,7 @@ pub(super) async fn configure(
             |call| async { entry.component.configure(&context(server, entry, call, type_name), config).await };
         let diagnostics = server.run(call, operation, &secrets, handler).await.unwrap_or_else(Into::into);
         let diagnostics = server.finalize(operation, &secrets, diagnostics);
-        let mut stores = server.0.stores.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stores = server.0.stores.lock();
         let settings = stores.entry(Arc::clone(type_name)).or_default();
         if !diagnostics.has_errors() {
             settings.chunk_size = Some(chunk_size);
@@ -104,7 +104,7 @@ pub(super) async fn read(server: &Server, call: &Call, request: ReadStateBytesRe
     };
     let chunks: BoxStream<'static, _> = match state.await {
         Ok(state) => {
-            let stores = server.0.stores.lock().unwrap_or_else(PoisonError::into_inner);
+            let stores = server.0.stores.lock();
             let size = stores.get(type_name).and_then(|settings| settings.chunk_size).unwrap_or(DEFAULT_CHUNK);
             stream::iter(cut(state.unwrap_or_default(), size).map(Ok)).boxed()
         }

@@ -1,13 +1,14 @@
 //! Typed state stores.
 
 use std::future::Future;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use denobridge_core::cty::Value;
 use denobridge_core::schema::Schema;
 use denobridge_core::{Diagnostic, Diagnostics};
+use parking_lot::RwLock;
 
 use super::data_source::ConfigRequest;
 use super::failure::Failure;
@@ -110,7 +111,7 @@ impl<S> Default for Bridge<S> {
 
 impl<S> Bridge<S> {
     fn configured(&self, context: &Context) -> Result<Arc<S>, Diagnostics> {
-        let store = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let store = self.0.read();
         store.clone().ok_or_else(|| {
             let detail = format!("{} was used before it was configured.", context.type_name());
             Diagnostic::error("The state store is not configured", detail).into()
@@ -144,7 +145,7 @@ impl<S: StateStore> ErasedStateStore for Bridge<S> {
         let mut diagnostics = Diagnostics::new();
         let made = S::configure(context, ConfigRequest { config, warnings: &mut diagnostics }).await;
         if let Some(made) = values::unless_failed(made, &mut diagnostics) {
-            *self.0.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(made));
+            *self.0.write() = Some(Arc::new(made));
         }
         diagnostics
     }

@@ -1,7 +1,8 @@
 //! Blocks the apply until all hard integrations have responded to the plan.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use crate::configuration::{FailMode, Integration};
 use crate::run::{Unanswered, Verdict};
@@ -34,7 +35,7 @@ impl Awaited {
 
     /// Removes the marker. Any denial must already be saved.
     pub fn answered(&self) {
-        if let Some(file) = self.file.lock().unwrap_or_else(PoisonError::into_inner).take() {
+        if let Some(file) = self.file.lock().take() {
             file.answered();
         }
     }

@@ -2,9 +2,10 @@
 
 use std::collections::HashMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::cty::{Value, ValueKind};
+use parking_lot::Mutex;
 
 use crate::configuration::{FailMode, Integration};
 use crate::process::{self, Failure};
@@ -108,7 +109,7 @@ impl Lines {
 
     /// Appends a counter to a summary that has been used before.
     pub(super) fn unique(&self, summary: String) -> String {
-        let mut used = self.used.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut used = self.used.lock();
         let count = used.entry(summary.clone()).or_insert(0);
         *count += 1;
         if *count == 1 { summary } else { format!("{summary} ({count})") }

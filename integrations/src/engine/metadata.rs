@@ -1,8 +1,9 @@
 //! Enforces limits on the metadata that integrations add to the report.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use serde_json::{Map, Value as Json};
 
 /// The longest key, in bytes.
@@ -46,7 +47,7 @@ impl Metadata {
         if size > LARGEST {
             return Err(format!("the metadata size ({size} bytes) exceeds the limit of {LARGEST} bytes per result"));
         }
-        let mut sums = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sums = self.0.lock();
         let sum = sums.entry(Arc::clone(integration)).or_default();
         if *sum + size > LARGEST_SUM {
             return Err(format!("the total metadata size would exceed the limit of {LARGEST_SUM} bytes per run"));

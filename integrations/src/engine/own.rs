@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::{Diagnostic, Diagnostics};
 use futures::future::join_all;
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde_json::{Map, Value as Json};
 use tokio_util::sync::CancellationToken;
@@ -459,7 +460,7 @@ fn text(params: &impl Serialize) -> Arc<str> {
 
 /// Returns whether `name` was newly inserted.
 fn insert(set: &Mutex<BTreeSet<Arc<str>>>, name: &Arc<str>) -> bool {
-    set.lock().unwrap_or_else(PoisonError::into_inner).insert(Arc::clone(name))
+    set.lock().insert(Arc::clone(name))
 }
 
 /// The diagnostic for a response at the end of a stage.

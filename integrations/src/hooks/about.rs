@@ -1,11 +1,12 @@
 //! Identifies the resource in a request.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::{Block, Schema, SchemaKind};
 use denobridge_core::{Call, DynamicValue};
+use parking_lot::Mutex;
 use serde_json::Value as Json;
 
 use super::Hooks;
@@ -55,7 +56,7 @@ type ByName = HashMap<(SchemaKind, Arc<str>), Arc<Component>>;
 impl Hooks {
     /// A component of the provider, if its schema is known.
     pub(super) fn component(&self, kind: SchemaKind, name: &Arc<str>) -> Option<Arc<Component>> {
-        let mut components = self.components.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut components = self.components.0.lock();
         if let Some(component) = components.get(&(kind, Arc::clone(name))) {
             return Some(Arc::clone(component));
         }

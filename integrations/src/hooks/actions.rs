@@ -54,7 +54,7 @@ impl Hooks {
         let duration_ms = pending.milliseconds();
         let Pending { about, mut said, .. } = pending;
         if diagnostics.has_errors() {
-            self.stages().count(|counts| counts.failed += 1);
+            self.stages.lock().count(|counts| counts.failed += 1);
         }
         let diagnostics = redaction::diagnostics(diagnostics, about.known());
         let event = |view: &View<'_>| InstanceEvent {

@@ -89,7 +89,7 @@ impl Hooks {
             }
         }
         let failed = super::failed(answer, |answer| &answer.diagnostics);
-        self.stages().count(|counts| if failed { counts.failed += 1 } else { counts.add(action) });
+        self.stages.lock().count(|counts| if failed { counts.failed += 1 } else { counts.add(action) });
         let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
             action: Some(action),

@@ -34,7 +34,7 @@ impl Hooks {
         self.end_walk(Some(call)).await;
         self.previews.begin(self.engine.run(), &self.provider.address);
         if !request.terraform_version.is_empty() && self.kind == HostKind::Terraform {
-            let mut host = self.host.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+            let mut host = self.host.lock();
             host.version = Some(request.terraform_version.clone());
         }
         self.learn_configuration(request);
@@ -102,7 +102,7 @@ impl Hooks {
     /// Starts the apply stage if needed. A change proves that this is an apply, whatever was inferred earlier.
     pub(super) async fn require_apply(&self, call: &Call) -> Result<Diagnostics, Diagnostics> {
         let _turn = self.beginning.lock().await;
-        if self.stages().open() == Some(Stage::Apply) {
+        if self.stages.lock().open() == Some(Stage::Apply) {
             return Ok(Diagnostics::new());
         }
         // The work so far is a plan that can be rejected. It is not a preview, which would cover all new resources.
@@ -133,7 +133,7 @@ impl Hooks {
 
     async fn begin_stage(&self, call: &Call, stage: Stage) -> Result<Diagnostics, Diagnostics> {
         let pass = if stage == Stage::Plan { self.engine.run().next_pass(&self.provider.address) } else { 1 };
-        self.stages().begin(stage, pass);
+        self.stages.lock().begin(stage, pass);
         let hook = if stage == Stage::Apply { Hook::ApplyStageStart } else { Hook::PlanStageStart };
         self.ask_about_stage(Some(call), hook, None).await
     }
@@ -141,7 +141,7 @@ impl Hooks {
     /// Ends the current walk and its open stage, if any.
     async fn end_walk(&self, call: Option<&Call>) {
         // Do this first: Pulumi may not wait for integrations to respond.
-        if self.stages().open() == Some(Stage::Plan) {
+        if self.stages.lock().open() == Some(Stage::Plan) {
             self.previews.end(self.engine.run(), &self.provider.address);
         }
         self.end_stage(call).await;
@@ -149,17 +149,17 @@ impl Hooks {
 
     /// Ends the stage that is open, if any.
     async fn end_stage(&self, call: Option<&Call>) {
-        let Some(stage) = self.stages().open() else { return };
+        let Some(stage) = self.stages.lock().open() else { return };
         let hook = if stage == Stage::Apply { Hook::ApplyStageComplete } else { Hook::PlanStageComplete };
         let message = self.completed(stage);
         // The host accepts no diagnostics here. They go to the log and the report.
         let _ = self.ask_about_stage(call, hook, message).await;
-        self.stages().end();
+        self.stages.lock().end();
     }
 
     /// Builds the completion event for a stage.
     fn completed(&self, stage: Stage) -> Option<StageEvent> {
-        let (counts, took) = self.stages().so_far()?;
+        let (counts, took) = self.stages.lock().so_far()?;
         Some(StageEvent {
             counts: Some(counts),
             duration_ms: Some(u64::try_from(took.as_millis()).unwrap_or(u64::MAX)),

@@ -18,11 +18,12 @@ mod stages;
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
 use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue};
+use parking_lot::Mutex;
 
 use crate::Hook;
 use crate::backend::StateSource;
@@ -210,7 +211,7 @@ impl Hooks {
         let outcome = self.ask(call, hook, &about, action, |view| event(&about, view)).await;
         said.extend(outcome.diagnostics);
         if outcome.denied {
-            self.stages().count(|counts| counts.failed += 1);
+            self.stages.lock().count(|counts| counts.failed += 1);
             return Err(said);
         }
         Ok(Pending { about, said, began: Instant::now() })
@@ -243,7 +244,7 @@ impl Hooks {
 
     /// A snapshot of the run, with the next sequence number.
     fn run(&self) -> Run {
-        let stages = self.stages();
+        let stages = self.stages.lock();
         Run {
             id: Arc::clone(self.engine.run().id()),
             seq: self.sequence.fetch_add(1, Ordering::Relaxed) + 1,
@@ -259,15 +260,11 @@ impl Hooks {
     }
 
     fn host(&self) -> Host {
-        self.host.lock().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    fn stages(&self) -> MutexGuard<'_, Stages> {
-        self.stages.lock().unwrap_or_else(PoisonError::into_inner)
+        self.host.lock().clone()
     }
 
     fn phase(&self) -> Phase {
-        self.stages().phase()
+        self.stages.lock().phase()
     }
 }
 

@@ -85,7 +85,7 @@ impl Hooks {
         });
         let action = decision.as_ref().map(|decision| Action::from(decision.action));
         let is_repeated = self.phase() == Phase::Apply;
-        self.stages().count(|counts| match action {
+        self.stages.lock().count(|counts| match action {
             // A change that is replanned during an apply is counted when it is applied.
             Some(_) if !failed && is_repeated => {}
             Some(action) if !failed => counts.add(action),

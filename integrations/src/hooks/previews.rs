@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use denobridge_core::cty::Type;
 use denobridge_core::provider::PlanResourceChangeRequest;
+use parking_lot::Mutex;
 
 use crate::run::RunFolder;
 
@@ -35,36 +35,32 @@ pub(super) fn plan(urn: &str, ty: &Type, request: &PlanResourceChangeRequest) ->
 impl Previews {
     /// Starts a walk and loads the plans of earlier walks.
     pub(super) fn begin(&self, run: &RunFolder, provider: &str) {
-        *self.known() = Known { before: run.previewed(provider), now: BTreeSet::new() };
+        *self.0.lock() = Known { before: run.previewed(provider), now: BTreeSet::new() };
     }
 
     /// Records an approved plan.
     pub(super) fn add(&self, plan: String) {
-        self.known().now.insert(plan);
+        self.0.lock().now.insert(plan);
     }
 
     /// Whether this walk already approved the plan. Pulumi requests the same diff during and after a refresh.
     pub(super) fn has_now(&self, plan: &String) -> bool {
-        self.known().now.contains(plan)
+        self.0.lock().now.contains(plan)
     }
 
     /// Saves the plans of a finished plan or preview.
     pub(super) fn end(&self, run: &RunFolder, provider: &str) {
-        run.set_previewed(provider, &std::mem::take(&mut self.known().now));
+        run.set_previewed(provider, &std::mem::take(&mut self.0.lock().now));
     }
 
     /// Whether a plan or preview finished before this walk. The implicit plan stage of an update without a preview does not
     /// count.
     pub(super) fn has_ended(&self) -> bool {
-        self.known().before.is_some()
+        self.0.lock().before.is_some()
     }
 
     /// Whether this was planned in the preview.
     pub(super) fn has(&self, plan: Option<&String>) -> bool {
-        self.known().before.as_ref().zip(plan).is_some_and(|(before, plan)| before.contains(plan))
-    }
-
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().before.as_ref().zip(plan).is_some_and(|(before, plan)| before.contains(plan))
     }
 }

@@ -47,7 +47,7 @@ impl Hooks {
         let duration_ms = pending.milliseconds();
         let Pending { mut about, mut said, .. } = pending;
         let failed = super::failed(answer, |answer| &answer.diagnostics);
-        self.stages().count(|counts| *(if failed { &mut counts.failed } else { &mut counts.read }) += 1);
+        self.stages.lock().count(|counts| *(if failed { &mut counts.failed } else { &mut counts.read }) += 1);
         let new = self.read_response(&mut about, answer.ok().map(|answer| &answer.state)).await;
         let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
@@ -89,7 +89,7 @@ impl Hooks {
             self.engine.sync_secrets().await;
         }
         if super::failed(answer, |answer| &answer.diagnostics) {
-            self.stages().count(|counts| counts.failed += 1);
+            self.stages.lock().count(|counts| counts.failed += 1);
         }
         let diagnostics = self.diagnostics_of(&about, answer, |answer| &answer.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {

@@ -1,7 +1,5 @@
 //! Hooks for ReadResource, including the read after an import.
 
-use std::sync::PoisonError;
-
 use denobridge_core::cty::Value;
 use denobridge_core::provider::{ImportResourceStateResponse, ReadResourceRequest, ReadResourceResponse};
 use denobridge_core::schema::SchemaKind;
@@ -25,13 +23,13 @@ struct Asked {
 impl Hooks {
     /// Records imported states, so that the following reads are reported as imports.
     pub(crate) fn after_import(&self, answer: &ImportResourceStateResponse) {
-        let mut imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut imported = self.imported.lock();
         imported.extend(answer.imported_resources.iter().map(|found| (found.type_name.clone(), found.state.clone())));
     }
 
     /// Whether a state came from an import.
     fn is_import(&self, type_name: &str, component: &Component, state: &Value) -> bool {
-        let mut imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut imported = self.imported.lock();
         let is_it = |found: &DynamicValue| found.decode(&component.ty).is_ok_and(|found| found == *state);
         let found = imported.iter().position(|(name, found)| **name == *type_name && is_it(found));
         found.map(|index| imported.swap_remove(index)).is_some()
@@ -82,7 +80,7 @@ impl Hooks {
         let new = self.read_response(&mut about, answer.ok().map(|answer| &answer.new_state)).await;
         let new = new.filter(|_| !failed);
         if failed {
-            self.stages().count(|counts| counts.failed += 1);
+            self.stages.lock().count(|counts| counts.failed += 1);
         }
         let known = about.known();
         // An imported resource has no earlier state to drift from.

@@ -1,8 +1,9 @@
 //! Detects repeated plan requests that an earlier event already covers.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::DynamicValue;
+use parking_lot::Mutex;
 
 /// The plan requests that are expected to repeat.
 #[derive(Default)]
@@ -29,12 +30,12 @@ impl Repeats {
     pub(super) fn expect(&self, kind: Kind, type_name: &Arc<str>, subject: Option<&str>, config: &DynamicValue) {
         let (type_name, subject) = (Arc::clone(type_name), subject.map(Into::into));
         let expected = Expected { type_name, subject, config: config.clone(), kind };
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(expected);
+        self.0.lock().push(expected);
     }
 
     /// Consumes a matching expectation. Returns whether there was one.
     pub(super) fn take(&self, kind: Kind, type_name: &str, subject: Option<&str>, config: &DynamicValue) -> bool {
-        let mut expected = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut expected = self.0.lock();
         let found = expected.iter().position(|expected| {
             expected.kind == kind
                 && *expected.type_name == *type_name

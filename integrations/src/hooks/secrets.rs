@@ -2,7 +2,7 @@
 
 use std::io::ErrorKind;
 use std::path::Path;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_core::DynamicValue;
@@ -91,8 +91,7 @@ impl Hooks {
     /// the first request that needs it.
     pub(crate) fn learn_state_file(&self) {
         let short = if self.engine.shares_secrets() { self.read_state_file() } else { None };
-        *self.stored_secrets.lock().unwrap_or_else(PoisonError::into_inner) =
-            Arc::new(StoredSecrets::new_with(short.map(Ok)));
+        *self.stored_secrets.lock() = Arc::new(StoredSecrets::new_with(short.map(Ok)));
     }
 
     /// Collects the secrets in the state if it has not been read yet. A failure is reported by the next resource request.
@@ -101,7 +100,7 @@ impl Hooks {
     }
 
     fn stored_secrets(&self) -> Arc<StoredSecrets> {
-        Arc::clone(&self.stored_secrets.lock().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.stored_secrets.lock())
     }
 
     /// Returns `None` if the state is remote, encrypted or unreadable.

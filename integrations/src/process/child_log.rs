@@ -1,11 +1,12 @@
 //! Rate-limited logging of integration output, and recent stderr lines for errors.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::url::redact_urls;
 use denobridge_process::rpc::Tail;
+use parking_lot::Mutex;
 
 use super::limits::Limits;
 use super::text::{one_line, redacted_line};
@@ -85,7 +86,7 @@ impl ChildLog {
         if !self.sink.enabled(level) {
             return;
         }
-        let Some(left_out) = self.allowance().take(Instant::now()) else { return };
+        let Some(left_out) = self.allowance.lock().take(Instant::now()) else { return };
         if left_out > 0 {
             let remark = format!("log rate limit exceeded; dropped {left_out} lines");
             self.sink.log(LogLevel::Warn, &self.module, &remark, &[]);
@@ -96,10 +97,6 @@ impl ChildLog {
     /// Recent stderr output.
     pub(super) fn last_lines(&self) -> Vec<String> {
         self.stderr.last(KEPT_LINES)
-    }
-
-    fn allowance(&self) -> MutexGuard<'_, Allowance> {
-        self.allowance.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,13 +1,14 @@
 //! The lifecycle of an integration: lazy startup, restarts, disabling after repeated failures, and shutdown.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::url::redact_urls;
 use denobridge_process::rpc::Line;
 use futures::future::{BoxFuture, FutureExt, Shared};
+use parking_lot::Mutex;
 use serde_json::Value as Json;
 use tokio::sync::Semaphore;
 use tokio::task::AbortHandle;
@@ -149,28 +150,28 @@ impl Client {
         if self.setup.integration.fail_mode != FailMode::Hard {
             return None;
         }
-        if self.lifecycle().agreement.is_none() {
-            let step = self.lifecycle().step(&self.setup);
+        if self.lifecycle.lock().agreement.is_none() {
+            let step = self.lifecycle.lock().step(&self.setup);
             if let Step::Wait(start) = step {
                 let started = start.outcome.clone().await.ok()?;
-                self.lifecycle().settle(&self.setup, &start, Ok(started));
+                self.lifecycle.lock().settle(&self.setup, &start, Ok(started));
             }
         }
-        let (cause, hint) = self.lifecycle().agreement.as_ref()?.why_unusable()?;
+        let (cause, hint) = self.lifecycle.lock().agreement.as_ref()?.why_unusable()?;
         let messages = vec![format!("the integration cannot be enforced: {cause}"), format!("hint: {hint}")];
         Some(HookResult { status: Status::Fail, messages: Some(messages), ..empty_pass() })
     }
 
     /// Adds a warning for each part of the filter that can match nothing, unless the whole integration is unusable.
     pub(crate) fn check_filter(&self, types: &[Arc<str>]) {
-        let mut lifecycle = self.lifecycle();
+        let mut lifecycle = self.lifecycle.lock();
         let agreement = lifecycle.agreement.clone().filter(|agreement| agreement.why_unusable().is_none());
         agreement.iter().flat_map(|agreement| agreement.unmatchable(types)).for_each(|remark| lifecycle.remark(remark));
     }
 
     /// Whether the integration has started and is called at this hook.
     pub(crate) fn subscribes(&self, hook: Hook) -> bool {
-        self.lifecycle().usable_hooks().any(|usable| usable == hook)
+        self.lifecycle.lock().usable_hooks().any(|usable| usable == hook)
     }
 
     /// Whether the configuration, subscriptions and filter all match this event. Starts the integration if necessary.
@@ -182,7 +183,7 @@ impl Client {
             return Ok(false);
         }
         let known = {
-            let lifecycle = self.lifecycle();
+            let lifecycle = self.lifecycle.lock();
             if lifecycle.dropped.contains(hook) {
                 return Ok(false);
             }
@@ -192,7 +193,7 @@ impl Client {
             return Ok(agreement.wants(hook, type_name, action));
         }
         self.session().await?;
-        let agreement = self.lifecycle().agreement.clone();
+        let agreement = self.lifecycle.lock().agreement.clone();
         Ok(agreement.is_some_and(|agreement| agreement.wants(hook, type_name, action)))
     }
 
@@ -230,19 +231,19 @@ impl Client {
     /// Takes the warnings about unknown or unimplemented hooks. Each is returned only once.
     #[must_use]
     pub fn take_remarks(&self) -> Vec<String> {
-        std::mem::take(&mut self.lifecycle().remarks)
+        std::mem::take(&mut self.lifecycle.lock().remarks)
     }
 
     /// Whether the client has left its initial idle state.
     #[must_use]
     pub fn is_started(&self) -> bool {
-        !matches!(self.lifecycle().state, State::Idle)
+        !matches!(self.lifecycle.lock().state, State::Idle)
     }
 
     /// Stops the process and its descendants with `shutdown`, then SIGTERM, then SIGKILL. Pending calls can complete in
     /// the meantime. The integration cannot be restarted.
     pub async fn shutdown(&self, reason: ShutdownReason) {
-        let state = std::mem::replace(&mut self.lifecycle().state, State::ShutDown);
+        let state = std::mem::replace(&mut self.lifecycle.lock().state, State::ShutDown);
         match state {
             State::Running(session) | State::Disabled { session: Some(session), .. } => {
                 session.shut_down(reason).await;
@@ -253,17 +254,13 @@ impl Client {
         }
     }
 
-    fn lifecycle(&self) -> MutexGuard<'_, Lifecycle> {
-        self.lifecycle.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns a replacement for a process that exited during a call.
     async fn another(&self, method: &'static str, exit: Arc<Exit>, deadline: Instant) -> Result<Arc<Session>, Failure> {
         match timeout_at(deadline, self.session()).await {
             Ok(Ok(session)) => Ok(session),
             Ok(Err(Failure::ShutDown)) => Err(Failure::ShutDown),
             // Report the original crash. The restart failure is in the log.
-            Ok(Err(_)) | Err(_) => Err(Failure::Crashed { method, exit, restarts: self.lifecycle().restarts }),
+            Ok(Err(_)) | Err(_) => Err(Failure::Crashed { method, exit, restarts: self.lifecycle.lock().restarts }),
         }
     }
 
@@ -271,7 +268,7 @@ impl Client {
     async fn session(&self) -> Result<Arc<Session>, Failure> {
         loop {
             let start = {
-                let mut lifecycle = self.lifecycle();
+                let mut lifecycle = self.lifecycle.lock();
                 match lifecycle.step(&self.setup) {
                     Step::Ready(session) => return Ok(session),
                     Step::Failed(failure) => return Err(failure),
@@ -279,7 +276,7 @@ impl Client {
                 }
             };
             let outcome = start.outcome.clone().await;
-            if let Some(failure) = self.lifecycle().settle(&self.setup, &start, outcome) {
+            if let Some(failure) = self.lifecycle.lock().settle(&self.setup, &start, outcome) {
                 return Err(failure);
             }
         }
@@ -289,7 +286,7 @@ impl Client {
     /// result. A hard integration is never disabled this way, because the run cannot proceed without it.
     fn count(&self, reply: &Result<Result<Json, RpcError>, Lost>) {
         let integration = &self.setup.integration;
-        let mut lifecycle = self.lifecycle();
+        let mut lifecycle = self.lifecycle.lock();
         match reply {
             Err(Lost::TimedOut) => lifecycle.timeouts += 1,
             // A crash does not affect the count.
@@ -304,7 +301,7 @@ impl Client {
 
     /// Stops calling an unimplemented hook. Returns `false` for the last hook of a hard integration, which must fail instead.
     fn drop_hook(&self, hook: Hook) -> bool {
-        let mut lifecycle = self.lifecycle();
+        let mut lifecycle = self.lifecycle.lock();
         if self.setup.integration.fail_mode == FailMode::Hard && lifecycle.usable_hooks().all(|usable| usable == hook) {
             return false;
         }

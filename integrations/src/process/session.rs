@@ -1,11 +1,12 @@
 //! The strict JSON-RPC protocol of integrations: one message per line, and any other line fails all pending calls.
 
 use std::process::ExitStatus;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use denobridge_core::call::LogLevel;
 use denobridge_process::rpc::{self, Call, Framing, Launched, Line, Piece, Protocol, Signal};
+use parking_lot::Mutex;
 use serde_json::{Value as Json, json};
 use tokio::time::{Instant, timeout_at};
 
@@ -67,7 +68,7 @@ impl Session {
     pub(super) async fn call(&self, method: &str, params: Arc<str>, deadline: Instant) -> Reply {
         let mut call = {
             // Holding the lock while sending also keeps IDs in order on the wire.
-            let mut violations = self.0.violations();
+            let mut violations = self.0.violations.lock();
             if let Some(violation) = violations.early.take() {
                 return Err(Lost::Fault(violation));
             }
@@ -155,10 +156,6 @@ impl Protocol for Strict {
 }
 
 impl Strict {
-    fn violations(&self) -> MutexGuard<'_, Violations> {
-        self.violations.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn kill(&self, reason: &str) {
         let _ = self.kill_reason.set(reason.into());
         self.session.kill.cancel();
@@ -199,7 +196,7 @@ impl Strict {
     /// Fails all pending calls, because the invalid line could have been the response to any of them.
     fn violation(&self, message: &str) {
         self.log.write(LogLevel::Warn, &format!("protocol violation: {message}"));
-        let (mut violations, mut calls) = (self.violations(), self.session.calls());
+        let (mut violations, mut calls) = (self.violations.lock(), self.session.calls());
         if calls.issued().is_empty() {
             violations.early.get_or_insert_with(|| message.into());
         }

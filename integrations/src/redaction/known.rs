@@ -2,12 +2,13 @@
 
 use std::borrow::Cow;
 use std::collections::HashSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::mask;
 use denobridge_core::schema::Block;
+use parking_lot::{RwLock, RwLockReadGuard};
 use serde_json::Value as Json;
 use tokio::runtime::{Handle, RuntimeFlavor};
 
@@ -147,9 +148,9 @@ impl Known {
     }
 
     fn add(&self, store: &RwLock<Store>, secret: Secret) {
-        let write = || store.write().unwrap_or_else(PoisonError::into_inner);
+        let write = || store.write();
         if secret.text.len() < LARGE_SECRET {
-            store.try_write().unwrap_or_else(|_| blocking(write)).insert(secret);
+            store.try_write().unwrap_or_else(|| blocking(write)).insert(secret);
         } else {
             blocking(|| write().insert_large(secret, &self.is_interrupted));
         }
@@ -163,7 +164,7 @@ impl std::fmt::Debug for Known {
 }
 
 fn read(store: &RwLock<Store>) -> RwLockReadGuard<'_, Store> {
-    store.try_read().unwrap_or_else(|_| blocking(|| store.read().unwrap_or_else(PoisonError::into_inner)))
+    store.try_read().unwrap_or_else(|| blocking(|| store.read()))
 }
 
 /// Runs slow work without stalling the runtime, which must keep serving the host's requests to stop and to exit.
@@ -206,7 +207,7 @@ mod tests {
     fn a_busy_store_does_not_stall_the_runtime() {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).build().unwrap();
         let known = Known::default();
-        let indexing = known.shared.write().unwrap();
+        let indexing = known.shared.write();
         let (sender, receiver) = mpsc::channel();
         let request = known.clone();
         runtime.spawn(async move {

@@ -1,9 +1,9 @@
 //! Queries over the shared secrets and those of one request. The matching is done by [`denobridge_core::mask`].
 
 use std::borrow::Cow;
-use std::sync::RwLockReadGuard;
 
 use denobridge_core::mask::MASK;
+use parking_lot::RwLockReadGuard;
 use serde_json::{Map, Value as Json};
 
 use super::secrets::Reach;

@@ -16,12 +16,13 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufReader, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use denobridge_core::Diagnostic;
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_process::files::write_atomically;
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde_json::{Map, Value as Json};
 
@@ -123,7 +124,7 @@ impl Report {
 
     /// Closes the file and renders the HTML page. The last process to exit renders the final version.
     pub(crate) fn close(&self) {
-        let is_begun = self.file.lock().unwrap_or_else(PoisonError::into_inner).take().is_some();
+        let is_begun = self.file.lock().take().is_some();
         if is_begun && let Err(error) = self.write_page() {
             self.record_error(&self.path.with_extension("html"), &error);
         }
@@ -162,7 +163,7 @@ impl Report {
     fn write(&self, line: &impl Serialize) {
         let written = serde_json::to_vec(line).map_err(Into::into).and_then(|mut line| {
             line.push(b'\n');
-            let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut file = self.file.lock();
             if file.is_none() {
                 *file = Some(open(&self.path)?);
             }

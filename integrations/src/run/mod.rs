@@ -12,9 +12,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use checked::is_unchecked;
@@ -234,12 +235,12 @@ impl RunFolder {
     }
 
     fn decide(&self, name: &'static str, verdict: &Verdict) -> io::Result<()> {
-        self.verdicts.lock().unwrap_or_else(PoisonError::into_inner).entry(name).or_insert_with(|| verdict.clone());
+        self.verdicts.lock().entry(name).or_insert_with(|| verdict.clone());
         self.keep(name, verdict)
     }
 
     fn decided(&self, name: &str) -> Option<Verdict> {
-        self.kept(name).or_else(|| self.verdicts.lock().unwrap_or_else(PoisonError::into_inner).get(name).cloned())
+        self.kept(name).or_else(|| self.verdicts.lock().get(name).cloned())
     }
 
     fn keep(&self, name: &str, verdict: &Verdict) -> io::Result<()> {

@@ -3,12 +3,13 @@
 //! The server sends a heartbeat every second, even while integrations are busy. If the heartbeats stop or the connection
 //! closes, all requests fail and hard integrations deny.
 
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use denobridge_core::Diagnostics;
 use denobridge_core::call::LogSink;
 use denobridge_process::rpc::{Calls, Outbox};
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde_json::Value as Json;
 use tokio::io::AsyncWriteExt as _;
@@ -206,7 +207,7 @@ impl Remote {
         if let Some(log) = log {
             let _ = connection.log.set(Arc::clone(log));
         }
-        let (id, answered) = connection.pending().insert(log.cloned())?;
+        let (id, answered) = connection.pending.lock().insert(log.cloned())?;
         let _asked = Asked { connection, id };
         let text = line(&message(id));
         if text.len() > LONGEST {
@@ -216,7 +217,7 @@ impl Remote {
             ));
         }
         {
-            let mut sent = connection.secrets_sent.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut sent = connection.secrets_sent.lock();
             for secrets in secret_batches(&self.known, &mut sent) {
                 connection.send(&ToWrapper::Secrets(secrets));
             }
@@ -287,7 +288,7 @@ struct Asked<'c> {
 
 impl Drop for Asked<'_> {
     fn drop(&mut self) {
-        if self.connection.pending().remove(self.id) {
+        if self.connection.pending.lock().remove(self.id) {
             self.connection.send(&ToWrapper::Cancel { id: self.id });
         }
     }
@@ -299,21 +300,17 @@ impl Connection {
         self.outbox.send(line(message));
     }
 
-    fn pending(&self) -> MutexGuard<'_, Pending> {
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn end(&self, reason: &str) {
-        self.pending().close(format!("lost the connection to `denobridge run`: {reason}"));
+        self.pending.lock().close(format!("lost the connection to `denobridge run`: {reason}"));
     }
 
     fn take(&self, message: ToProvider) {
         match message {
             ToProvider::Answer(answer) => {
-                self.pending().complete(answer.id, Ok(answer));
+                self.pending.lock().complete(answer.id, Ok(answer));
             }
             ToProvider::Log { id, level, module, message } => {
-                let of_request = id.and_then(|id| self.pending().get(id)?.clone());
+                let of_request = id.and_then(|id| self.pending.lock().get(id)?.clone());
                 if let Some(log) = of_request.as_ref().or_else(|| self.log.get()) {
                     log.log(level.into(), &module, &message, &[]);
                 }

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, HashMap};
 use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use denobridge_core::Diagnostic;
 use denobridge_core::call::{LogLevel, LogSink};
+use parking_lot::Mutex;
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinHandle, JoinSet};
@@ -210,7 +211,7 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
     };
     let (lines, to_write) = mpsc::unbounded_channel();
     let _ = lines.send(line(&ToProvider::Welcome));
-    shared.connections().insert(peer.connection, lines.clone());
+    shared.connections.lock().insert(peer.connection, lines.clone());
     shared.count.send_modify(|count| *count += 1);
     let mut writing = JoinSet::new();
     writing.spawn(write(writer, to_write));
@@ -284,8 +285,8 @@ async fn serve(shared: Arc<Shared>, mut reader: Reader, mut writer: Writer) {
     }
     tasks.shutdown().await;
     while lasting.join_next().await.is_some() {}
-    shared.connections().remove(&peer.connection);
-    shared.taken().retain(|(connection, ..), _| *connection != peer.connection);
+    shared.connections.lock().remove(&peer.connection);
+    shared.taken.lock().retain(|(connection, ..), _| *connection != peer.connection);
     drop(lines);
     shared.operation.closed(&peer).await;
     shared.count.send_modify(|count| *count -= 1);
@@ -403,7 +404,7 @@ impl Shared {
         let (stream, _) = self.stream.as_ref()?;
         let key = (peer.connection, Arc::clone(&ask.provider), ask.number);
         let is_over = ask.hook.moment() == Moment::After;
-        let taken = if is_over { self.taken().remove(&key) } else { None };
+        let taken = if is_over { self.taken.lock().remove(&key) } else { None };
         if taken.is_some() {
             return taken;
         }
@@ -416,7 +417,7 @@ impl Shared {
         };
         let located = stream.locate(ask.type_name.as_deref()?, ask.resource_id.as_deref(), action)?;
         if !is_over {
-            self.taken().insert(key, located.clone());
+            self.taken.lock().insert(key, located.clone());
         }
         Some(located)
     }
@@ -427,14 +428,6 @@ impl Shared {
             let read = Arc::clone(read);
             let _ = tokio::task::spawn_blocking(move || read()).await;
         }
-    }
-
-    fn connections(&self) -> MutexGuard<'_, BTreeMap<u64, Lines>> {
-        self.connections.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn taken(&self) -> MutexGuard<'_, Taken> {
-        self.taken.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -466,7 +459,7 @@ impl LogSink for NewestLog {
 
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
         let Some(shared) = self.0.upgrade() else { return };
-        let newest = shared.connections().last_key_value().map(|(_, lines)| lines.clone());
+        let newest = shared.connections.lock().last_key_value().map(|(_, lines)| lines.clone());
         if let Some(lines) = newest {
             RequestLog { lines, id: None }.log(level, module, message, fields);
         }

@@ -4,8 +4,9 @@
 //! without an ID, to the only unclaimed operation of its type. An ambiguous call gets no address.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::Value as Json;
 use tokio::sync::Notify;
@@ -80,7 +81,7 @@ impl Stream {
     /// Parses one output line. Unrecognized lines are ignored.
     pub fn take(&self, line: &[u8]) {
         let Ok(line) = serde_json::from_slice::<Line>(line) else { return };
-        let mut told = self.told();
+        let mut told = self.told.lock();
         match (line.kind.as_str(), line.hook, line.change) {
             ("refresh_start" | "refresh_complete", Some(hook), _) => told.has_id(&hook),
             ("apply_start", Some(hook), _) => told.begin(hook),
@@ -101,13 +102,13 @@ impl Stream {
 
     /// The planned changes, once the summary has been printed.
     pub(super) fn changes(&self) -> Option<Vec<PlannedChange>> {
-        let told = self.told();
+        let told = self.told.lock();
         told.is_planned.then(|| told.planned.clone())
     }
 
     /// Finds a call's address by type and ID, or by type and action.
     pub(super) fn locate(&self, type_name: &str, id: Option<&str>, action: Option<&str>) -> Option<Located> {
-        let mut told = self.told();
+        let mut told = self.told.lock();
         // A new resource may reuse another resource's ID.
         if let Some(id) = id.filter(|_| action != Some("create"))
             && let Some(located) = told.by_id.get(&(type_name.to_owned(), id.to_owned()))
@@ -125,10 +126,6 @@ impl Stream {
         }
         only.is_taken = true;
         Some(only.located.clone())
-    }
-
-    fn told(&self) -> MutexGuard<'_, Told> {
-        self.told.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

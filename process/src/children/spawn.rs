@@ -6,9 +6,10 @@
 //! handle closes.
 
 use super::watch::{self, Watcher};
+use parking_lot::Mutex;
 use std::io;
 use std::process::Command;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, mpsc};
+use std::sync::{Arc, OnceLock, mpsc};
 use tokio::process::Child;
 use tokio::sync::oneshot;
 
@@ -27,7 +28,7 @@ type Task = Box<dyn FnOnce() + Send>;
 /// Returns the channel to the spawner thread, starting the thread on first use.
 fn spawner() -> io::Result<mpsc::Sender<Task>> {
     static SPAWNER: OnceLock<Mutex<Option<mpsc::Sender<Task>>>> = OnceLock::new();
-    let mut spawner = SPAWNER.get_or_init(Mutex::default).lock().unwrap_or_else(PoisonError::into_inner);
+    let mut spawner = SPAWNER.get_or_init(Mutex::default).lock();
     if let Some(sender) = spawner.as_ref() {
         return Ok(sender.clone());
     }
@@ -175,7 +176,7 @@ impl Group {
 
     /// Kills every member.
     pub fn kill(&self) {
-        self.job.lock().unwrap_or_else(PoisonError::into_inner).take();
+        self.job.lock().take();
     }
 
     /// Does nothing, because Windows has no SIGTERM.

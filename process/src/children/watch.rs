@@ -101,7 +101,9 @@ mod unix {
     use std::io::{self, BufRead, Write};
     use std::os::unix::process::CommandExt;
     use std::process::{Child, Command, Stdio};
-    use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+    use std::sync::{Arc, OnceLock};
+
+    use parking_lot::Mutex;
 
     /// Tracks process groups and kills them at EOF.
     pub(super) fn watch(lines: &mut impl BufRead) {
@@ -167,7 +169,7 @@ mod unix {
         #[doc(hidden)]
         pub fn add(&self, group: Pid) -> io::Result<()> {
             let group = group.as_raw_nonzero().get();
-            let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut state = self.state.lock();
             state.groups.insert(group);
             self.tell(&mut state, &format!("+{group}\n"))
         }
@@ -176,7 +178,7 @@ mod unix {
         #[doc(hidden)]
         pub fn remove(&self, group: Pid) {
             let group = group.as_raw_nonzero().get();
-            let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut state = self.state.lock();
             if state.groups.remove(&group) && state.watcher.is_some() {
                 // A failure means that the watcher has exited, so its list no longer matters.
                 let _ = self.tell(&mut state, &format!("-{group}\n"));
@@ -237,7 +239,7 @@ mod unix {
 
     impl Drop for Watcher {
         fn drop(&mut self) {
-            let state = self.state.get_mut().unwrap_or_else(PoisonError::into_inner);
+            let state = self.state.get_mut();
             if let Some(mut watcher) = state.watcher.take() {
                 drop(watcher.stdin.take());
                 let _ = watcher.wait();

@@ -77,6 +77,7 @@ impl<P: Protocol> Default for Session<P> {
 impl<P: Protocol> Session<P> {
     /// Locks the pending calls.
     pub fn calls(&self) -> MutexGuard<'_, CallsOf<P>> {
+        // The standard guard is part of the released signature.
         self.calls.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -5,8 +5,9 @@
 use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{self, IoSlice, Write};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::sync::Notify;
 
@@ -67,12 +68,12 @@ impl Outbox {
     /// Enables direct writes. If the handle cannot be cloned, the writer task writes everything.
     #[cfg(unix)]
     pub(super) fn write_directly_to(&self, pipe: &impl std::os::fd::AsFd) {
-        self.lock().pipe = pipe.as_fd().try_clone_to_owned().ok().map(File::from);
+        self.queue.lock().pipe = pipe.as_fd().try_clone_to_owned().ok().map(File::from);
     }
 
     /// Writes or queues a line. Returns `false` if the outbox is closed. Only [`write`](Self::write) reports IO errors.
     pub fn send(&self, line: impl Into<Line>) -> bool {
-        let (line, mut queue) = (line.into(), self.lock());
+        let (line, mut queue) = (line.into(), self.queue.lock());
         if queue.closed {
             return false;
         }
@@ -88,25 +89,21 @@ impl Outbox {
 
     /// Removes a [request](Line::request) unless writing has begun, so a peer that stops reading cannot pin memory.
     pub fn withdraw(&self, id: u64) -> bool {
-        let lines = &mut self.lock().lines;
+        let lines = &mut self.queue.lock().lines;
         let index = lines.iter().position(|(line, written)| line.id == Some(id) && *written == 0);
         index.and_then(|index| lines.remove(index)).is_some()
     }
 
     /// Closes the stream once the queued lines are written.
     pub fn close(&self) {
-        let mut queue = self.lock();
+        let mut queue = self.queue.lock();
         (queue.closed, queue.pipe) = (true, None);
         self.changed.notify_one();
     }
 
     /// Whether [`close`](Self::close) was called.
     pub fn is_closed(&self) -> bool {
-        self.lock().closed
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Queue> {
-        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+        self.queue.lock().closed
     }
 
     /// Writes queued lines to `stream` until the outbox is closed or a write fails.
@@ -114,7 +111,7 @@ impl Outbox {
         let mut stream = BufWriter::new(stream);
         loop {
             let (next, closed) = {
-                let mut queue = self.lock();
+                let mut queue = self.queue.lock();
                 queue.busy = !queue.lines.is_empty();
                 (queue.lines.pop_front(), queue.closed)
             };
@@ -175,7 +172,7 @@ mod tests {
         }
         // The writer holds one line.
         assert!(Arc::strong_count(&params) <= 2, "{}", Arc::strong_count(&params));
-        assert!(outbox.lock().lines.is_empty());
+        assert!(outbox.queue.lock().lines.is_empty());
     }
 
     #[cfg(unix)]
@@ -188,7 +185,7 @@ mod tests {
         // More than a pipe holds: the first lines are written directly, one partially, and the rest are queued.
         let line = |id| Line::request(id, "a", "x".repeat(30_000).into());
         assert!((0..40).all(|id| outbox.send(line(id))));
-        let (partial, written) = outbox.lock().lines.front().map(|(line, written)| (line.id, *written)).unwrap();
+        let (partial, written) = outbox.queue.lock().lines.front().map(|(line, written)| (line.id, *written)).unwrap();
         assert!(written > 0 && !outbox.withdraw(partial.unwrap()));
         let mut text = vec![0; 8192];
         receiver.read_exact(&mut text).await.unwrap();

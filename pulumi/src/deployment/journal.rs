@@ -5,11 +5,12 @@
 //! replacement.
 
 use std::path::PathBuf;
-use std::sync::Mutex;
 use std::{fs, io};
 
+use parking_lot::Mutex;
+
 use super::forecast::Forecast;
-use super::{lock, temporary};
+use super::temporary;
 
 /// Access to the shared file. `deployment` is a string that only the processes of one deployment have in common.
 #[derive(Default)]
@@ -27,7 +28,7 @@ impl Journal {
     pub(crate) fn store(&self, deployment: &str, forecast: &Forecast) -> io::Result<()> {
         let path = path(deployment);
         temporary::write(&path, forecast)?;
-        *lock(&self.written) = Some(path);
+        *self.written.lock() = Some(path);
         Ok(())
     }
 
@@ -38,7 +39,7 @@ impl Journal {
 
     /// Removes the file if this process wrote one.
     pub(crate) fn close(&self) {
-        if let Some(path) = lock(&self.written).take() {
+        if let Some(path) = self.written.lock().take() {
             let _ = fs::remove_file(path);
         }
     }

@@ -22,7 +22,9 @@ pub(crate) mod unverified;
 
 use std::collections::HashMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use self::command::Command;
 use self::digest::Digest;
@@ -133,11 +135,11 @@ impl Deployment {
 
     /// Reads or updates the progress of a resource.
     pub(crate) fn track<T>(&self, urn: &str, access: impl FnOnce(&mut Progress) -> T) -> T {
-        access(lock(&self.resources).entry(urn.to_owned()).or_default())
+        access(self.resources.lock().entry(urn.to_owned()).or_default())
     }
 
     pub(crate) fn provider(&self) -> MutexGuard<'_, ProviderProgress> {
-        lock(&self.provider)
+        self.provider.lock()
     }
 
     /// Removes this instance's temporary files, and releases the objects, which refer back to the deployment.
@@ -146,8 +148,4 @@ impl Deployment {
         self.peers.close();
         self.objects.clear();
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -5,15 +5,15 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use denobridge_sdk_gen::ObjectNames;
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::digest::Digest;
-use super::lock;
 use crate::property_value::{PropertyMap, PropertyValue};
 
 /// How many objects a deletion watches only because they resemble the deleted one. The limit keeps the number of reads
@@ -179,26 +179,26 @@ pub(crate) struct Objects {
 
 impl Objects {
     pub(crate) fn insert(&self, urn: &str, object: LiveObject) {
-        lock(&self.live).insert(urn.to_owned(), Arc::new(object));
+        self.live.lock().insert(urn.to_owned(), Arc::new(object));
     }
 
     pub(crate) fn contains(&self, urn: &str) -> bool {
-        lock(&self.live).contains_key(urn)
+        self.live.lock().contains_key(urn)
     }
 
     /// Stops protecting a resource's object, because it will be replaced.
     pub(crate) fn begin_replacement(&self, urn: &str, outputs: Digest, gone: bool) {
-        lock(&self.live).remove(urn);
-        lock(&self.replacements).insert(outputs, Replacement { gone, ..Replacement::default() });
+        self.live.lock().remove(urn);
+        self.replacements.lock().insert(outputs, Replacement { gone, ..Replacement::default() });
     }
 
     /// Reads or updates a replacement, if there is one for these outputs.
     pub(crate) fn replacement<T>(&self, outputs: Digest, access: impl FnOnce(&mut Replacement) -> T) -> Option<T> {
-        lock(&self.replacements).get_mut(&outputs).map(access)
+        self.replacements.lock().get_mut(&outputs).map(access)
     }
 
     pub(super) fn clear(&self) {
-        lock(&self.live).clear();
+        self.live.lock().clear();
     }
 
     /// Waits for running deletions of objects with these inputs, and delays later ones until the guard is dropped.
@@ -209,7 +209,7 @@ impl Objects {
     async fn begin(&self, operation: Operation, key: Digest) -> DropGuard {
         let token = CancellationToken::new();
         let earlier: Vec<_> = {
-            let mut running = lock(&self.running);
+            let mut running = self.running.lock();
             running.retain(|(.., token)| !token.is_cancelled());
             running.push((operation, key, token.clone()));
             let conflicting = running.iter().filter(|other| other.0 != operation && other.1 == key);
@@ -254,7 +254,7 @@ impl Objects {
     fn related_to(&self, deletion: &Deletion) -> Vec<(Arc<LiveObject>, Relation)> {
         let (mut related, mut similar) = (Vec::new(), Vec::new());
         let old = &deletion.footprint;
-        for (urn, object) in lock(&self.live).iter() {
+        for (urn, object) in self.live.lock().iter() {
             let (new, is_applied) = (&object.footprint, object.stage == Stage::Applied);
             let replaces = *urn == deletion.urn || object.replaces == Some(deletion.outputs);
             let same_id = new.object == old.object;

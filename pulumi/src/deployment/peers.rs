@@ -14,9 +14,10 @@
 
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::{fs, io};
 
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
@@ -24,7 +25,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::objects::{Deletion, Objects, Report, Restore, Watch};
-use super::{lock, temporary};
+use super::temporary;
 
 /// The maximum length of a message, in bytes.
 const MESSAGE_LIMIT: u64 = 64 << 20;
@@ -59,7 +60,7 @@ pub(crate) struct Peers {
 impl Peers {
     /// Makes `objects` available to the other instances, unless they already are.
     pub(crate) fn publish(&self, group: &str, objects: &Arc<Objects>) -> io::Result<()> {
-        let mut own = lock(&self.own);
+        let mut own = self.own.lock();
         if own.is_none() {
             let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
             listener.set_nonblocking(true)?;
@@ -81,7 +82,7 @@ impl Peers {
         objects: &Objects,
         deletion: &Deletion,
     ) -> Result<Vec<Watch>, String> {
-        let own = lock(&self.own).as_ref().map(|listener| listener.file.clone()).unwrap_or_default();
+        let own = self.own.lock().as_ref().map(|listener| listener.file.clone()).unwrap_or_default();
         let entries = group.and_then(|group| fs::read_dir(folder(group)).ok()).into_iter().flatten().flatten();
         let mut files: Vec<_> = entries.map(|entry| entry.path()).chain([own.clone()]).collect();
         files.sort();
@@ -96,7 +97,7 @@ impl Peers {
     }
 
     pub(super) fn close(&self) {
-        lock(&self.own).take();
+        self.own.lock().take();
     }
 }
 

@@ -8,12 +8,12 @@
 
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::time::Duration;
 use std::{fs, io};
 
+use parking_lot::Mutex;
+
 use super::digest::Digest;
-use super::lock;
 
 /// How long a cause is stored after its last use.
 const RETENTION: Duration = Duration::from_secs(365 * 24 * 60 * 60);
@@ -60,19 +60,19 @@ impl Unverified {
             create_empty(&cause.folder(&stack))
         });
         if !matches!(saved, Some(Ok(()))) {
-            lock(&self.unsaved).insert(cause, HashSet::new());
+            self.unsaved.lock().insert(cause, HashSet::new());
         }
         saved.unwrap_or(Ok(()))
     }
 
     /// Whether the stack has no recorded causes, which is the usual case.
     pub(crate) fn is_empty(&self, urn: &str) -> bool {
-        lock(&self.unsaved).is_empty() && !self.stack_folder(urn).is_some_and(|stack| stack.exists())
+        self.unsaved.lock().is_empty() && !self.stack_folder(urn).is_some_and(|stack| stack.exists())
     }
 
     /// Whether the cause was recorded and the resource has not been verified since.
     pub(crate) fn applies(&self, urn: &str, cause: &Cause) -> bool {
-        if let Some(verified) = lock(&self.unsaved).get(cause) {
+        if let Some(verified) = self.unsaved.lock().get(cause) {
             return !verified.contains(urn);
         }
         let folder = self.stack_folder(urn).map(|stack| cause.folder(&stack));
@@ -81,7 +81,7 @@ impl Unverified {
 
     /// Records that the resource matches its state. A failure to write only causes another read later.
     pub(crate) fn verify(&self, urn: &str, cause: &Cause) {
-        if let Some(verified) = lock(&self.unsaved).get_mut(cause) {
+        if let Some(verified) = self.unsaved.lock().get_mut(cause) {
             verified.insert(urn.to_owned());
         } else if let Some(stack) = self.stack_folder(urn) {
             let _ = fs::write(resource_file(&cause.folder(&stack), urn), []);

@@ -1,7 +1,6 @@
 //! The provider's own configuration: CheckConfig, DiffConfig, Configure.
 
 use std::collections::BTreeSet;
-use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 
 use denobridge_core::cty::Value;
@@ -102,8 +101,7 @@ impl EngineRequest {
             };
             return Err(Failure::MissingKeys(missing.iter().map(setting).collect()));
         }
-        *self.package.secret_settings.write().unwrap_or_else(PoisonError::into_inner) =
-            SecretInputs::of_provider(&config);
+        *self.package.secret_settings.write() = SecretInputs::of_provider(&config);
         let unknown = !config.is_wholly_known() && !self.conventions().configures_with_unknown_settings();
         self.package.settings_unknown.store(unknown, Ordering::Relaxed);
         if unknown {

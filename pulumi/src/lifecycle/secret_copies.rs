@@ -1,7 +1,7 @@
 //! Finds secret inputs that a provider has copied to other attributes, such as `tagsAll` or a manifest's `object`.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::cty::{Marks, Value, ValueKind};
 use denobridge_core::mask::Secrets;
@@ -97,7 +97,7 @@ impl EngineRequest {
     /// The ID stays as it is: Pulumi cannot encrypt it. So does an attribute that equals its input, which has its own marks.
     pub(super) fn with_copies_marked(&self, value: Value, config: &Value) -> Value {
         let own = SecretInputs::of_resource(config);
-        let settings = self.package.secret_settings.read().unwrap_or_else(PoisonError::into_inner);
+        let settings = self.package.secret_settings.read();
         self.fields().fields().filter(|field| !field.is_id).fold(value, |value, field| {
             let name = &field.terraform;
             let copy = value.attribute(name).filter(|found| {

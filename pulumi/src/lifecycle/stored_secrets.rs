@@ -4,7 +4,7 @@
 //! value that they hold in plaintext is not a secret. A value that they do not explain stays hidden.
 
 use std::collections::HashSet;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::cty::{Marks, Value};
 use denobridge_core::mask::carry_marks;
@@ -112,7 +112,7 @@ impl EngineRequest {
         let Some(schema) = self.schema().ok().filter(|_| state.children().any(is_candidate)) else { return state };
         let (config, _) = inputs::root(old_inputs, self.fields(), inputs::Origin::State);
         let (plain, own) = (PlainInputs::of(&config), SecretInputs::of_resource(&config));
-        let settings = self.package.secret_settings.read().unwrap_or_else(PoisonError::into_inner);
+        let settings = self.package.secret_settings.read();
         let declared = mark_sensitive(&schema.block, &state.clone().without_marks_deep());
         self.fields().fields().filter(|field| !field.sensitive).fold(state, |state, field| {
             let name = &field.terraform;

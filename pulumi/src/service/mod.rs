@@ -13,13 +13,14 @@ mod subjects;
 
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use denobridge_core::Call;
 use denobridge_core::provider::StopProviderRequest;
 use futures::Stream;
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::{Request, Response, Status};
@@ -107,7 +108,7 @@ impl Shared {
     }
 
     fn cancel_calls(&self) {
-        let running = std::mem::take(&mut *self.running.lock().unwrap_or_else(PoisonError::into_inner));
+        let running = std::mem::take(&mut *self.running.lock());
         running.cancel();
         self.deployment.close();
     }
@@ -166,7 +167,7 @@ impl Shared {
     }
 
     fn child_token(&self) -> CancellationToken {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner).child_token()
+        self.running.lock().child_token()
     }
 
     fn surroundings(&self, cancellation: CancellationToken, timeout: f64) -> Surroundings {

@@ -3,9 +3,10 @@
 //! These are the base package and any loaded by Parameterize.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::Call;
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use crate::errors::Failure;
@@ -105,7 +106,7 @@ impl Packages {
         names.chain([own]).collect::<Vec<_>>().join(", ")
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, Parameterized> {
-        self.parameterized.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> parking_lot::MutexGuard<'_, Parameterized> {
+        self.parameterized.lock()
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::panic::RefUnwindSafe;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant, SystemTime};
 
 use denobridge_core::call::{LogLevel, LogSink};
@@ -11,6 +11,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::mask::Secrets;
 use denobridge_core::url::redact_urls;
 use denobridge_framework::Context;
+use parking_lot::Mutex;
 use serde_json::Value as Json;
 
 use super::ephemeral::Leases;
@@ -55,7 +56,7 @@ impl Runtime {
     /// Shuts down all scripts and kills those that do not exit. Later calls fail.
     pub async fn shutdown(&self) {
         let pools: Vec<_> = {
-            let mut pools = self.shared.pools.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut pools = self.shared.pools.lock();
             pools.drain(..).filter_map(|pool| pool.upgrade()).collect()
         };
         futures::future::join_all(pools.iter().map(|pool| pool.shutdown())).await;
@@ -75,7 +76,7 @@ impl Runtime {
             watcher: self.shared.watcher.clone().unwrap_or_else(Watcher::shared),
             configuration: Arc::new(settings.configuration),
         }));
-        let mut pools = self.shared.pools.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pools = self.shared.pools.lock();
         pools.retain(|pool| pool.strong_count() > 0);
         pools.push(Arc::downgrade(&pool));
         Scripts {
@@ -230,7 +231,7 @@ impl Scripts {
 
     /// Whether the current version of the script is known to lack `modifyPlan`.
     pub fn lacks_modify_plan(&self, spec: &ScriptSpec) -> bool {
-        let mut known = self.without_modify_plan.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.without_modify_plan.lock();
         match known.get(spec) {
             Some(version) if *version == file_version(spec) => true,
             Some(_) => {
@@ -243,7 +244,7 @@ impl Scripts {
 
     /// Records that the script lacks `modifyPlan`. `version` must be read before the call.
     pub fn remember_no_modify_plan(&self, spec: &ScriptSpec, version: Option<FileVersion>) {
-        let mut known = self.without_modify_plan.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.without_modify_plan.lock();
         known.insert(spec.clone(), version);
     }
 }

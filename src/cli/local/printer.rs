@@ -1,7 +1,6 @@
 //! Prints a script's requests, responses, logs, diagnostics and plans.
 
 use std::io::Write;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::cty::Value;
@@ -9,6 +8,7 @@ use denobridge_core::diagnostics::{Diagnostic, Diagnostics, Severity};
 use denobridge_core::planning::Action;
 use denobridge_framework::host::{Exchange, Observer, Plan, ResourceHost};
 use denobridge_scripts::scripted::traffic;
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value as Json;
 
 use super::redactor::Redactor;
@@ -42,7 +42,7 @@ impl Printer {
     }
 
     pub fn redactor(&self) -> MutexGuard<'_, Redactor> {
-        self.redactor.lock().unwrap_or_else(PoisonError::into_inner)
+        self.redactor.lock()
     }
 
     /// Redacts the secrets seen so far.
@@ -66,11 +66,11 @@ impl Printer {
         let line: serde_json::Map<String, Json> =
             own.iter().chain(fields).map(|(name, value)| ((*name).to_owned(), Json::from(*value))).collect();
         // A write error must not abandon a partially created object.
-        let _ = writeln!(record.lock().unwrap_or_else(PoisonError::into_inner), "{}", Json::Object(line));
+        let _ = writeln!(record.lock(), "{}", Json::Object(line));
     }
 
     fn line(&self, text: &str) {
-        let mut out = self.out.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut out = self.out.lock();
         // A closed pipe (`| head`) must not abandon a partially created object.
         let _ = writeln!(out, "{text}");
         let _ = out.flush();

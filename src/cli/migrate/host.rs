@@ -1,13 +1,14 @@
 //! Loads packages for a migration, as the Pulumi plugin does.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use denobridge_core::Call;
 use denobridge_migrate::{Error, Host, Result};
 use denobridge_pulumi::{PackageSource as _, Parameter, ServedPackage};
 use denobridge_scripts::scripted::{PROVIDER_NAME, Runtime};
+use parking_lot::Mutex;
 
 use crate::bridged::{Bridge, PluginIdentity};
 use crate::cli::build::dev;
@@ -27,7 +28,7 @@ pub(super) struct Plugins {
 
 impl Plugins {
     pub async fn shutdown(self) {
-        for bridge in self.bridges.into_inner().unwrap_or_else(PoisonError::into_inner) {
+        for bridge in self.bridges.into_inner() {
             bridge.shutdown().await;
         }
         self.runtime.shutdown().await;
@@ -44,7 +45,7 @@ impl Host for Plugins {
         let plugin = PluginIdentity { name: PROVIDER_NAME.to_owned(), version: VERSION.to_owned() };
         let (environment, runtime) = (machine_in(folder).environment(), self.runtime.clone());
         let bridge = Arc::new(Bridge::new(plugin.clone(), environment.clone()));
-        self.bridges.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::clone(&bridge));
+        self.bridges.lock().push(Arc::clone(&bridge));
         let scripts = ScriptPackages::new(plugin, environment, runtime.clone());
         let packages =
             Packages::new(Unparameterized::scripts(move || embedded(runtime.clone())), bridge, Some(scripts));

@@ -20,8 +20,8 @@ pub(super) type Edit = Box<dyn Fn(&str) -> Option<String> + Send>;
 #[cfg(unix)]
 mod unix {
     use std::io::{ErrorKind, PipeReader, PipeWriter, Read as _, Write as _};
-    use std::sync::{Mutex, PoisonError};
 
+    use parking_lot::Mutex;
     use rustix::event::{PollFd, PollFlags, poll};
     use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 
@@ -85,14 +85,14 @@ mod unix {
 
         /// Passes all further lines through `edit`.
         pub(in super::super) fn edit_lines(&self, edit: Edit) {
-            self.state.lock().unwrap_or_else(PoisonError::into_inner).edit = Some(edit);
+            self.state.lock().edit = Some(edit);
         }
 
         /// Spawns a thread that forwards output until EOF.
         fn copy(&self) -> io::Result<()> {
             let (reader, state, (_, read)) = (Arc::clone(&self.reader), Arc::clone(&self.state), self.source());
             let copy = move || {
-                while !state.lock().unwrap_or_else(PoisonError::into_inner).is_over {
+                while !state.lock().is_over {
                     // The read that follows detects any error.
                     let _ = poll(&mut [PollFd::new(&*reader, PollFlags::IN)], None);
                     read();
@@ -104,7 +104,7 @@ mod unix {
 
     /// Forwards and parses the available output.
     fn read_all(mut reader: &PipeReader, stream: &Stream, state: &Mutex<State>) {
-        let mut state = state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = state.lock();
         let mut chunk = vec![0; CHUNK];
         while !state.is_over {
             match reader.read(&mut chunk) {

@@ -2,9 +2,8 @@
 //!
 //! They are decoded on demand, because a schema can take megabytes.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 
 /// The latest responses that have not been decoded yet.
 #[derive(Default)]
@@ -37,5 +36,5 @@ impl Overheard {
 
 fn lock(answer: &Mutex<Option<Bytes>>) -> MutexGuard<'_, Option<Bytes>> {
     // A panic cannot leave the value partly updated.
-    answer.lock().unwrap_or_else(PoisonError::into_inner)
+    answer.lock()
 }

@@ -1,10 +1,11 @@
 //! Forwards a provider's log and stores its recent output for crash errors.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_core::call::{LogLevel, LogSink};
+use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
@@ -104,7 +105,7 @@ impl Output {
 
     /// Formats the recent output as an error suffix, which is empty if there was none.
     pub(crate) fn last_words(&self) -> String {
-        let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let kept = self.kept.lock();
         if kept.lines.is_empty() {
             return String::new();
         }
@@ -133,7 +134,7 @@ impl Output {
     }
 
     fn keep(&self, line: &str) {
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.kept.lock();
         if !kept.panicked && (line.starts_with("panic: ") || line.starts_with("fatal error: ")) {
             kept.panicked = true;
             kept.lines.clear();
@@ -211,7 +212,7 @@ mod tests {
         }
 
         fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
-            self.0.lock().unwrap().push(format!("{level:?} {module} {message} {fields:?}"));
+            self.0.lock().push(format!("{level:?} {module} {message} {fields:?}"));
         }
     }
 
@@ -237,7 +238,7 @@ mod tests {
     fn a_log_entry_goes_to_the_log_with_its_level_and_fields() {
         let (seen, output) = output();
         output.line(r#"{"@level":"warn","@message":"slow","@module":"sdk","@timestamp":"2026","n":1}"#);
-        assert_eq!(*seen.0.lock().unwrap(), [r#"Warn x slow [("@module", "sdk"), ("n", "1")]"#]);
+        assert_eq!(*seen.0.lock(), [r#"Warn x slow [("@module", "sdk"), ("n", "1")]"#]);
         assert_eq!(output.last_words(), "");
     }
 

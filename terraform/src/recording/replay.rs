@@ -4,7 +4,7 @@
 //! [`Tape`].
 
 use std::convert::Infallible;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use denobridge_core::provider::{
@@ -14,6 +14,7 @@ use denobridge_core::recording::error_from_json;
 use denobridge_core::{Call, CallError, Provider};
 use futures::stream::{self, BoxStream};
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 use tokio::io::DuplexStream;
 use tonic::body::Body;
 use tonic::transport::{Channel, Endpoint, Server};
@@ -32,7 +33,7 @@ pub(super) fn connection() -> (Channel, DuplexStream) {
     let (ours, theirs) = tokio::io::duplex(BUFFER_BYTES);
     let ours = Arc::new(Mutex::new(Some(ours)));
     let connect = service_fn(move |_| {
-        let taken = ours.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let taken = ours.lock().take();
         let ended = || std::io::Error::new(std::io::ErrorKind::NotConnected, "the recording was closed");
         std::future::ready(taken.map(TokioIo::new).ok_or_else(ended))
     });

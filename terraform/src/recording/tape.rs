@@ -3,12 +3,11 @@
 //! Requests can arrive in any order. Identical requests receive their responses in recorded order, and the last one
 //! repeats.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
 use bytes::Bytes;
 use denobridge_core::provider::GetProviderSchemaResponse;
 use denobridge_core::recording::{Difference, differences};
 use denobridge_core::schema::ProviderSchema;
+use parking_lot::Mutex;
 use prost::Message as _;
 use serde_json::{Value as Json, json};
 use tonic::Status;
@@ -140,24 +139,20 @@ impl Tape {
     /// The number of calls that have not been replayed.
     #[must_use]
     pub fn unused(&self) -> usize {
-        self.state().used.iter().filter(|used| !**used).count()
+        self.state.lock().used.iter().filter(|used| !**used).count()
     }
 
     /// The number of requests that matched byte for byte, apart from client metadata. Always zero for denobridge
     /// recordings, which are redacted.
     #[must_use]
     pub fn exact(&self) -> usize {
-        self.state().exact
+        self.state.lock().exact
     }
 
     /// Returns and clears the requests that had no recorded response.
     #[must_use]
     pub fn take_unknown(&self) -> Vec<Unknown> {
-        std::mem::take(&mut self.state().unknown)
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        std::mem::take(&mut self.state.lock().unknown)
     }
 
     /// Returns the response or stream events for an encoded request.
@@ -186,7 +181,7 @@ impl Tape {
         let (resource, request) = asked.map_err(Status::invalid_argument)?;
         let answer = self.find(procedure, resource.as_deref(), &request, encoded).map_err(|unknown| {
             let message = format!("no recorded response: {unknown}");
-            self.state().unknown.push(unknown);
+            self.state.lock().unknown.push(unknown);
             Status::failed_precondition(message)
         })?;
         let about = About { schema: &self.schema.schema, procedure, name: resource.as_deref().unwrap_or_default() };
@@ -235,7 +230,7 @@ impl Tape {
     }
 
     fn find(&self, procedure: &str, resource: Option<&str>, request: &Json, encoded: &[u8]) -> Result<Answer, Unknown> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let mut again = None;
         let mut most_like: Option<Vec<Difference>> = None;
         for (index, call) in self.calls.iter().enumerate() {

@@ -1,7 +1,6 @@
 //! Holds the original request and response of a proxied call.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use denobridge_core::provider::InvokeActionEvent;
@@ -10,6 +9,7 @@ use futures::StreamExt as _;
 use futures::stream::{self, BoxStream};
 use http::{HeaderMap, response};
 use http_body_util::BodyExt as _;
+use parking_lot::{Mutex, MutexGuard};
 use prost::Message;
 use tonic::{Code, Status};
 
@@ -281,5 +281,5 @@ fn internal(message: String) -> CallError {
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     // A panic cannot leave the value partly updated.
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }

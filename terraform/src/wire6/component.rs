@@ -1,11 +1,12 @@
 //! The components of a provider and the types that their values have on the wire.
 
 use std::collections::HashMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use denobridge_core::cty::Type;
 pub(crate) use denobridge_core::schema::SchemaKind as ComponentKind;
 use denobridge_core::schema::{IdentitySchema, ProviderSchema, Schema};
+use parking_lot::RwLock;
 
 /// The types of one component's values.
 #[derive(Debug)]
@@ -46,13 +47,12 @@ impl Components {
         identity: Option<&IdentitySchema>,
     ) -> Arc<Component> {
         let key = (kind, Arc::from(type_name));
-        // A poisoned lock is still a valid map: nothing below can leave one half written.
-        if let Some(known) = self.known.read().unwrap_or_else(PoisonError::into_inner).get(&key) {
+        if let Some(known) = self.known.read().get(&key) {
             return Arc::clone(known);
         }
         let identity = identity.filter(|_| kind == ComponentKind::Resource).map(IdentitySchema::implied_type);
         let component = Arc::new(Component { ty: schema.implied_type(), identity });
-        self.known.write().unwrap_or_else(PoisonError::into_inner).insert(key, Arc::clone(&component));
+        self.known.write().insert(key, Arc::clone(&component));
         component
     }
 }

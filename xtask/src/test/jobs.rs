@@ -1,11 +1,11 @@
 //! Runs test suites concurrently, so that one uses the CPU while another waits or runs on a single thread.
 
 use std::process::{Command, Stdio};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use std::{fs, iter, thread};
 
 use anyhow::{Result, anyhow};
+use parking_lot::Mutex;
 
 use crate::process;
 
@@ -59,7 +59,7 @@ impl Job {
 /// Starts the jobs in order. A failure does not stop the remaining jobs.
 pub fn run(jobs: Vec<Job>) -> Vec<Finished> {
     let queue = Mutex::new(jobs.into_iter());
-    let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
+    let next = || queue.lock().next();
     thread::scope(|scope| {
         let workers = [(); WORKERS].map(|()| scope.spawn(|| iter::from_fn(next).map(Job::run).collect::<Vec<_>>()));
         workers

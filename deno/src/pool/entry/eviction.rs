@@ -24,19 +24,19 @@ impl Entry {
 
     /// Whether every pending start still has a call to serve. Queued calls may be cancelled or get another process.
     pub(in crate::pool) fn needs_process(&self) -> bool {
-        let state = self.state();
+        let state = self.state.lock();
         state.waiters.iter().filter(|waiter| !waiter.reply.is_closed()).count() >= state.starting
     }
 
     /// The end of the last call, if the script has no process left.
     pub(in crate::pool) fn dormant_since(&self) -> Option<Instant> {
-        let state = self.state();
+        let state = self.state.lock();
         state.last_used.filter(|_| state.slots.is_empty())
     }
 
     /// Stops the process with this activity, unless it is needed. The returned task ends when the process has exited.
     pub(in crate::pool) fn evict(&self, activity: &Arc<Activity>) -> Option<JoinHandle<()>> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let index = state.slots.iter().position(|slot| Arc::ptr_eq(&slot.process.activity, activity))?;
         if state.slots[index].calls > 0 || !state.waiters.is_empty() || self.is_pinned() {
             return None;

@@ -16,7 +16,7 @@ use denobridge_download::progress;
 use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 /// Logs the progress of Deno's download for the script that waits for it.
 struct DownloadLog {
@@ -58,7 +58,7 @@ impl Entry {
                     &self.spec.script,
                     "detected an HTTP script; restarting with `deno serve`",
                 );
-                *self.served.lock().unwrap_or_else(PoisonError::into_inner) = version;
+                *self.served.lock() = version;
                 Process::serve(self.launch_of(Mode::Serve, starting, activity).await?, limits, log(), watcher()).await
             }
             started => started,
@@ -67,7 +67,7 @@ impl Entry {
 
     /// Whether the current version of the script is known to need `deno serve`.
     fn is_served(&self) -> bool {
-        let served = self.served.lock().unwrap_or_else(PoisonError::into_inner);
+        let served = self.served.lock();
         served.is_some() && *served == self.stamp().ok()
     }
 

@@ -13,7 +13,7 @@ async fn no_process_is_added_while_the_script_only_waits_for_a_core() {
     let entry = Arc::new(Entry::new(&bench.script(""), shared).unwrap());
     let lease = entry.acquire(None).await.unwrap();
     let (reply, _queued) = oneshot::channel();
-    entry.state().waiters.push_back(Waiter { since: Instant::now(), log: None, reply });
+    entry.state.lock().waiters.push_back(Waiter { since: Instant::now(), log: None, reply });
     let cores = std::thread::available_parallelism().unwrap().get();
     let _starting = join_all((0..cores).map(|_| budget.reserve(&entry))).await;
 
@@ -21,7 +21,7 @@ async fn no_process_is_added_while_the_script_only_waits_for_a_core() {
     let wanted_if_process_is = |pid| {
         lease.process().activity.spawned(pid);
         lease.process().activity.enter(Phase::Busy, later);
-        entry.wanted(&entry.state(), |_| true, later)
+        entry.wanted(&entry.state.lock(), |_| true, later)
     };
     let (running, not_running) = (std::process::id(), u32::MAX);
     assert_eq!((wanted_if_process_is(running), wanted_if_process_is(not_running)), (0, 1));

@@ -1,8 +1,9 @@
 //! Amends providers' events while a reviewed plan is applied.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use serde_json::json;
 
 use crate::configuration::{Configuration, Values};
@@ -35,11 +36,11 @@ impl Applying {
             let key = (Arc::clone(&change.resource.type_name), change.action.is_none());
             index.by_type.entry(key).or_default().push(Arc::clone(change));
         }
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(Arc::clone(host), index);
+        self.0.lock().insert(Arc::clone(host), index);
     }
 
     pub(super) fn end(&self, host: &str) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(host);
+        self.0.lock().remove(host);
     }
 
     pub(super) fn amend(
@@ -49,7 +50,7 @@ impl Applying {
         secrets: &Known,
         configuration: &Configuration,
     ) -> Option<Located> {
-        let mut hosts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut hosts = self.0.lock();
         let Index { by_type, pending } = hosts.get_mut(&peer.host)?;
         set_apply_phase(ask);
         let (is_data_source, applied) = match ask.hook {

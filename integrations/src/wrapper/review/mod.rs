@@ -9,9 +9,10 @@ mod replay;
 mod written;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::{Diagnostic, Diagnostics};
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use super::command::Decision;
@@ -63,19 +64,19 @@ impl Reviews {
     }
 
     pub(super) async fn begin(&self, host: &Arc<str>) {
-        lock(&self.commands).insert(Arc::clone(host), Progress::Planning(Held::default()));
+        self.commands.lock().insert(Arc::clone(host), Progress::Planning(Held::default()));
         self.operation.begin_command(host).await;
     }
 
     pub(super) async fn end(&self, host: &str) {
-        lock(&self.commands).remove(host);
+        self.commands.lock().remove(host);
         self.applying.end(host);
         self.operation.end_command(host).await;
     }
 
     /// The checked command that a provider belongs to. An older provider names none, and belongs to the only one.
     pub(super) fn host_of(&self, named: Option<Arc<str>>) -> Option<Arc<str>> {
-        let commands = lock(&self.commands);
+        let commands = self.commands.lock();
         match named {
             Some(name) if !commands.contains_key(DIRECT_HOST) => commands.contains_key(&name).then_some(name),
             _ => commands.keys().next().filter(|_| commands.len() == 1).cloned(),
@@ -83,7 +84,7 @@ impl Reviews {
     }
 
     pub(super) fn is_applying(&self, host: &str) -> bool {
-        matches!(lock(&self.commands).get(host), Some(Progress::Applying(_)))
+        matches!(self.commands.lock().get(host), Some(Progress::Applying(_)))
     }
 
     /// Withholds a plan event that a review replaces, and marks one that repeats a review.
@@ -93,7 +94,7 @@ impl Reviews {
         if !matches!(ask.hook, Hook::PrePlan | Hook::PostPlan) || diagnostics.any(|one| one["severity"] == "error") {
             return Some(ask);
         }
-        match lock(&self.commands).get_mut(host) {
+        match self.commands.lock().get_mut(host) {
             Some(Progress::Planning(held)) => {
                 held.add(ask);
                 return None;
@@ -127,7 +128,7 @@ impl Reviews {
                     place: command.place(),
                     participants: folder.map(CommandFolder::participants).unwrap_or_default(),
                     // Integrations must not count a plan twice.
-                    is_new: !applies || !contents.as_ref().is_some_and(|it| lock(&self.accepted).contains(it)),
+                    is_new: !applies || !contents.as_ref().is_some_and(|it| self.accepted.lock().contains(it)),
                 };
                 let is_accepted = self.replay(host, &plan, origin, Vec::new()).await;
                 if applies {
@@ -143,9 +144,9 @@ impl Reviews {
             }
         };
         if applies {
-            lock(&self.commands).insert(Arc::clone(host), Progress::Applying(Previewed::default()));
+            self.commands.lock().insert(Arc::clone(host), Progress::Applying(Previewed::default()));
         } else if decision.is_accepted {
-            lock(&self.accepted).extend(contents);
+            self.accepted.lock().extend(contents);
         } else if !has_accepted_resources && let Some(notice) = written::set_aside(command) {
             (self.tell)(&notice);
         }
@@ -175,7 +176,7 @@ impl Reviews {
         let plan = Arc::new(SavedPlan::from(steps));
         plan.changes.iter().for_each(|change| change.register_secrets(self.engine.known()));
         let (mut previewed, mut events) = (Previewed::default(), Vec::new());
-        if let Some(progress) = lock(&self.commands).get_mut(&host) {
+        if let Some(progress) = self.commands.lock().get_mut(&host) {
             if let Progress::Planning(held) = progress {
                 events.extend(plan.changes.iter().map(|change| held.take(change, &mut previewed)));
             }
@@ -236,8 +237,4 @@ impl Reviews {
 
 fn interrupted() -> Diagnostics {
     Diagnostic::error("interrupted while checking the saved plan", "").into()
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

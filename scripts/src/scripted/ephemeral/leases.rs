@@ -4,10 +4,10 @@
 //! therefore kept in memory here, under a key that is stored in the private data.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use denobridge_core::Diagnostics;
 use denobridge_deno::pool::Pinned;
+use parking_lot::Mutex;
 use serde_json::Value as Json;
 
 /// The open ephemeral resources of a configured provider.
@@ -26,23 +26,19 @@ struct Lease {
 }
 
 impl Leases {
-    fn leases(&self) -> MutexGuard<'_, HashMap<String, Lease>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The script's private data, if a renewal replaced it.
     pub(super) fn newest(&self, key: &str) -> Option<Json> {
-        self.leases().get(key)?.data.clone()
+        self.0.lock().get(key)?.data.clone()
     }
 
     /// Records an opened resource, and holds `pin` until the resource is closed.
     pub(super) fn opened(&self, key: &str, pin: Option<Pinned>) {
-        self.leases().insert(key.to_owned(), Lease { _pin: pin, ..Lease::default() });
+        self.0.lock().insert(key.to_owned(), Lease { _pin: pin, ..Lease::default() });
     }
 
     /// Records a successful renewal and any new private data.
     pub(super) fn renewed(&self, key: &str, data: Option<Json>) {
-        let mut leases = self.leases();
+        let mut leases = self.0.lock();
         let lease = leases.entry(key.to_owned()).or_default();
         lease.failure = Diagnostics::new();
         if data.is_some() {
@@ -52,12 +48,12 @@ impl Leases {
 
     /// Records a failed renewal.
     pub(super) fn failed(&self, key: &str, failure: Diagnostics) {
-        self.leases().entry(key.to_owned()).or_default().failure = failure;
+        self.0.lock().entry(key.to_owned()).or_default().failure = failure;
     }
 
     /// Removes a lease and returns the diagnostics of its last renewal, if that failed.
     pub(super) fn close(&self, key: &str) -> Diagnostics {
-        self.leases().remove(key).map(|lease| lease.failure).unwrap_or_default()
+        self.0.lock().remove(key).map(|lease| lease.failure).unwrap_or_default()
     }
 }
 

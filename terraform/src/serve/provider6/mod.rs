@@ -6,12 +6,13 @@ mod streams;
 
 use std::future::Future;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use denobridge_core::call::LogSink;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Provider};
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
@@ -141,7 +142,7 @@ impl ProviderService {
         R: Send + 'static,
         F: Future<Output = Result<R, CallError>> + Send + 'static,
     {
-        let cancellation = self.running.lock().unwrap_or_else(PoisonError::into_inner).child_token();
+        let cancellation = self.running.lock().child_token();
         let progress = Arc::new(LoggedProgress(Arc::clone(&self.log)));
         let call = Call::new().with_cancellation(cancellation.clone());
         let call = call.with_log(Arc::clone(&self.log)).with_progress(progress);
@@ -156,7 +157,7 @@ impl ProviderService {
 
     /// Cancels every running call; calls that start later are not affected.
     fn cancel_running(&self) {
-        let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut running = self.running.lock();
         std::mem::take(&mut *running).cancel();
     }
 

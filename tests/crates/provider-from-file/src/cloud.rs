@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context as _, Result};
 use denobridge_core::cty::Value;
+use parking_lot::Mutex;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value as Json;
 
@@ -67,7 +67,7 @@ impl Cloud {
 
     /// The next number of a counter, from 1.
     pub fn count(&self, name: &str) -> usize {
-        let mut counters = self.counters.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counters = self.counters.lock();
         let Some(folder) = &self.folder else {
             let counter = counters.entry(name.to_owned()).or_default();
             *counter += 1;
@@ -82,7 +82,7 @@ impl Cloud {
 
     /// The number of this call of an operation, from 1.
     pub fn call(&self, operation: &str) -> usize {
-        let mut calls = self.calls.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut calls = self.calls.lock();
         let call = calls.entry(operation.to_owned()).or_default();
         *call += 1;
         *call

@@ -24,7 +24,7 @@ use std::env;
 use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use anyhow::{Context as _, Result, bail};
 use denobridge_core::Provider;
@@ -33,6 +33,7 @@ use denobridge_core::schema::ProviderSchema;
 use denobridge_framework::ProviderBuilder;
 use denobridge_framework::provider::{ConfigureContext, Configured};
 use denobridge_terraform::{Protocol, ServeOptions, refuse_direct_start, serve, started_by_host};
+use parking_lot::Mutex;
 
 use cloud::Cloud;
 use faults::{Empty, Faults, Faulty};

@@ -5,7 +5,7 @@
 
 use std::fs::File;
 use std::io::Write as _;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -13,6 +13,7 @@ use denobridge_core::cty::{Type, Value, ValueKind, type_json};
 use denobridge_core::provider::*;
 use denobridge_core::schema::{ProviderSchema, Schema};
 use denobridge_core::{Call, CallError, DynamicValue, Provider};
+use parking_lot::Mutex;
 use serde_json::{Map, Value as Json, json};
 
 /// The maximum length of a string that is logged in full, in bytes.
@@ -47,7 +48,7 @@ impl Recorded {
         let Some(file) = &self.file else { return };
         let line = Json::Object(entry.0).to_string() + "\n";
         // A missing line fails the case anyway.
-        let _ = file.lock().unwrap_or_else(PoisonError::into_inner).write_all(line.as_bytes());
+        let _ = file.lock().write_all(line.as_bytes());
     }
 }
 

@@ -2,8 +2,9 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -51,7 +52,7 @@ impl Proxy {
     /// The requested hosts and ports.
     #[must_use]
     pub fn asked(&self) -> Vec<String> {
-        self.asked.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.asked.lock().clone()
     }
 }
 
@@ -70,7 +71,7 @@ async fn connect(mut stream: TcpStream, to: SocketAddr, asked: Arc<Mutex<Vec<Str
     };
     // Drop connections without a destination.
     let Ok(host) = greeted else { return };
-    asked.lock().unwrap_or_else(PoisonError::into_inner).push(host);
+    asked.lock().push(host);
     splice(stream, to).await;
 }
 

@@ -9,8 +9,9 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -42,8 +43,8 @@ impl Registry {
         let files = Arc::<Mutex<BTreeMap<String, Vec<u8>>>>::default();
         let own = (Arc::clone(&published), Arc::clone(&files));
         let server = Server::start(authority, move |request| {
-            let published = own.0.lock().unwrap_or_else(PoisonError::into_inner);
-            let files = own.1.lock().unwrap_or_else(PoisonError::into_inner);
+            let published = own.0.lock();
+            let files = own.1.lock();
             answer(request, &published, &files)
         });
         Self { server: server.await, published, files }
@@ -78,7 +79,7 @@ impl Registry {
 
     fn publish_packages(&self, packages: &[Package], signer: Option<&SigningKey>, announced: &[&SigningKey]) {
         let (mut list, mut sums) = (String::new(), BTreeMap::new());
-        let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut files = self.files.lock();
         for package in packages {
             let archive = package.archive();
             let sum = sha256(&archive);
@@ -98,12 +99,12 @@ impl Registry {
         let keys = announced.iter().map(|key| key.public()).collect();
         let version = Version { package: package.clone(), keys, sums };
         let key = format!("{}/{}/{}", package.namespace, package.provider_type, package.version);
-        self.published.lock().unwrap_or_else(PoisonError::into_inner).insert(key, version);
+        self.published.lock().insert(key, version);
     }
 
     /// Replaces a file without updating its metadata.
     pub fn replace(&self, name: &str, content: &[u8]) {
-        self.files.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned(), content.to_vec());
+        self.files.lock().insert(name.to_owned(), content.to_vec());
     }
 
     /// The number of archive requests.

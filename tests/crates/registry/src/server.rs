@@ -2,9 +2,10 @@
 
 use std::io::Write as _;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncRead, AsyncWrite, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
@@ -102,11 +103,6 @@ pub struct Server {
     task: tokio::task::JoinHandle<()>,
 }
 
-/// Ignores poisoning, because the panicking test has already failed.
-fn held<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 #[expect(clippy::unwrap_used, reason = "a test that cannot listen cannot run")]
 impl Server {
     /// Listens, with a certificate of the authority.
@@ -154,17 +150,17 @@ impl Server {
     /// The requests received so far.
     #[must_use]
     pub fn asked(&self) -> Vec<Request> {
-        held(&self.shared.asked).clone()
+        self.shared.asked.lock().clone()
     }
 
     /// Injects a fault for paths that contain a substring.
     pub fn fault(&self, path_part: &str, fault: Fault) {
-        held(&self.shared.faults).push((path_part.to_owned(), fault));
+        self.shared.faults.lock().push((path_part.to_owned(), fault));
     }
 
     /// Clears all faults.
     pub fn recover(&self) {
-        held(&self.shared.faults).clear();
+        self.shared.faults.lock().clear();
     }
 }
 
@@ -177,7 +173,7 @@ impl Drop for Server {
 async fn serve(stream: impl AsyncRead + AsyncWrite + Unpin, shared: &Shared, answer: &Answer) -> std::io::Result<()> {
     let mut stream = BufReader::new(stream);
     let request = read(&mut stream).await?;
-    held(&shared.asked).push(request.clone());
+    shared.asked.lock().push(request.clone());
     let (mut reply, mut sent) = (answer(&request), None);
     let (mut parts, mut pause) = (1, Duration::ZERO);
     match take_fault(shared, &request) {
@@ -208,7 +204,7 @@ async fn serve(stream: impl AsyncRead + AsyncWrite + Unpin, shared: &Shared, ans
 }
 
 fn take_fault(shared: &Shared, request: &Request) -> Option<Fault> {
-    let mut faults = held(&shared.faults);
+    let mut faults = shared.faults.lock();
     let (_, fault) = faults.iter_mut().rev().find(|(part, _)| request.path.contains(part.as_str()))?;
     match fault {
         Fault::Times(0, _) => None,

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::future::Future;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use denobridge_core::provider::{Around, Provider};
 use denobridge_core::{Call, CallError};
+use parking_lot::Mutex;
 
 pub(super) struct Fuses {
     inner: Arc<dyn Provider>,
@@ -29,7 +30,7 @@ impl Around for Fuses {
         _: &Call,
         answer: impl Future<Output = Result<T, CallError>> + Send,
     ) -> Result<T, CallError> {
-        let first = self.blown.lock().unwrap_or_else(PoisonError::into_inner).insert(procedure);
+        let first = self.blown.lock().insert(procedure);
         assert!(!first, "the fuse of {procedure}");
         answer.await
     }

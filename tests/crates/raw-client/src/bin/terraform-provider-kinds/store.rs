@@ -1,7 +1,6 @@
 //! The state store.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -10,6 +9,7 @@ use denobridge_core::schema::Schema;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::Context;
 use denobridge_framework::erased::ErasedStateStore;
+use parking_lot::Mutex;
 
 use super::components::{does, obey};
 use super::schema;
@@ -22,12 +22,8 @@ pub(super) struct Store {
 }
 
 impl Store {
-    fn states(&self) -> MutexGuard<'_, BTreeMap<String, Bytes>> {
-        self.states.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn obey(&self, context: &Context) -> Diagnostics {
-        let config = self.config.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let config = self.config.lock().clone();
         let Some(config) = config else { return Diagnostic::error("not configured", "").into() };
         let word = does(&config).trim_start_matches("later ").to_owned();
         obey(context, &config.with_attribute("does", Value::string(word)))
@@ -53,17 +49,17 @@ impl ErasedStateStore for Store {
     }
 
     async fn configure(&self, context: &Context, config: Value) -> Diagnostics {
-        *self.config.lock().unwrap_or_else(PoisonError::into_inner) = Some(config.clone());
+        *self.config.lock() = Some(config.clone());
         obey(context, &config)
     }
 
     async fn read(&self, context: &Context, state_id: &str) -> Result<Option<Bytes>, Diagnostics> {
-        let state = self.states().get(state_id).cloned();
+        let state = self.states.lock().get(state_id).cloned();
         self.tried(context, state)
     }
 
     async fn write(&self, context: &Context, state_id: &str, state: Bytes) -> Diagnostics {
-        self.states().insert(state_id.to_owned(), state);
+        self.states.lock().insert(state_id.to_owned(), state);
         self.obey(context)
     }
 
@@ -76,12 +72,12 @@ impl ErasedStateStore for Store {
     }
 
     async fn list(&self, context: &Context) -> Result<Vec<String>, Diagnostics> {
-        let names = self.states().keys().cloned().collect();
+        let names = self.states.lock().keys().cloned().collect();
         self.tried(context, names)
     }
 
     async fn delete(&self, context: &Context, state_id: &str) -> Diagnostics {
-        self.states().remove(state_id);
+        self.states.lock().remove(state_id);
         self.obey(context)
     }
 }

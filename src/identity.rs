@@ -1,5 +1,6 @@
 //! The names and versions under which denobridge runs as a plugin.
 
+pub(crate) use denobridge_core::well_known::{LOCAL_HOST, LOCAL_NAMESPACE};
 use denobridge_pulumi::PackageError;
 use denobridge_scripts::scripted::PROVIDER_NAME;
 
@@ -11,13 +12,6 @@ pub(crate) const DOWNLOAD_URL: Option<&str> = option_env!("DENOBRIDGE_PLUGIN_DOW
 
 /// Every released version, in ascending order. Pulumi projects pin a plugin version, so later releases serve them all.
 pub(crate) const RELEASES: &[&str] = &["0.1.0"];
-
-/// The hostname of providers that are installed locally. RFC 6761 reserves `.invalid`, so nobody can register this name
-/// and serve another provider under it.
-pub(crate) const LOCAL_HOST: &str = "denobridge.invalid";
-
-/// The namespace of providers on [`LOCAL_HOST`].
-pub(crate) const LOCAL_NAMESPACE: &str = "local";
 
 /// The namespace of the Go provider in the public registries.
 pub(crate) const GO_PROVIDER_NAMESPACE: &str = "brad-jones";

@@ -29,7 +29,7 @@ pub(crate) use records::PackageRecord;
 use records::Recording;
 
 /// The names of Pulumi's Go plugin for Terraform providers, which denobridge can replace.
-pub const GO_PLUGIN_NAMES: [&str; 2] = ["terraform-provider", "terraform-bridge"];
+pub const GO_PLUGIN_NAMES: [&str; 2] = denobridge_core::well_known::GO_PLUGIN_NAMES;
 
 /// The shutdown timeout after the Pulumi engine dies. It is short because results can no longer be reported.
 const ORPHAN_GRACE: Duration = Duration::from_millis(300);

@@ -20,6 +20,8 @@ pub mod recording;
 pub mod schema;
 pub mod suggest;
 pub mod url;
+#[doc(hidden)]
+pub mod well_known;
 
 pub use call::{Call, CallError};
 pub use diagnostics::{Diagnostic, Diagnostics, Severity};

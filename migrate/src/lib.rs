@@ -42,9 +42,6 @@ pub use terraform::Flavor;
 pub use to_pulumi::{to_pulumi, to_pulumi_with};
 pub use to_terraform::{to_terraform, to_terraform_with};
 
-/// The name of denobridge's Pulumi plugin, and of the generic provider under both tools.
-const DENOBRIDGE: &str = "denobridge";
-
 /// The settings of a migration. All paths are absolute.
 #[derive(Clone, Debug)]
 pub struct Options {

@@ -5,14 +5,15 @@ use std::path::Path;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use denobridge_core::Call;
+use denobridge_core::well_known::{GO_PLUGIN_NAMES, PLUGIN_NAME};
 use denobridge_pulumi::conversion::Converter;
 use denobridge_pulumi::{Parameter, ServedPackage};
 use serde_json::Value as Json;
 
-use crate::{DENOBRIDGE, Error, Host, Result};
+use crate::{Error, Host, Result};
 
 /// The plugins whose state denobridge can read: its own, and the Go bridge under both of its names.
-pub(crate) const PLUGINS: [&str; 3] = [DENOBRIDGE, "terraform-provider", "terraform-bridge"];
+pub(crate) const PLUGINS: [&str; 3] = [PLUGIN_NAME, GO_PLUGIN_NAMES[0], GO_PLUGIN_NAMES[1]];
 
 /// Loads a package. Until `folder` exists, there is nothing in it for the plugin to find.
 pub(crate) async fn load(host: &dyn Host, parameter: Parameter, folder: &Path) -> Result<Converter> {

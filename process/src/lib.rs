@@ -11,6 +11,8 @@
 pub mod children;
 pub mod files;
 pub mod inspect;
+#[doc(hidden)]
+pub mod pulumi_project;
 pub mod rpc;
 pub mod shell;
 pub mod signals;

@@ -4,6 +4,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use denobridge_process::pulumi_project;
+
 use crate::environment::Environment;
 use crate::error::InstallError;
 
@@ -107,8 +109,7 @@ pub fn local_candidates(given: &str, environment: &Environment) -> Vec<PathBuf> 
         return vec![home.join(below_home)];
     }
     let here = environment.resolve("");
-    let is_project = |folder: &&Path| ["Pulumi.yaml", "Pulumi.yml"].iter().any(|file| folder.join(file).is_file());
-    let project = here.ancestors().find(is_project).map(Path::to_owned);
+    let project = pulumi_project::find(&here).map(|(folder, _)| folder);
     let mut paths = vec![here.join(given)];
     paths.extend(project.filter(|project| *project != here).map(|project| project.join(given)));
     paths

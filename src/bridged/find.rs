@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
 use denobridge_process::files::relative;
+use denobridge_process::pulumi_project;
 use denobridge_pulumi::PackageError;
 use denobridge_registry::{Environment, InstallError, Installer, LocalProvider, PackageHash, Platform, Requirement};
 use denobridge_terraform::launch::Reattach;
@@ -183,8 +184,7 @@ fn local(provider: LocalProvider, environment: &Environment) -> Found {
 /// every checkout. Outside a project, the path is unchanged.
 pub(crate) fn stored_path(given: &str, environment: &Environment) -> String {
     let here = environment.resolve("");
-    let is_project = |folder: &&Path| ["Pulumi.yaml", "Pulumi.yml"].iter().any(|file| folder.join(file).is_file());
-    let Some(project) = here.ancestors().find(is_project) else { return given.to_owned() };
+    let Some((project, _)) = pulumi_project::find(&here) else { return given.to_owned() };
     let is_plain = given.starts_with("./") && here == project;
     let full = here.join(given);
     if is_plain || given.starts_with('~') || (Path::new(given).is_absolute() && !full.starts_with(project)) {

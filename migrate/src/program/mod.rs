@@ -8,10 +8,10 @@ mod text;
 mod typescript;
 mod yaml;
 
+use denobridge_core::well_known::PROVIDER_PREFIX;
 use denobridge_sdk_gen::{PropertyPath, python_name};
 
 use crate::names::camel_case;
-use crate::pulumi::deployment::PROVIDER_PREFIX;
 
 pub(crate) use pcl::source as pcl_source;
 

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use denobridge_core::well_known::PROVIDER_PREFIX;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
 use crate::{Error, Result};
 
 pub(crate) const STACK_TYPE: &str = "pulumi:pulumi:Stack";
-pub(crate) const PROVIDER_PREFIX: &str = "pulumi:providers:";
 
 /// The text that stands for a secret in a preview.
 pub(crate) const MASKED: &str = "[secret]";

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use denobridge_process::user_file;
+use denobridge_process::{pulumi_project, user_file};
 use serde::{Deserialize, Serialize};
 use serde_yaml_ng::Value as Yaml;
 
@@ -30,8 +30,7 @@ pub(crate) struct AddedPackage {
 impl Project {
     /// Reads the project in `folder`, if there is one.
     pub fn read(folder: &Path) -> Result<Option<Self>> {
-        let mut files = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"].into_iter().map(|name| folder.join(name));
-        let Some(file) = files.find(|file| file.is_file()) else { return Ok(None) };
+        let Some(file) = pulumi_project::file_in(folder) else { return Ok(None) };
         let text = user_file::read_text(&file).map_err(Error::io("read", &file))?;
         serde_yaml_ng::from_str(&text).map(Some).map_err(Error::io("parse", &file))
     }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
+use denobridge_core::well_known::PROVIDER_PREFIX;
 use denobridge_pulumi::property_value::{Output, PropertyMap, PropertyValue, json, wire};
 use serde_json::{Map, Value as Json, json};
 
@@ -11,7 +12,7 @@ use super::variables::Variable;
 use crate::order;
 use crate::package::Plugin;
 use crate::program::Kind;
-use crate::pulumi::deployment::{Deployment, Entry, MASKED, PROVIDER_PREFIX, STACK_TYPE, is_default_provider, name_in};
+use crate::pulumi::deployment::{Deployment, Entry, MASKED, STACK_TYPE, is_default_provider, name_in};
 use crate::pulumi::{Settings, Step, random_uuid};
 use crate::{Error, Result};
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
+use denobridge_core::well_known::PLUGIN_NAME;
 use denobridge_process::files::{relative, without_dots};
 use denobridge_pulumi::Parameter;
 use denobridge_pulumi::conversion::Converter;
@@ -14,7 +15,7 @@ use crate::package::{self, Plugin};
 use crate::pulumi::project::AddedPackage;
 use crate::report::Report;
 use crate::terraform::state::provider_type;
-use crate::{DENOBRIDGE, Error, Flavor, Result};
+use crate::{Error, Flavor, Result};
 
 /// A provider with more resource types is added with only those in use, because its SDK would take minutes to generate.
 const LARGE_PROVIDER: usize = 100;
@@ -122,7 +123,7 @@ async fn load(source: &str, context: &Source<'_>, report: &mut Report) -> Result
             .hint("it has no infrastructure, so pass --partial to leave it behind"));
     }
     let folder = &options.pulumi_folder;
-    if name == DENOBRIDGE {
+    if name == PLUGIN_NAME {
         let converter = package::load(host, Parameter::None, folder).await?;
         return Ok(Package { converter, arguments: Vec::new(), added: None, location: None, is_extended: false });
     }

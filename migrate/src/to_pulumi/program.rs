@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use denobridge_core::well_known::PROVIDER_PREFIX;
 use denobridge_pulumi::property_value::PropertyMap;
 
 use super::existing::ExistingProgram;
@@ -15,7 +16,6 @@ use super::variables::{Variable, shape_of};
 use crate::address::{Address, Module, Target};
 use crate::console::Console;
 use crate::program::{Declaration, Import, Language, Program, ROOT_SECTION};
-use crate::pulumi::deployment::PROVIDER_PREFIX;
 use crate::report::Report;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::syntax::{blocks, without_interpolation};

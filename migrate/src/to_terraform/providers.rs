@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::path::PathBuf;
 
 use denobridge_core::cty::Value;
+use denobridge_core::well_known::{LOCAL_HOST, LOCAL_NAMESPACE, NO_VERSION, PLUGIN_NAME};
 use denobridge_process::files::without_dots;
 use denobridge_pulumi::Parameter;
 use denobridge_pulumi::conversion::Converter;
@@ -17,16 +18,10 @@ use crate::pulumi::deployment::{Entry, is_default_provider};
 use crate::terraform::Flavor;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::state::{ProviderBlock, State, provider_type};
-use crate::{DENOBRIDGE, Error, Host, Options, Result};
-
-/// The host and namespace under which `denobridge install` and `denobridge dev` install providers.
-const LOCAL_PREFIX: &str = "denobridge.invalid/local";
+use crate::{Error, Host, Options, Result};
 
 /// The alias for a default provider whose settings the destination's default provider lacks.
 const SEPARATE_ALIAS: &str = "migrated";
-
-/// The version of a provider under development.
-const NO_VERSION: &str = "0.0.0";
 
 /// A Pulumi package, and the Terraform provider that replaces it.
 pub(super) struct Package {
@@ -143,7 +138,7 @@ async fn load(entry: &Entry, (host, options, configuration): Context<'_>, consol
             let version = entry.inputs.get("version").and_then(|it| it.as_str()).unwrap_or_default().to_owned();
             Parameter::Value { name: name.to_owned(), version, value: stored.bytes().into() }
         }
-        (None, None) if name == DENOBRIDGE => Parameter::None,
+        (None, None) if name == PLUGIN_NAME => Parameter::None,
         (None, None) => {
             return Err(Error::new(format!("{name} is a native Pulumi provider, whose state Terraform cannot read")));
         }
@@ -157,7 +152,7 @@ async fn load(entry: &Entry, (host, options, configuration): Context<'_>, consol
     let scripts = stored.as_ref().and_then(StoredParameter::scripts);
     let wanted = remote.map_or(name, provider_type);
     let required = configuration.requirement(wanted);
-    let local = || (scripts.is_some() || name == DENOBRIDGE).then(|| format!("{LOCAL_PREFIX}/{name}"));
+    let local = || (scripts.is_some() || name == PLUGIN_NAME).then(|| format!("{LOCAL_HOST}/{LOCAL_NAMESPACE}/{name}"));
     let source = required
         .as_ref()
         .map(|it| it.source.clone())

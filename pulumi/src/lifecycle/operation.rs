@@ -8,6 +8,7 @@ use denobridge_core::call::{PulumiMethod, PulumiStep, Speculative};
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::rules::Violation;
 use denobridge_core::schema::Schema;
+use denobridge_core::well_known::PROVIDER_PREFIX;
 use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
 use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
 use tokio_util::sync::CancellationToken;
@@ -43,7 +44,7 @@ impl Subject {
 
     /// Whether the target is a provider. An unspecified target is assumed to be one.
     pub(crate) fn is_provider(&self) -> bool {
-        self.token.is_empty() || self.token.starts_with("pulumi:providers:")
+        self.token.is_empty() || self.token.starts_with(PROVIDER_PREFIX)
     }
 
     /// Whether the target is the default provider, which uses the stack configuration.
@@ -53,7 +54,7 @@ impl Subject {
 
     /// The package of the token: `acme` of `acme:index:Server`, and of the provider token `pulumi:providers:acme`.
     pub(crate) fn package(&self) -> &str {
-        let provider = self.token.strip_prefix("pulumi:providers:");
+        let provider = self.token.strip_prefix(PROVIDER_PREFIX);
         provider.unwrap_or_else(|| self.token.split(':').next().unwrap_or_default())
     }
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use denobridge_core::well_known::PROVIDER_PREFIX;
 use tokio_util::sync::CancellationToken;
 
 use super::Shared;
@@ -18,7 +19,7 @@ pub(super) async fn call(
     token: CancellationToken,
     request: CallRequest,
 ) -> Result<CallResponse, Failure> {
-    let owner = request.tok.strip_prefix("pulumi:providers:").and_then(|rest| rest.strip_suffix("/terraformConfig"));
+    let owner = request.tok.strip_prefix(PROVIDER_PREFIX).and_then(|rest| rest.strip_suffix("/terraformConfig"));
     let Some(package) = owner else { return Err(Failure::Unimplemented("Call")) };
     let package = shared.packages.named(&shared.general_call(token), Some(package)).await?;
     if package.served.conventions != Conventions::GoBridge {

@@ -74,7 +74,7 @@ pub(crate) use settings::Settings;
 pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, carry_over};
 
 /// The provider's name, which prefixes all its type names.
-pub const PROVIDER_NAME: &str = "denobridge";
+pub const PROVIDER_NAME: &str = denobridge_core::well_known::PLUGIN_NAME;
 /// Terraform's name of the resource, and of the list resource that finds its objects.
 pub const RESOURCE: &str = "denobridge_resource";
 /// Terraform's name of the data source.

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use denobridge_process::user_file;
+use denobridge_core::well_known::PROVIDER_PREFIX;
+use denobridge_process::{pulumi_project, user_file};
 use denobridge_scripts::scripted::PROVIDER_NAME;
 use semver::Version;
 use serde_json::Value as Json;
@@ -11,8 +12,6 @@ use serde_yaml_ng::Value as Yaml;
 
 use super::{HostError, Machine, entries, file_name, reading};
 use crate::plugins::GO_PLUGIN_NAMES;
-
-const PROJECT_FILES: [&str; 3] = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"];
 
 /// The search depth for SDKs. It reaches packages in a Python virtual environment and in pnpm's store.
 const SDK_DEPTH: usize = 6;
@@ -30,8 +29,7 @@ pub(in crate::cli) struct Project {
 impl Project {
     /// Finds the project that contains the working folder.
     pub fn find(machine: &Machine) -> Result<Option<Self>, HostError> {
-        let found = machine.working_folder.ancestors().find_map(|folder| Some((folder, project_file(folder)?)));
-        let Some((folder, file)) = found else { return Ok(None) };
+        let Some((folder, file)) = pulumi_project::find(&machine.working_folder) else { return Ok(None) };
         let text = user_file::read_text(&file).map_err(reading(&file))?;
         let document = serde_yaml_ng::from_str(&text).map_err(reading(&file))?;
         Ok(Some(Self { file, folder: folder.to_owned(), document }))
@@ -86,10 +84,6 @@ impl Project {
     }
 }
 
-fn project_file(folder: &Path) -> Option<PathBuf> {
-    PROJECT_FILES.iter().map(|name| folder.join(name)).find(|file| file.is_file())
-}
-
 fn parse_version(text: &str) -> Option<Version> {
     text.trim_start_matches('v').parse().ok()
 }
@@ -116,7 +110,12 @@ fn sdk_files(folder: &Path, depth: usize) -> Vec<PathBuf> {
         let name = file_name(&path);
         if matches!(name, "package.json" | "pulumi-plugin.json") || name.ends_with(".yaml") {
             files.push(path);
-        } else if depth > 0 && name != ".git" && path.is_dir() && !path.is_symlink() && project_file(&path).is_none() {
+        } else if depth > 0
+            && name != ".git"
+            && path.is_dir()
+            && !path.is_symlink()
+            && pulumi_project::file_in(&path).is_none()
+        {
             files.extend(sdk_files(&path, depth - 1));
         }
     }
@@ -141,7 +140,7 @@ fn stack_requirements(file: &Path) -> Vec<Requirement> {
         std::fs::read(file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
     let resources = stack["checkpoint"]["latest"]["resources"].as_array().into_iter().flatten();
     let plugins = resources.filter_map(|resource| {
-        let (package, inputs) = (resource["type"].as_str()?.strip_prefix("pulumi:providers:")?, &resource["inputs"]);
+        let (package, inputs) = (resource["type"].as_str()?.strip_prefix(PROVIDER_PREFIX)?, &resource["inputs"]);
         match inputs["__internal"]["name"].as_str() {
             Some(plugin) => requirement(plugin, inputs["__internal"]["version"].as_str()),
             None => requirement(package, inputs["version"].as_str()),

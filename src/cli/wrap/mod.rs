@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
+use denobridge_core::well_known::NO_VERSION;
 use denobridge_registry::{
     Environment, InstallError, Installer, LocalProvider, ProviderAddress, Requirement, is_local_path, parse_version,
 };
@@ -18,9 +19,6 @@ use crate::wrapped::Wrapped;
 
 /// The default mirror, relative to the working directory.
 const FOLDER: &str = ".denobridge/providers";
-
-/// The default version of a local provider.
-const NO_VERSION: &str = "0.0.0";
 
 /// Arguments of `denobridge wrap`.
 #[derive(Debug, Args)]

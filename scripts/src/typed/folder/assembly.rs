@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
+use denobridge_core::well_known::NO_VERSION;
 
 use super::{FolderError, Manifest, Opened, Wishes, check_name, name_of};
 use crate::typed::collect::{Collected, Outcome};
@@ -11,9 +12,6 @@ use crate::typed::{Description, Kind, PackageScript, ScriptPackage, fallback};
 
 /// The module name in log lines.
 const MODULE: &str = "package";
-
-/// The default package version.
-const NO_VERSION: &str = "0.0.0";
 
 /// The inputs of a package other than its script schemas.
 pub(crate) struct Assembly<'a> {

@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::io::BufRead;
 
+use denobridge_core::well_known::PROVIDER_PREFIX;
 use denobridge_integrations::protocol::Action;
 use denobridge_pulumi::NOT_IN_SAVED_PLAN;
 use serde::Deserialize;
@@ -73,7 +74,7 @@ pub(super) fn read(log: impl BufRead) -> Result<Vec<Change>, String> {
         return Err("the event log is incomplete".to_owned());
     }
     steps.retain(|step| {
-        !step.token.starts_with("pulumi:providers:") && step.new.iter().chain(&step.old).any(|state| state.custom)
+        !step.token.starts_with(PROVIDER_PREFIX) && step.new.iter().chain(&step.old).any(|state| state.custom)
     });
     let replacements = || steps.iter().filter(|step| step.op == "replace");
     let replaced: HashSet<_> = replacements().map(|step| step.urn.clone()).collect();

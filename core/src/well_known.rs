@@ -1,0 +1,20 @@
+//! Names that several denobridge crates must agree on. Not a stable API.
+
+/// The name of denobridge's Pulumi plugin, and of the generic provider under both tools.
+pub const PLUGIN_NAME: &str = "denobridge";
+
+/// The names of Pulumi's Go plugin for Terraform providers, which denobridge can replace.
+pub const GO_PLUGIN_NAMES: [&str; 2] = ["terraform-provider", "terraform-bridge"];
+
+/// The hostname of providers that are installed locally. RFC 6761 reserves `.invalid`, so nobody can register this name
+/// and serve another provider under it.
+pub const LOCAL_HOST: &str = "denobridge.invalid";
+
+/// The namespace of providers on [`LOCAL_HOST`].
+pub const LOCAL_NAMESPACE: &str = "local";
+
+/// The version of a provider or package that declares none.
+pub const NO_VERSION: &str = "0.0.0";
+
+/// The prefix of the type token of a Pulumi provider resource.
+pub const PROVIDER_PREFIX: &str = "pulumi:providers:";

@@ -9,3 +9,48 @@ pub enum Conventions {
     /// The conventions of Pulumi's Go dynamic bridge. Stacks with bridged providers can switch between the two plugins.
     GoBridge,
 }
+
+impl Conventions {
+    /// Whether an unknown property causes a warning instead of an error.
+    ///
+    /// The Go bridge ignores such properties silently, so existing programs may send them, for example from an SDK
+    /// generated for another provider version.
+    pub(crate) fn passes_over_unknown_properties(self) -> bool {
+        self == Self::GoBridge
+    }
+
+    /// Whether an import minimizes its inputs.
+    ///
+    /// SDKv2 providers return false, zero or an empty string for every unset attribute.
+    pub(crate) fn imports_what_matters(self) -> bool {
+        self == Self::GoBridge
+    }
+
+    /// Whether the provider is configured with unknown values, as in Terraform.
+    ///
+    /// Native providers handle them. Many third-party providers mistake the placeholder for a value, or crash.
+    pub(crate) fn configures_with_unknown_settings(self) -> bool {
+        self == Self::Own
+    }
+
+    /// Whether attribute names in double quotes are also translated in diagnostics.
+    ///
+    /// Native providers and scripts use backticks. Go providers use `%q`.
+    pub(crate) fn quotes_names_as_go_does(self) -> bool {
+        self == Self::GoBridge
+    }
+
+    /// Whether the diff lists changed defaults and computed values that are known at plan time.
+    ///
+    /// The Go bridge lists them, so existing programs may use them in `replaceOnChanges`.
+    pub(crate) fn shows_planned_defaults(self) -> bool {
+        self == Self::GoBridge
+    }
+
+    /// Whether an import ID that is a JSON object is parsed as a resource identity.
+    ///
+    /// Native import IDs can be JSON objects themselves, for example to specify a script's permissions.
+    pub(crate) fn reads_identities_in_ids(self) -> bool {
+        self == Self::GoBridge
+    }
+}

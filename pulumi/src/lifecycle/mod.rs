@@ -14,7 +14,6 @@ mod detailed_diff;
 mod diff;
 mod former;
 mod found_inputs;
-mod habits;
 mod identity;
 mod ignored;
 mod import_inputs;

@@ -30,7 +30,7 @@ impl Player {
     /// manage the engine connection.
     ///
     /// # Errors
-    /// The request is not valid for the RPC.
+    /// The request is not valid for the RPC, or the RPC cannot be replayed.
     pub async fn play(&self, procedure: &str, request: &Json) -> Result<Option<Result<Json, Json>>, String> {
         let bytes = messages::request_from_json(procedure, request)?;
         macro_rules! ask {
@@ -54,7 +54,8 @@ impl Player {
             "Call" => ask!(call),
             "GetMapping" => ask!(get_mapping),
             "GetMappings" => ask!(get_mappings),
-            _ => return Ok(None),
+            "Handshake" | "Attach" | "Cancel" | "GetPluginInfo" => return Ok(None),
+            _ => return Err(format!("replaying {procedure} is not supported")),
         }))
     }
 
@@ -70,4 +71,33 @@ fn answer(procedure: &str, answer: Result<Response<impl Message>, Status>) -> Re
         Ok(response) => Ok(messages::response_to_json(procedure, &response.into_inner().encode_to_vec())?),
         Err(status) => Err(messages::status_to_json(&status)),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use async_trait::async_trait;
+    use denobridge_core::Call;
+    use serde_json::json;
+
+    use super::*;
+    use crate::{PackageError, Parameter, ServedPackage};
+
+    struct NoPackages;
+
+    #[async_trait]
+    impl PackageSource for NoPackages {
+        async fn resolve(&self, _: &Call, _: Parameter) -> Result<ServedPackage, PackageError> {
+            Err(PackageError::Unavailable("no packages".to_owned()))
+        }
+    }
+
+    #[tokio::test]
+    async fn skips_only_connection_rpcs() {
+        let player = Player::new(Options::new("test", "1.0.0", None), Arc::new(NoPackages));
+        assert_eq!(player.play("Cancel", &json!({})).await, Ok(None));
+        for procedure in ["List", "Construct"] {
+            let error = player.play(procedure, &json!({})).await.unwrap_err();
+            assert_eq!(error, format!("replaying {procedure} is not supported"));
+        }
+    }
 }

@@ -18,5 +18,5 @@ fn main() -> Result<(), Box<dyn Error>> {
         .extern_path(".google.protobuf.Struct", "crate::proto::Struct")
         .build_transport(true)
         .compile_fds(descriptors)?;
-    Ok(())
+    denobridge_proto::add_default_methods(folder.as_ref())
 }

@@ -28,7 +28,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let folder = std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?;
     std::fs::write(std::path::Path::new(&folder).join("descriptors.bin"), descriptors.encode_to_vec())?;
     config.compile_fds(descriptors)?;
-    Ok(())
+    denobridge_proto::add_default_methods(folder.as_ref())
 }
 
 /// The Rust path of a protocol 6 message. Nested messages are in a module named after their parent.

@@ -10,3 +10,14 @@ fn pulumi_protocol_matches_the_record() {
     let differences = facts::unexpected_differences(&files, include_str!("../../proto/testdata/pulumi.txt"), &[], &[]);
     assert!(differences.is_empty(), "{differences:#?}");
 }
+
+#[tokio::test]
+async fn omitted_methods_return_unimplemented() {
+    use denobridge_pulumi::proto::pulumirpc::engine_server::Engine;
+
+    struct Empty;
+    impl Engine for Empty {}
+
+    let status = Empty.log(tonic::Request::new(Default::default())).await.unwrap_err();
+    assert_eq!(status.code(), tonic::Code::Unimplemented);
+}

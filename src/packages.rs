@@ -133,7 +133,7 @@ mod tests {
     use denobridge_scripts::scripted::{ScriptedOptions, provider};
 
     #[tokio::test]
-    async fn the_schema_of_a_release_says_where_the_plugin_is_downloaded_from() {
+    async fn schema_includes_plugin_download_url() {
         for url in [None, Some("github://api.github.com/owner/repository")] {
             let provider = provider(ScriptedOptions::default()).unwrap();
             let source = plugin(PROVIDER_NAME, VERSION).describe(|package| describe(package, url)).source(provider);

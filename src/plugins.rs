@@ -273,7 +273,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_installed_plugin_has_the_version_of_its_folder() {
+    fn reads_version_from_install_folder() {
         let version = |path: &str| installed_version("terraform-provider", Path::new(path));
         let installed =
             "/home/ada/.pulumi/plugins/resource-terraform-provider-v0.9.1/pulumi-resource-terraform-provider";

@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_name_and_the_cookie_decide() {
+    fn detects_from_name_and_cookie() {
         let cases = [
             ("/usr/bin/pulumi-resource-denobridge", false, Role::PulumiPlugin("denobridge".to_owned())),
             ("pulumi-resource-denobridge.exe", true, Role::PulumiPlugin("denobridge".to_owned())),

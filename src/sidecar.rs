@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn programs_are_called_after_what_they_serve() {
+    fn derives_provider_name_from_executable() {
         for (program, name) in [
             ("terraform-provider-infra_v1.2.0", Some("infra")),
             ("terraform-provider-my-infra_v1.2.0.exe", Some("my-infra")),

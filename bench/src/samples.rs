@@ -55,7 +55,7 @@ mod tests {
     use super::Samples;
 
     #[test]
-    fn cases_alternate_and_the_median_ignores_an_outlier() {
+    fn alternates_cases_and_ignores_outliers() {
         let mut values = [3, 30, 1, 10, 900, 20, 2, 40].into_iter();
         let [first, second] = Samples::collect(4, &[(); 2], |()| Ok(json!({"read": {"cpu": values.next()}}))).unwrap();
         assert_eq!(first.median("read/cpu").unwrap(), 2.5);
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_measurement_is_an_error() {
+    fn rejects_missing_measurement() {
         assert!(Samples(vec![json!({"cpu": 1}), json!({})]).median("cpu").is_err());
         assert!(Samples::default().median("cpu").is_err());
     }

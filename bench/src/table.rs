@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn columns_are_aligned_and_targets_are_checked() {
+    fn aligns_columns_and_checks_targets() {
         let samples = Samples(vec![json!({"cpu": 1, "read": {"cpu": 22.54}})]);
         let mut table = Table::new("Title", &[("CPU", "cpu")]);
         table.row("start", &samples).unwrap();
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn an_undefined_ratio_misses_its_target() {
+    fn undefined_ratio_misses_target() {
         let mut table = Table::new("", &[]);
         table.target("ratio", f64::NAN, 1.0);
         assert_eq!(table.missed(), 1);

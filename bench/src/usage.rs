@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn orphans_are_included_and_earlier_children_are_not() {
+    fn usage_includes_orphans_but_not_earlier_children() {
         let mut server = Command::new("cat").stdin(Stdio::piped()).spawn().unwrap();
         let directory = tempfile::tempdir().unwrap();
         // The shell exits immediately. One orphan spins until the observer has seen it use `work`, and the other lingers.

@@ -110,7 +110,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_is_null() {
+    fn empty_encodings_are_null() {
         for nothing in [
             DynamicValue::Absent,
             DynamicValue::MessagePack(Bytes::new()),
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn every_form_is_read_and_answered_in_messagepack() {
+    fn decodes_all_formats_and_encodes_msgpack() {
         let ty = Type::list(Type::Number);
         let value = Value::list(Type::Number, [Value::number(1), Value::number(2)]);
         for given in [
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn encoded_values_are_never_shown() {
+    fn debug_output_hides_values() {
         let secret = DynamicValue::Json(Bytes::from_static(b"\"hunter2\""));
         assert_eq!(format!("{secret:?}"), "Json(9 bytes)");
         assert_eq!(format!("{:?}", DynamicValue::from(Value::string("hunter2"))), "Value(…)");

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn credentials_are_removed_from_valid_and_invalid_urls() {
+    fn redacts_valid_and_invalid_urls() {
         for user in ["", "token@", "u:pw@", ":pw@", "u:p@w@", "u:p/w@", "u:/pw@", "u:p?w@", "u:p#w@", "u:p w@", "ü:é@"]
         {
             for scheme in ["https://", "htps://", ""] {
@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn urls_are_redacted_inside_messages() {
+    fn redacts_urls_in_messages() {
         for (text, expected) in [
             ("Import 'https://u:pw@h/a.ts?t=1' failed.", "Import 'https://h/a.ts?…' failed."),
             ("(http://h/?to=http://u:pw@i/&sig=1): 404", "(http://h/?…): 404"),
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn text_without_credentials_is_unchanged() {
+    fn preserves_text_without_credentials() {
         for text in ["https://h:8080/@std/a@1.0/b.ts:3:4", "jsr:@a/b@1", "a@b.c?d", "is it https://h/a#b? ", "://"] {
             assert_eq!(redact_urls(text), text);
         }

@@ -204,7 +204,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn msgpack_gives_back_what_it_was_given((ty, value) in typed(Dynamic::OutsideCollections, true)) {
+    fn msgpack_round_trips((ty, value) in typed(Dynamic::OutsideCollections, true)) {
         let bytes = msgpack::encode(&value, &ty).unwrap();
         let back = msgpack::decode(&bytes, &ty).unwrap();
         prop_assert_eq!(back.ty(), value.ty());
@@ -212,39 +212,39 @@ proptest! {
     }
 
     #[test]
-    fn json_gives_back_what_it_was_given((ty, value) in typed(Dynamic::OutsideCollections, false)) {
+    fn json_round_trips((ty, value) in typed(Dynamic::OutsideCollections, false)) {
         let json = json::to_json(&value, &ty).unwrap();
         prop_assert_eq!(&json::from_json(&json, &ty).unwrap(), &value);
         prop_assert_eq!(&json::decode(json.to_string().as_bytes(), &ty).unwrap(), &value);
     }
 
     #[test]
-    fn any_types_give_back_canonical_values((ty, value) in typed(Dynamic::Anywhere, true)) {
+    fn dynamic_types_decode_to_canonical_values((ty, value) in typed(Dynamic::Anywhere, true)) {
         let canonical = msgpack::decode(&msgpack::encode(&value, &ty).unwrap(), &ty).unwrap();
         stays_the_same(&msgpack::encode(&canonical, &ty).unwrap(), &ty);
         prop_assert!(canonical.ty().conforms_to(&ty));
     }
 
     #[test]
-    fn type_json_gives_back_what_it_was_given(ty in any_constraint()) {
+    fn type_json_round_trips(ty in any_constraint()) {
         prop_assert_eq!(type_json::decode(&type_json::encode(&ty)).unwrap(), ty);
     }
 
     #[test]
-    fn marks_never_reach_an_encoder((ty, value) in typed(Dynamic::OutsideCollections, false)) {
+    fn encoders_ignore_marks((ty, value) in typed(Dynamic::OutsideCollections, false)) {
         let marked = value.clone().with_marks(Marks::SENSITIVE);
         prop_assert_eq!(msgpack::encode(&marked, &ty).unwrap(), msgpack::encode(&value, &ty).unwrap());
         prop_assert_eq!(json::to_json(&marked, &ty).unwrap(), json::to_json(&value, &ty).unwrap());
     }
 
     #[test]
-    fn conversion_to_the_own_type_changes_nothing((_, value) in typed(Dynamic::OutsideCollections, true)) {
+    fn identity_conversion_is_noop((_, value) in typed(Dynamic::OutsideCollections, true)) {
         prop_assert_eq!(convert::convert(&value, &value.ty()).unwrap(), value.clone());
         prop_assert_eq!(convert::convert(&value, &Type::Dynamic).unwrap(), value);
     }
 
     #[test]
-    fn conversion_is_done_after_once((_, value) in typed(Dynamic::Anywhere, true), wanted in any_constraint()) {
+    fn conversion_is_idempotent((_, value) in typed(Dynamic::Anywhere, true), wanted in any_constraint()) {
         let marked = value.clone().with_marks(Marks::SECRET);
         let Ok(converted) = convert::convert(&value, &wanted) else {
             prop_assert!(convert::convert(&marked, &wanted).is_err());
@@ -258,7 +258,7 @@ proptest! {
     }
 
     #[test]
-    fn all_unified_types_convert(types in vec(any_type(Dynamic::Nowhere, 2), 1..4), unsafe_conversions: bool) {
+    fn inputs_convert_to_unified_type(types in vec(any_type(Dynamic::Nowhere, 2), 1..4), unsafe_conversions: bool) {
         if let Some(unified) = unify::unify(&types, unsafe_conversions) {
             for ty in &types {
                 prop_assert!(convert::convert(&Value::null(ty.clone()), &unified).is_ok());
@@ -267,7 +267,7 @@ proptest! {
     }
 
     #[test]
-    fn sets_do_not_depend_on_the_order_of_insertion(
+    fn sets_ignore_insertion_order(
         (element, items) in any_type(Dynamic::Nowhere, 2)
             .prop_flat_map(|ty| (Just(ty.clone()), vec(any_value(&ty, true), 0..6)))
     ) {
@@ -277,7 +277,7 @@ proptest! {
     }
 
     #[test]
-    fn numbers_keep_their_value(number in any_number()) {
+    fn numbers_round_trip(number in any_number()) {
         prop_assert_eq!(&number.to_string().parse::<Number>().unwrap(), &number);
         prop_assert!(!number.to_string().contains(['e', 'E']));
         if let Some(double) = number.to_f64_exact() {
@@ -286,7 +286,7 @@ proptest! {
     }
 
     #[test]
-    fn doubles_keep_their_value(double: f64) {
+    fn doubles_round_trip(double: f64) {
         match Number::from_f64(double) {
             Some(number) => prop_assert_eq!(number.to_f64(), double),
             None => prop_assert!(!double.is_finite()),
@@ -294,39 +294,39 @@ proptest! {
     }
 
     #[test]
-    fn no_text_panics_the_reader_of_numbers(text in prop_oneof![any::<String>(), "[-+0-9.eE_ xInf]{0,12}"]) {
+    fn number_parser_never_panics(text in prop_oneof![any::<String>(), "[-+0-9.eE_ xInf]{0,12}"]) {
         if let Ok(number) = text.parse::<Number>() {
             prop_assert_eq!(number.to_string().parse::<Number>().unwrap(), number);
         }
     }
 
     #[test]
-    fn no_bytes_panic_a_decoder(bytes in vec(any::<u8>(), 0..60), ty in any_constraint()) {
+    fn decoders_handle_arbitrary_bytes(bytes in vec(any::<u8>(), 0..60), ty in any_constraint()) {
         stays_the_same(&bytes, &ty);
         let _ = type_json::decode(&bytes);
     }
 
     #[test]
-    fn no_damage_panics_msgpack((ty, value) in typed(Dynamic::Anywhere, true), damage in any_damage()) {
+    fn mutated_msgpack_never_panics((ty, value) in typed(Dynamic::Anywhere, true), damage in any_damage()) {
         let bytes = msgpack::encode(&value, &ty).unwrap();
         stays_the_same(&damaged(bytes.to_vec(), &damage), &ty);
     }
 
     #[test]
-    fn no_damage_panics_json((ty, value) in typed(Dynamic::Anywhere, false), damage in any_damage()) {
+    fn mutated_json_never_panics((ty, value) in typed(Dynamic::Anywhere, false), damage in any_damage()) {
         let text = json::to_json(&value, &ty).unwrap().to_string();
         stays_the_same(&damaged(text.into_bytes(), &damage), &ty);
     }
 
     #[test]
-    fn no_damage_panics_type_json(ty in any_constraint(), damage in any_damage()) {
+    fn mutated_type_json_never_panics(ty in any_constraint(), damage in any_damage()) {
         let _ = type_json::decode(&damaged(type_json::encode(&ty), &damage));
     }
 }
 
 /// The deepest values that can enter are handled on a small stack: nothing that walks them needs more.
 #[test]
-fn the_deepest_values_need_little_stack() {
+fn max_depth_values_fit_small_stack() {
     const STACK_BYTES: usize = 1 << 20;
     let walk = || {
         let nest = |wrap: fn(Value) -> Value| (1..MAX_DEPTH).fold(Value::string("x"), |value, _| wrap(value));

@@ -52,7 +52,7 @@ fn typed(value: &Value) -> (Value, Type) {
 }
 
 #[test]
-fn codecs_write_and_read_the_same() {
+fn codecs_match_go_cty() {
     let mut differences = Differences::default();
     for line in lines(CODECS) {
         let about = |what: &str| format!("{what} of {line}");
@@ -84,7 +84,7 @@ fn codecs_write_and_read_the_same() {
 }
 
 #[test]
-fn other_forms_are_read_or_refused_the_same() {
+fn alternate_encodings_match_go_cty() {
     let mut differences = Differences::default();
     for line in lines(FORMS) {
         let ty = cty_support::ty(&line["t"]);
@@ -100,7 +100,7 @@ fn other_forms_are_read_or_refused_the_same() {
 }
 
 #[test]
-fn conversions_give_the_same_values_and_messages() {
+fn conversions_match_go_cty() {
     let mut file = lines(CONVERSIONS).into_iter();
     let mut table = || file.next().unwrap().as_array().unwrap().clone();
     let type_texts = table();
@@ -139,7 +139,7 @@ fn conversions_give_the_same_values_and_messages() {
 }
 
 #[test]
-fn types_unify_the_same() {
+fn unification_matches_go_cty() {
     let file = lines(UNIFICATIONS);
     let types: Vec<Type> = file[0].as_array().unwrap().iter().map(cty_support::ty).collect();
     let results = file[1].as_array().unwrap();

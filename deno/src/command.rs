@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn specifiers() {
+    fn parses_script_specifiers() {
         let file = |path: &str| Location::File(path.into());
         let remote = |text: &str| Location::Remote(text.into());
         assert_eq!(location("script.ts"), file("/work dir/script.ts"));
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn command_lines() {
+    fn builds_command_lines() {
         let list = |entries: &[&str]| entries.iter().map(|entry| entry.to_string()).collect::<Vec<_>>();
         let none = Permissions::default();
         assert_eq!(line(None, &none), "run -q --no-prompt /s.ts");
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn what_amounts_to_everything() {
+    fn detects_permissions_equivalent_to_all() {
         let entry = |all: bool, allow: &[&str], deny: &[&str]| {
             let list = |entries: &[&str]| entries.iter().map(|entry| (*entry).to_owned()).collect();
             let permissions = Permissions { all, allow: list(allow), deny: list(deny) };

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_deno_needs_and_what_is_named() {
+    fn inherits_required_and_listed_variables() {
         let passed = |name: &str| is_passed(OsStr::new(name), &["AWS_*".to_owned(), "TOKEN".to_owned()]);
         assert!(
             ["PATH", "HOME", "https_proxy", "npm_config_registry", "DENO_DIR", "AWS_REGION", "TOKEN"]

@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn configuration_comes_before_variable_before_path() {
+    fn prefers_configuration_then_variable_then_path() {
         let (first, second, third) = (folder_with_program("a"), folder_with_program("b"), folder_with_program("deno"));
         let text = |folder: &tempfile::TempDir, name| folder.path().join(name).to_str().unwrap().to_owned();
         let mut source = DenoSource {
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bare_name_is_looked_up_on_path_and_a_wrong_one_is_an_error() {
+    fn resolves_bare_names_on_path() {
         let folder = folder_with_program("deno-canary");
         let mut source = DenoSource {
             configured: Some("deno-canary".into()),
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_is_not_executable_is_passed_over() {
+    fn skips_non_executable_files() {
         let (plain, good) = (tempfile::tempdir().unwrap(), folder_with_program("deno"));
         fs::write(plain.path().join("deno"), "").unwrap();
         let path = env::join_paths([plain.path(), good.path()]).unwrap();

@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn similar_names_are_not_the_library() {
+    fn ignores_similar_package_names() {
         assert_eq!(module_of("jsr:/@denobridge/script-sdk@~0.1.3/testing"), Some("testing.ts"));
         assert_eq!(module_of("jsr:@denobridge/script-sdk-extras"), None);
         assert_eq!(module_of("./@denobridge/script-sdk"), None);

@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_say_their_level_and_what_belongs_to_them_goes_with_it() {
+    fn continuation_lines_inherit_level() {
         let mut levels = Levels::default();
         let lines = [
             ("<4>careful {", LogLevel::Warning, "careful {"),

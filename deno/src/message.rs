@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn answers() {
+    fn parses_responses() {
         assert_eq!(message(json!({"jsonrpc": "2.0", "id": 1, "result": {"a": 1}})), ok(1, json!({"a": 1})));
         assert_eq!(message(json!({"id": "1", "result": null})), ok(1, Value::Null));
         assert_eq!(message(json!({"id": 1})), ok(1, Value::Null));
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn calls_and_other_values() {
+    fn parses_calls_and_other_values() {
         assert_eq!(
             message(json!({"method": "invokeProgress", "params": {"message": "m"}})),
             Message::Call { id: None, method: "invokeProgress".into(), params: json!({"message": "m"}) }

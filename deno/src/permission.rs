@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn refusals() {
+    fn recognizes_permission_errors() {
         let entry = |text: &str| Denied::find(text).map(|denied| denied.allow_entry());
         let refusal = |what: &str, name: &str| {
             format!("error: Uncaught NotCapable: Requires {name} access{what}, run again with the --allow-{name} flag")

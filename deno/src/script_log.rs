@@ -133,7 +133,7 @@ mod tests {
     use crate::tests::Recorded;
 
     #[test]
-    fn what_an_error_adds_stays_json_without_secrets() {
+    fn redacted_error_data_stays_valid_json() {
         let log = ScriptLog::new("s.ts", Arc::new(NoLog), None);
         let mut secrets = Secrets::default();
         secrets.add_text("PASS\"word");
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_go_to_the_only_call_that_they_can_be_about() {
+    fn routes_lines_to_sole_caller() {
         let sinks: [Arc<Recorded>; 3] = std::array::from_fn(|_| Arc::default());
         let [provider, first, second] = &sinks;
         let sink = |recorded: &Arc<Recorded>| -> Arc<dyn LogSink> { Arc::clone(recorded) as _ };

@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_of_any_length() {
+    fn splits_lines_of_any_length() {
         let mut lines = Lines::default();
         assert_eq!(lines.push(b"a\r\n\nb"), ["a"]);
         assert_eq!(lines.push(b"c\nd"), ["bc"]);
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn colours_are_taken_out() {
+    fn strips_ansi_colours() {
         assert_eq!(without_colours("\u{1b}[0m\u{1b}[1m\u{1b}[38;5;245merror\u{1b}[0m: x"), "error: x");
         assert_eq!(without_colours("cut \u{1b}[38"), "cut");
     }

@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn wishes() {
+    fn parses_and_matches_version_requests() {
         let accepts = |wish: &str, text: &str| VersionWish::parse(Some(wish)).unwrap().accepts(&version(text));
         assert!(accepts("v2.1.4", "2.1.4") && accepts("2.1.4", "2.1.4") && !accepts("v2.1.4", "2.1.5"));
         assert!(accepts("^2.1", "2.9.8") && !accepts("^2.1", "2.0.9") && !accepts("^2.1", "3.0.0"));
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn one_version_is_told_from_a_range() {
+    fn distinguishes_exact_version_from_range() {
         let exact = |wish: &str| VersionWish::parse(Some(wish)).unwrap().exact();
         assert_eq!(exact("v2.1.4"), Some(version("2.1.4")));
         assert_eq!(exact("=2.1.4"), Some(version("2.1.4")));
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn versions_are_read_as_deno_prints_them() {
+    fn parses_deno_version_output() {
         let text = "deno 2.1.4 (stable, release, x86_64-unknown-linux-gnu)\nv8 13.0\n";
         assert_eq!(read_version(text), Some(version("2.1.4")));
         assert_eq!(read_version("deno 2.1.4+abc1234\n"), Some(version("2.1.4+abc1234")));

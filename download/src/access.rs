@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_goes_to_its_own_origin_only_and_never_in_clear() {
+    fn sends_token_only_to_secure_origin() {
         let token = Token::new("hunter2", "a test");
         let mut access = Access::default();
         access.grant(&url("https://registry.example/v1/"), Some(&token));

@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn decodes_only_bodies_that_are_labelled_and_compressed() {
+    async fn decodes_only_labelled_gzip_bodies() {
         for (encoding, body, expected) in [
             ("gzip", gzip(b"text"), b"text".to_vec()),
             ("GZIP", [gzip(b"two "), gzip(b"members")].concat(), b"two members".to_vec()),
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_size_limit_applies_to_decoded_bytes() {
+    async fn size_limit_applies_to_decoded_bytes() {
         let body = gzip(&vec![0; 1 << 20]);
         assert_eq!(read("gzip", body.clone(), 1 << 20).await.unwrap().len(), 1 << 20);
         for limit in [1 << 16, (1 << 20) - 1] {
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn decodes_a_body_that_arrives_byte_by_byte() {
+    fn decodes_body_byte_by_byte() {
         let decoder = Some(MultiGzDecoder::new(Vec::new()));
         let mut output = Output { body: Vec::new(), written: 0, limits: Limits::default(), decoder };
         [gzip(b"two "), gzip(b"members")].concat().iter().for_each(|byte| output.write(&[*byte]).unwrap());

@@ -235,7 +235,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn basic_authentication_follows_redirects_only_within_its_origin() {
+    fn basic_auth_stays_within_origin() {
         let url = Url::parse("https://user:p%40ss@mirror.example/a").unwrap();
         for (location, expected) in [
             ("/b", "https://user:p%40ss@mirror.example/b"),

@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn credentials_in_a_url_are_not_shown() {
+    fn redacts_url_credentials() {
         let url = Url::parse("https://user:hunter2@host/path?signature=hunter2#x").unwrap();
         let error = FetchError::new(&url, &Access::default(), Failure::TooManyRedirects);
         assert_eq!(error.to_string(), "failed to fetch https://host/path: too many redirects");

@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn waiting_outlasts_the_limit_only_while_the_holder_runs() {
+    async fn heartbeat_extends_wait_timeout() {
         let lock = tempfile::NamedTempFile::new().unwrap();
         let (path, limit) = (lock.path(), 3 * INTERVAL);
         let heartbeat = Heartbeat::start(path.to_owned());

@@ -158,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_status_has_sizes_and_retries_but_no_credentials() {
+    fn status_shows_progress_without_credentials() {
         let transfer = Transfer::of(&Url::parse("https://user:secret@host/files/a.zip?signature=secret").unwrap());
         transfer.advance(3 << 19, Some(40 << 20));
         assert_eq!(transfer.status(), "Downloading 1.5 of 40.0 MiB: a.zip");

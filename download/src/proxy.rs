@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn accepts_the_usual_formats() {
+    fn accepts_common_formats() {
         for (value, expected) in [
             ("proxy:3128", "http://proxy:3128/"),
             ("proxy", "http://proxy/"),
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn the_scheme_selects_the_variable_and_upper_case_wins() {
+    fn selects_variable_by_scheme_and_case() {
         let variables = [("HTTPS_PROXY", "upper"), ("https_proxy", "lower"), ("all_proxy", "all")];
         assert_eq!(select(&variables, "https://host.example"), "http://upper/");
         assert_eq!(select(&variables, "http://host.example"), "http://all/");
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unusable_variable_fails_only_the_requests_that_need_it() {
+    fn invalid_variable_fails_only_affected_requests() {
         for value in ["ftp://u:hunter2@proxy", "u:hunter2@:x", "u:hunter2://@proxy", "http://", "socks5://", "a{b}"] {
             let variables = [("https_proxy", value), ("ALL_PROXY", value), ("no_proxy", "inside.example")];
             for url in ["http://host.example", "https://inside.example", "https://localhost:8443"] {

@@ -199,7 +199,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_certificates_in_any_encoding_and_skips_malformed_blocks() {
+    fn reads_any_encoding_and_skips_malformed_blocks() {
         let block = |content| format!("-----BEGIN CERTIFICATE-----\r\n{content}\r\n-----END CERTIFICATE-----\r\n");
         let text = format!("{}{}-----BEGIN CERTIFICATE-----\nAA\n{}", block("AQID"), block("!"), block("BAUG"));
         let file = tempfile::NamedTempFile::new().unwrap();

@@ -43,7 +43,7 @@ mod tests {
     use crate::ProviderBuilder;
 
     #[tokio::test]
-    async fn a_host_is_told_every_fault_of_a_provider_that_cannot_be_built() {
+    async fn schema_response_reports_all_build_errors() {
         let required = |name| Attribute { required: true, ..Attribute::new(name, Type::String) };
         let block = Block { attributes: vec![required("count!"), required("Bad-Name")], ..Block::default() };
         let builder = ProviderBuilder::new("example").config_schema(Schema { version: 0, block });

@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn f42_records_are_bounded_and_the_oldest_go() {
+    fn evicts_oldest_records() {
         let lifecycle = Lifecycle::default();
         let call = Call::new();
         for key in 0..=MAX_RECORDS {
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn f41_the_table_of_turns_does_not_grow_with_objects_that_are_done() {
+    async fn drops_released_locks() {
         let turns = Turns::default();
         for key in 0..1000 {
             drop(turns.take(Some(&instance(key))).await);

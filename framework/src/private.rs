@@ -139,7 +139,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn what_go_stores_can_be_read_and_goes_back_unchanged() {
+    fn round_trips_go_encoded_data() {
         let stored = Bytes::from_static(br#"{"write_only_props_hash":"eyJoYXNoIjoiYWIifQ==", ".frameworkKey":"e30="}"#);
         let mut private = PrivateData::decode(&stored).unwrap();
         assert_eq!(private.get("write_only_props_hash"), Ok(Some(json!({"hash": "ab"}))));
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn values_survive_and_nothing_stays_nothing() {
+    fn round_trips_values_and_empty_data() {
         assert_eq!(PrivateData::default().encode(), Bytes::new());
         let mut private = PrivateData::default();
         private.set("a", &json!([1, "x"])).unwrap();
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn foreign_bytes_are_an_error_that_does_not_quote_them() {
+    fn decode_error_omits_input_bytes() {
         let error = PrivateData::decode(&Bytes::from_static(b"hunter2")).unwrap_err();
         assert!(!error.to_string().contains("hunter2"));
         assert!(PrivateData::decode(&Bytes::from_static(br#"{"a":"*"}"#)).is_err());

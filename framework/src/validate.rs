@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn everything_wrong_is_said_at_once_with_its_path() {
+    fn reports_all_errors_with_paths() {
         let null = || Value::null(Type::String);
         assert_eq!(
             problems(&config(null(), Value::string("x"), null())),

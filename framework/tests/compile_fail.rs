@@ -1,6 +1,6 @@
 //! Tests the derive's compile errors (F2).
 
 #[test]
-fn faulty_models_do_not_compile() {
+fn invalid_models_do_not_compile() {
     trybuild::TestCases::new().compile_fail("tests/ui/*.rs");
 }

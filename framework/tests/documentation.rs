@@ -194,12 +194,12 @@ fn root() -> &'static Path {
 }
 
 #[tokio::test]
-async fn f66_pages_are_written_from_schemas() {
+async fn generated_pages_match_snapshots() {
     documentation::keep_current(&SchemaOnly(Arc::new(provider())), "cloud", root()).await.unwrap();
 }
 
 #[test]
-fn f66_categories_and_deprecated_components_are_the_authors_choice() {
+fn supports_subcategories_and_omitting_deprecated() {
     let generated = Documentation::new("cloud", Arc::new(provider()))
         .with_sources(Sources::read(root()).unwrap())
         .with_subcategory(PageKind::Resource, "cloud_server", "Virtual \"machines\"")

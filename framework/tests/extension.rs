@@ -97,7 +97,7 @@ async fn host(provider: impl Provider + 'static) -> Host {
 }
 
 #[tokio::test]
-async fn f5_a_kind_of_ones_own_is_served_as_its_parts() {
+async fn composite_is_served_as_its_parts() {
     let host = host(ProviderBuilder::new("demo").add_switch("demo_lamp", Lamp::default()).build().unwrap()).await;
     let is_on = || async {
         let lamp = host.data_source("demo_lamp", "one").unwrap();
@@ -113,7 +113,7 @@ async fn f5_a_kind_of_ones_own_is_served_as_its_parts() {
 }
 
 #[test]
-fn f5_a_kind_of_ones_own_is_registered_like_any_other() {
+fn composite_registers_like_builtin_kinds() {
     const SWITCH: ComponentKind = ComponentKind::Composite("switch");
     let hub = Hub::strict();
     let lamp: Arc<dyn Composite> = wired(Lamp::default()).into();
@@ -128,7 +128,7 @@ fn f5_a_kind_of_ones_own_is_registered_like_any_other() {
 }
 
 #[test]
-fn f5_parts_are_held_to_the_rules_of_their_kinds() {
+fn composite_parts_are_validated() {
     let twice = ProviderBuilder::new("demo").add_switch("demo_lamp", Lamp::default());
     let twice = twice.add_data_source("demo_lamp", Look(Arc::new(Lamp::default()))).build().err().unwrap();
     assert_eq!(twice.to_string(), "provider demo: duplicate data source name demo_lamp");
@@ -153,7 +153,7 @@ impl Composite for Broken {
 }
 
 #[tokio::test]
-async fn f5_what_cannot_be_taken_apart_is_told_and_the_others_are_served() {
+async fn skips_invalid_composite_with_warning() {
     let panics: Parts = |_| panic!("a piece is missing");
     let nests: Parts = |name| vec![(name.into(), wired(Lamp::default()).into())];
     for (parts, reason) in [
@@ -212,7 +212,7 @@ macro_rules! each_procedure {
 }
 
 #[tokio::test]
-async fn f5_a_layer_is_around_every_procedure() {
+async fn layer_wraps_every_rpc() {
     let seen = Arc::new(Mutex::new(Vec::new()));
     let inner = ProviderBuilder::new("demo").add_switch("demo_lamp", Lamp::default()).build().unwrap();
     let watched = Surrounded(Watch { inner, seen: Arc::clone(&seen), locked: &["ReadDataSource"] });

@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hook_goes_by_both_of_its_names_and_no_two_share_one() {
+    fn both_spellings_resolve_uniquely() {
         for hook in Hook::ALL {
             assert_eq!(Hook::parse(hook.method()), Some(*hook));
             assert_eq!(Hook::parse(hook.configured()), Some(*hook));

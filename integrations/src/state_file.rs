@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_is_unique_has_an_address() {
+    fn ambiguous_ids_have_no_address() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("terraform.tfstate");
         let state = serde_json::json!({ "version": 4, "resources": [

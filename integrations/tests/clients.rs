@@ -34,22 +34,22 @@ fn pass_in_deno(folder: &str, tests: &[&str]) {
 }
 
 #[test]
-fn m45_the_library_for_typescript_speaks_the_protocol() {
+fn typescript_library_tests_pass() {
     pass_in_deno("script-sdk", &["tests/integration_test.ts"]);
 }
 
 #[test]
-fn m45_the_library_for_python_speaks_the_protocol() {
+fn python_library_tests_pass() {
     pass_in_python("clients/python");
 }
 
 #[test]
-fn m45_the_examples_in_typescript_pass_their_tests() {
+fn typescript_example_tests_pass() {
     pass_in_deno("examples", &["integrations"]);
 }
 
 #[test]
-fn m45_the_examples_in_python_pass_their_tests() {
+fn python_example_tests_pass() {
     pass_in_python("examples/integrations/audit");
     pass_in_python("examples/integrations/notifier");
 }

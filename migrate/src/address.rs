@@ -209,7 +209,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_survive_their_pulumi_names() {
+    fn addresses_round_trip_through_pulumi_names() {
         for text in ["a_b.c", "a_b.module[0]", r#"module.m["x.y]"].module.n[1].a_b.c["\"$${é}\n::"]"#] {
             let address = Address::parse(text).unwrap();
             assert_eq!(address.to_string(), text);
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_target_selects_everything_inside_it() {
+    fn target_selects_nested_addresses() {
         let address = Address::parse(r#"module.m["k"].a_b.c[1]"#).unwrap();
         let selects = |target| Target::parse(target).unwrap().selects(&address);
         for target in ["module.m", r#"module.m["k"]"#, "module.m.a_b.c", r#"module.m["k"].a_b.c[1]"#] {

@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn literals_parse_back_to_the_same_string() {
+    fn string_literals_round_trip() {
         for text in ["", "a\"b\\c", "${x} %{if}", "line\r\n\t\u{7}\u{85}", "$ $$ é 😀"] {
             let parsed = hcl_edit::parser::parse_expr(&quoted(text)).unwrap();
             assert_eq!(parsed.as_str(), Some(text));

@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn different_values_do_not_agree() {
+    fn different_values_do_not_match() {
         let agrees =
             |input, planned| can_agree(&input, &Change { after: json!({"a": planned}), ..change("update", &[]) }, "a");
         assert!(agrees(json!([{"fromPort": 1}]), json!([{"from_port": 1, "mode": "default"}])));
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn source_must_show_every_changed_attribute() {
+    fn source_must_include_changed_attributes() {
         let is_part = |own: Change, source| own.is_part_of(&source, |name| Some(name.to_lowercase()));
         assert!(is_part(change("update", &["A"]), change("update", &["a", "b"])));
         assert!(is_part(change("update", &["A"]), change("replace", &[])));

@@ -65,14 +65,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_without_dots() {
+    fn normalizes_dot_components() {
         for (path, plain) in [("/a/./b/../c", "/a/c"), ("/../a", "/a"), ("/a/..", "/"), ("a/../b", "b")] {
             assert_eq!(without_dots(Path::new(path)), Path::new(plain), "{path}");
         }
     }
 
     #[test]
-    fn a_copy_takes_the_place_of_what_was_there() {
+    fn atomic_copy_replaces_destination() {
         let place = tempfile::tempdir().unwrap();
         let path = |name: &str| place.path().join(name);
         std::fs::write(path("new"), "new").unwrap();

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_implementations_describe_a_process_until_it_exits() {
+    fn backends_describe_process_until_exit() {
         let line = ["sh", "-c", "echo; read line", "two words"];
         let mut child =
             Command::new(line[0]).args(&line[1..]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn both_implementations_find_the_same_parent() {
+    fn backends_agree_on_parent() {
         assert_eq!(portable::parent_id(), parent_id());
     }
 }

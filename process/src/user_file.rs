@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_supported_encoding_gives_the_same_text() {
+    fn decodes_supported_encodings() {
         let text = "{\"name\": \"Zoë 🦕\"}\r\n";
         for source in [text.to_owned(), format!("\u{feff}{text}")] {
             let little = source.encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn other_encodings_are_rejected_with_the_reason() {
+    fn rejects_unsupported_encodings() {
         for (bytes, reason) in [
             (&b"a\nZo\xeb"[..], "line 2 is not valid UTF-8"),
             (b"\xff\xfea\0b", "not valid UTF-16"),
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn comments_and_trailing_commas_become_spaces() {
+    fn blanks_comments_and_trailing_commas() {
         for (text, expected) in [
             ("// é\n{\"a\": [1,], /* b\nc */}", "     \n{\"a\": [1 ]      \n    }"),
             ("[[1,],]", "[[1 ] ]"),
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn strings_and_syntax_errors_are_unchanged() {
+    fn preserves_strings_and_syntax_errors() {
         for text in [r#"{"url": "https://a/*b*/", "c": ",]"}"#, "[,]", "[1,,]", "{\"a\":,}", "[1] /* open", "{'a': 1}"]
         {
             assert_eq!(standard_json(text), text);

@@ -190,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_limit_is_said_as_people_say_it() {
+    fn formats_timeouts_in_seconds() {
         let limits = [Duration::from_secs(1), Duration::from_secs(90), Duration::from_millis(500)];
         assert_eq!(limits.map(in_seconds), ["1 second", "90 seconds", "0.5 seconds"]);
     }

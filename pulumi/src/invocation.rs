@@ -93,21 +93,21 @@ mod tests {
     }
 
     #[test]
-    fn the_engine_says_where_it_listens() {
+    fn parses_engine_address() {
         assert_eq!(of(&["127.0.0.1:4711"]), serve(Some("127.0.0.1:4711")));
         let flags = ["--logtostderr", "-v=9", "--tracing", "http://t:1", "--new=flag", "[::1]:1"];
         assert_eq!(of(&flags), serve(Some("[::1]:1")));
     }
 
     #[test]
-    fn without_an_address_the_engine_attaches() {
+    fn missing_address_enables_attach_mode() {
         assert_eq!(of(&[]), serve(None));
         assert_eq!(of(&["--tracing", "t:1"]), serve(None));
         assert_eq!(of(&["--v=9:1"]), serve(None));
     }
 
     #[test]
-    fn people_get_an_answer() {
+    fn handles_version_help_and_unknown_arguments() {
         assert_eq!(of(&["--version"]), Invocation::Show("1.2.3\n".to_owned()));
         assert!(matches!(of(&["-h"]), Invocation::Show(text) if text.contains("PULUMI_DEBUG_PROVIDERS=demo:PORT")));
         let refused = of(&["install"]);
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn the_plugin_is_named_by_the_program() {
+    fn derives_plugin_name_from_executable() {
         let named = |program: &str| plugin_name(Some(OsStr::new(program)));
         assert_eq!(named("/usr/bin/pulumi-resource-sqlite").as_deref(), Some("sqlite"));
         assert_eq!(named("pulumi-resource-sqlite.exe").as_deref(), Some("sqlite"));

@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_long_secrets_reach_other_operations_and_names_are_unchanged() {
+    fn short_secrets_are_scoped_to_operation() {
         let process = Redactor::default();
         let (own, other) = (process.for_operation(), process.for_operation());
         let secrets = [("pin", "42"), ("user", "admin"), ("password", "password"), (DELTA, "object")];

@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_between_backticks_are_those_of_the_program() {
+    fn translates_names_in_backticks() {
         let names = [("call_timeout".into(), Some("callTimeout".into())), ("two_things".into(), None)];
         let mut wording = Wording { names: names.into(), in_quotes: false };
         let said = "raise `limits[0].call_timeout`, call_timeout or `two_things` (`call_timeout = 3`)";

@@ -5,7 +5,7 @@
 use denobridge_test_fixtures::facts;
 
 #[test]
-fn pulumi_protocol_matches_the_record() {
+fn protocol_matches_recorded_descriptors() {
     let files = ["pulumi/provider.proto", "pulumi/engine.proto", "pulumi/errors.proto", "google/rpc/status.proto"];
     let differences = facts::unexpected_differences(&files, include_str!("../../proto/testdata/pulumi.txt"), &[], &[]);
     assert!(differences.is_empty(), "{differences:#?}");

@@ -155,7 +155,7 @@ mod tests {
     proptest! {
         /// What is an address once is one for ever: it is kept in this form, and is part of paths and of URLs.
         #[test]
-        fn the_normal_form_of_an_address_is_its_own(text in r"[A-Za-z0-9äßλ.:/_?\-]{0,30}") {
+        fn normalization_is_idempotent(text in r"[A-Za-z0-9äßλ.:/_?\-]{0,30}") {
             if let Ok(address) = ProviderAddress::parse(&text) {
                 prop_assert_eq!(&ProviderAddress::parse(&address.to_string()).unwrap(), &address);
                 let parts = [&address.namespace, &address.provider_type];
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn all_spellings_of_an_address_are_one() {
+    fn normalizes_equivalent_spellings() {
         for (given, normal) in [
             ("random", "registry.opentofu.org/hashicorp/random"),
             ("hashicorp/random", "registry.opentofu.org/hashicorp/random"),
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_address_is_told_why() {
+    fn rejects_invalid_addresses() {
         for (given, reason) in [
             ("", "the type is empty"),
             ("a/", "the type is empty"),

@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn files_and_variables_are_put_together() {
+    fn merges_files_and_variables() {
         let files = [
             (
                 ".terraformrc",
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_used_names_its_file() {
+    fn errors_name_invalid_file() {
         let two = [(".tofurc", "provider_installation {}"), (".terraform.d/a.tfrc", "provider_installation {}")];
         let token = [(".tofurc", "credentials \"a\" { token = 3 }")];
         let host = [(".tofurc", "credentials \"a..b\" { token = \"t\" }")];

@@ -180,7 +180,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_constraint_means_the_same_when_it_is_read_again(
+        fn round_trip_preserves_meaning(
             text in r"((=|!=|>|>=|<|<=|~>)? ?[0-2](\.[0-2]){0,2},? ?){0,3}",
             (major, minor, patch) in (0u64..3, 0u64..3, 0u64..3),
         ) {
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn each_operator_allows_what_terraform_allows() {
+    fn operators_match_terraform() {
         let versions = ["1.0.0", "1.2.0", "1.2.3", "1.3.0", "2.0.0"];
         for (constraint, expected) in [
             ("", &versions[..]),
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pre_release_is_taken_only_when_named() {
+    fn pre_release_requires_exact_match() {
         let versions = ["1.0.0-beta1", "1.0.0", "1.1.0-rc1"];
         assert_eq!(allowed(">= 0.9", &versions), ["1.0.0"]);
         assert_eq!(allowed(">= 1.0.0-beta1", &versions), ["1.0.0"]);
@@ -232,12 +232,12 @@ mod tests {
     }
 
     #[test]
-    fn build_metadata_does_not_count() {
+    fn ignores_build_metadata() {
         assert_eq!(allowed("1.0.0", &["1.0.0+linux"]), ["1.0.0+linux"]);
     }
 
     #[test]
-    fn what_is_no_constraint_is_told_why() {
+    fn rejects_invalid_constraints() {
         for (text, reason) in [
             ("v1.2.3", "a \"v\" prefix should not be used when specifying versions"),
             (">= ", "expected a version"),
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn a_constraint_is_shown_as_it_was_written() {
+    fn display_preserves_precision() {
         for text in ["~> 1.2, != 1.3.0", "~> 1", "= 2.0.0-rc1", "= 1.2-rc1", ""] {
             assert_eq!(VersionConstraint::parse(text).unwrap().to_string(), text);
         }

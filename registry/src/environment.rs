@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn variables_are_expanded_as_go_expands_them() {
+    fn expands_variables_like_go() {
         let environment = environment(&[("HOME", "/home/ada"), ("A_1", "x")]);
         for (text, expanded) in [
             ("$HOME/cache", "/home/ada/cache"),
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_variable_is_not_set_and_values_are_not_shown() {
+    fn ignores_empty_variables_and_hides_values() {
         let environment = environment(&[("TF_TOKEN_a", "hunter2"), ("TF_TOKEN_b", "x"), ("TF_TOO", "y"), ("E", "")]);
         assert_eq!(environment.variable("E"), None);
         assert_eq!(environment.with_prefix("TF_TOKEN_").collect::<Vec<_>>(), [("a", "hunter2"), ("b", "x")]);

@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_executables() {
+    fn recognizes_provider_file_names() {
         for (name, fits) in [
             ("terraform-provider-x", true),
             ("terraform-provider-x_v1.0.0", true),
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_is_no_part_of_a_name() {
+    fn strips_version_suffix() {
         for (name, plain) in [
             ("time_v0.14.2_x5", "time"),
             ("time_v0.14.2", "time"),
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_is_found_from_the_working_directory_and_from_the_project() {
+    fn resolves_from_working_directory_or_project() {
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name);
         program(&path("terraform-provider-x"));
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_run_is_told() {
+    fn rejects_unusable_executables() {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("terraform-provider-text"), "").unwrap();
         fs::create_dir(folder.path().join("terraform-provider-folder")).unwrap();

@@ -141,7 +141,7 @@ mod tests {
     const NOTHING: &str = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
 
     #[test]
-    fn files_are_hashed_as_go_does() {
+    fn content_hash_matches_go() {
         assert_eq!(PackageHash::of_files([]).to_string(), NOTHING);
         // printf '%s  a\n%s  b/c\n' $(printf 1 | sha256sum | cut -c-64) $(printf 2 | sha256sum | cut -c-64) | openssl sha256 -binary | base64
         let hash = PackageHash::of_files([("b/c", Sum::of(b"2")), ("a", Sum::of(b"1"))]);
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hash_is_read_as_it_is_written() {
+    fn parse_and_display_round_trip() {
         let zip = format!("zh:{}", "0a".repeat(32));
         for text in [NOTHING, &zip] {
             assert_eq!(text.parse::<PackageHash>().unwrap().to_string(), text);

@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_come_from_the_environment() {
+    fn reads_environment_overrides() {
         let limits = from(&[(REQUEST_TIMEOUT, "3"), (DOWNLOAD_RETRIES, "7"), (PACKAGE_BYTES, "1024")]).unwrap();
         assert_eq!(limits.request_timeout, Duration::from_secs(3));
         assert_eq!(limits.download_retries, 7);
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_an_error_where_the_variable_is_ours() {
+    fn rejects_only_invalid_denobridge_variables() {
         assert_eq!(from(&[(REQUEST_TIMEOUT, "10s"), (REQUEST_RETRIES, "-1")]).unwrap(), Limits::default());
         let error = from(&[(LOCK_TIMEOUT, "0")]).unwrap_err().to_string();
         assert_eq!(error, "invalid value \"0\" for DENOBRIDGE_PROVIDER_LOCK_TIMEOUT: expected a positive integer");

@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn platforms_have_the_names_that_go_gives_them() {
+    fn uses_go_platform_names() {
         for (system, architecture, name) in [
             ("linux", "x86_64", "linux_amd64"),
             ("macos", "aarch64", "darwin_arm64"),

@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn what_gnupg_signed_is_judged_as_gnupg_does() {
+    fn verification_matches_gnupg() {
         const OTHER: &[u8] = b"another document";
         let outcomes = [
             ("a primary key", checked!("primary" by "primary")),
@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_key_or_no_signature_is_told() {
+    fn rejects_malformed_keys_and_signatures() {
         let key = include_str!("signature/testdata/primary.asc");
         let signature = include_bytes!("signature/testdata/primary.sig");
         let told = [

@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_default_registry_may_announce_no_key_and_only_when_that_is_not_forbidden() {
+    fn allows_unsigned_only_from_default_registry() {
         let list = "SUM  a.zip\n";
         assert!(unsigned("a/b", LENIENT, list).unwrap().warnings[0].starts_with("a/b is not signed"));
         assert!(unsigned("a/b", STRICT, list).is_err());
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn the_list_has_the_archive_and_gives_the_hashes_of_all_platforms() {
+    fn checksum_list_must_include_archive() {
         let other = "0".repeat(64);
         let list = format!("{other} *b.zip\nSUM  a.zip\n");
         assert_eq!(unsigned("a/b", LENIENT, &list).unwrap().hashes.len(), 2);

@@ -26,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn omitted_components_and_leading_zeros_are_accepted() {
+    fn accepts_omitted_components_and_leading_zeros() {
         for (text, expected) in [("1", "1.0.0"), ("1.2", "1.2.0"), ("2024.01.00", "2024.1.0"), ("1.2-a+b", "1.2.0-a+b")]
         {
             assert_eq!(parse_version(text).unwrap().to_string(), expected);

@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn archives_of_the_same_are_the_same() {
+    fn archives_are_reproducible() {
         let place = tempfile::tempdir().unwrap();
         let path = |name: &str| place.path().join(name);
         std::fs::write(path("program"), "program").unwrap();

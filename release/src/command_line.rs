@@ -74,13 +74,13 @@ mod tests {
     }
 
     #[test]
-    fn a_backslash_is_always_literal_on_windows() {
+    fn backslash_is_literal_on_windows() {
         assert_eq!(split(r#"C:\keys\ "D:\my keys\""#, false).unwrap(), [r"C:\keys\", r"D:\my keys\"]);
         assert_eq!(split(r#"my\ keys "a \"b\"" 'it'\''s'"#, true).unwrap(), ["my keys", "a \"b\"", "it's"]);
     }
 
     #[test]
-    fn an_unclosed_quote_is_an_error() {
+    fn rejects_unclosed_quote() {
         assert_eq!(split("gpg -u \"Release Team", true).unwrap_err(), "the quote \" is not closed");
     }
 }

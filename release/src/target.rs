@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn platforms_are_told_from_paths() {
+    fn parses_platform_and_path() {
         let target: Target = "darwin_arm64=a=b".parse().unwrap();
         assert_eq!([target.system, target.architecture], ["darwin", "arm64"]);
         assert_eq!(target.program, PathBuf::from("a=b"));

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn camel_case_of_terraform_names() {
+    fn converts_terraform_names_to_camel_case() {
         let cases = [
             ("write_only_props", "writeOnlyProps"),
             ("path", "path"),

@@ -237,7 +237,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_of_every_kind() {
+    fn names_each_component_kind() {
         let cases = [
             (ComponentKind::Resource, "WebServer"),
             (ComponentKind::DataSource, "getWebServer"),
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_prefix_is_a_whole_word_and_never_the_whole_name() {
+    fn strips_only_whole_word_prefixes() {
         assert_eq!(component_name(ComponentKind::Resource, "acmecorp_thing", "acme"), "AcmecorpThing");
         assert_eq!(component_name(ComponentKind::Resource, "acme", "acme"), "Acme");
         assert_eq!(component_name(ComponentKind::Resource, "acme_", "acme"), "Acme");
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn type_names_hold_only_what_tokens_can() {
+    fn type_names_drop_invalid_characters() {
         assert_eq!(type_name("Script", "writeOnlyProps"), "ScriptWriteOnlyProps");
         assert_eq!(type_name("Script", "a.b größe"), "ScriptABGrE");
     }

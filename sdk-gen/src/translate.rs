@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flattened_list_has_no_step_of_its_own() {
+    fn flattened_list_omits_index_step() {
         let names = flattened();
         let size = Path::root().attribute("disk").index(0).attribute("size");
         assert_eq!(names.to_pulumi(&size).to_string(), "DISK.SIZE");

@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn scripts_are_told_from_providers() {
+    fn distinguishes_scripts_from_providers() {
         for location in [
             "./infra",
             "../infra/bucket.ts",
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_for_scripts_is_told() {
+    fn rejects_invalid_script_arguments() {
         let wrong = [
             asked("denobridge", &["./infra", "1.0.0"]),
             asked("denobridge", &["./infra", "--include", "a"]),
@@ -344,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_are_told_from_addresses() {
+    fn distinguishes_paths_from_addresses() {
         for path in [
             "./terraform-provider-x",
             "../x",
@@ -365,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn options_stand_anywhere_and_add_up() {
+    fn options_accumulate_in_any_position() {
         let wanted = wanted(&[
             "--include",
             "a_b,a_c",
@@ -387,7 +387,7 @@ mod tests {
     }
 
     #[test]
-    fn options_of_the_go_plugin_for_documentation_are_taken() {
+    fn accepts_go_documentation_options() {
         let notice = |words: &[&str]| parse(words).unwrap().notice;
         assert_eq!(notice(&["a/b", "--fullDocs=false"]), None);
         insta::assert_snapshot!(notice(&["a/b", "--fullDocs", "--indexDocOutDir", "x"]).unwrap(), @"ignoring --fullDocs and --indexDocOutDir: terraform-provider generates documentation from the provider schema");
@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_told() {
+    fn rejects_invalid_arguments() {
         let told = [
             &[][..],
             &["a/b", "1", "2"],
@@ -410,7 +410,7 @@ mod tests {
     }
 
     #[test]
-    fn help_is_given() {
+    fn prints_help() {
         let help = |plugin| asked(plugin, &["--help"]).unwrap_err();
         insta::assert_snapshot!([help("denobridge"), help("terraform-provider")].join("\n---\n"));
         let environment = Environment::new([(SHOW_ALL.to_owned(), "true".to_owned())], "/work");

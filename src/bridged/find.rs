@@ -198,7 +198,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_is_kept_from_the_folder_of_the_project() {
+    fn stored_path_is_relative_to_project() {
         let folder = tempfile::tempdir().unwrap();
         let home = folder.path().to_str().unwrap();
         std::fs::create_dir_all(folder.path().join("project/deep/er")).unwrap();

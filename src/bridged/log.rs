@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn shows_what_terraforms_variables_ask_for() {
+    fn filters_by_terraform_variables() {
         use LogLevel::{Debug, Error, Info, Trace, Warn};
         let all = [Trace, Debug, Info, Warn, Error];
         for (variables, expected) in [

@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn a_provider_is_found_by_either_variable_and_by_its_address() {
+    fn matches_address_in_either_variable() {
         for (source, address, found) in [
             ("hashicorp/time", "time", true),
             ("registry.terraform.io/hashicorp/time", "hashicorp/Time", true),
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_entry_is_told() {
+    fn rejects_invalid_entry() {
         let told = running(VARIABLES[0], "a/b/c/d", "hashicorp/time").unwrap_err();
         insta::assert_snapshot!(told, @r#"invalid PULUMI_BRIDGE_REATTACH_PROVIDERS: invalid provider address "a/b/c/d": expected [HOSTNAME/][NAMESPACE/]TYPE"#);
         let environment = Environment::new([(VARIABLES[1].to_owned(), "[".to_owned())], "/work");

@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_limit_is_a_number_of_seconds() {
+    fn parses_timeout_as_seconds() {
         let limit = |text: &str| start_limit(&Environment::new([(START_TIMEOUT.to_owned(), text.to_owned())], "/work"));
         assert_eq!(limit(""), Ok(DEFAULT_START_LIMIT));
         assert_eq!(limit("90"), Ok(Duration::from_secs(90)));

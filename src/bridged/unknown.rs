@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_that_the_provider_does_not_have_are_told() {
+    fn warns_about_undefined_names() {
         let mut schema = ProviderSchema::default();
         schema.resources.insert("time_static".into(), Schema::default());
         schema.data_sources.insert("time_zone".into(), Schema::default());

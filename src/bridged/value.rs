@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn has_the_form_of_the_go_plugin_with_what_it_reads_over() {
+    fn format_extends_go_plugin_format() {
         let local = Record::Local { path: "./bin/terraform-provider-x".to_owned() };
         let zip = format!("zh:{}", "0a".repeat(32));
         let view = View {
@@ -199,14 +199,14 @@ mod tests {
     }
 
     #[test]
-    fn identifiers_are_repaired_only_if_the_parameter_names_the_repair() {
+    fn identifier_repair_is_opt_in() {
         assert!(!read(br#"{"local":{"path":"x"}}"#).unwrap().view.repairs.has_identifiers());
         let view = View { repairs: Repairs::all().with_identifiers(true), ..View::default() };
         assert_eq!(read(&write(&remote(&[]), &view)).unwrap().view, view);
     }
 
     #[test]
-    fn what_is_unknown_is_read_over_and_what_is_wrong_is_told() {
+    fn ignores_unknown_fields_and_rejects_invalid_values() {
         let newer = r#"{"remote":{"url":"a/b","version":"1.0.0","hashes":["h9:x"],"more":1},"even":"more"}"#;
         assert!(
             matches!(read(newer.as_bytes()).unwrap().provider, WantedProvider::Remote { hashes, .. } if hashes.is_empty())

@@ -88,7 +88,7 @@ fn set_modified(path: &Path, seconds: u64) {
 }
 
 #[test]
-fn replacing_a_local_provider_misses_even_with_the_same_size_and_time() {
+fn replaced_provider_misses_despite_same_metadata() {
     let mut fixture = Fixture::local();
     set_modified(&fixture.path(PROGRAM), 1);
     assert!(fixture.hits_after(|_| {}));
@@ -100,7 +100,7 @@ fn replacing_a_local_provider_misses_even_with_the_same_size_and_time() {
 }
 
 #[test]
-fn the_name_of_the_executable_is_part_of_the_key() {
+fn key_includes_executable_name() {
     assert!(!Fixture::local().hits_after(|fixture| {
         fixture.program = "linked/terraform-provider-y";
         symlink(fixture.path(PROGRAM), fixture.path(fixture.program)).unwrap();
@@ -108,7 +108,7 @@ fn the_name_of_the_executable_is_part_of_the_key() {
 }
 
 #[test]
-fn an_installation_is_keyed_by_checksum_and_not_by_location() {
+fn installation_is_keyed_by_checksum() {
     let mut fixture = Fixture::installed();
     assert!(fixture.hits_after(|fixture| {
         fixture.program = "reinstalled/terraform-provider-x";
@@ -118,7 +118,7 @@ fn an_installation_is_keyed_by_checksum_and_not_by_location() {
 }
 
 #[test]
-fn only_irrelevant_variables_can_change_without_a_miss() {
+fn key_ignores_only_irrelevant_variables() {
     let mut fixture = Fixture::installed();
     for (name, value, hits) in [
         ("ARM_FIVEPOINTZERO_BETA", "true", false),
@@ -136,7 +136,7 @@ fn only_irrelevant_variables_can_change_without_a_miss() {
 }
 
 #[test]
-fn data_files_beside_the_provider_or_named_by_a_variable_are_tracked() {
+fn key_tracks_data_files() {
     let mut fixture = Fixture::local();
     fixture.set("SPECIFICATION", "api/v1.yaml").set("REQUESTS", "requests.log");
     for (file, hits) in [
@@ -154,7 +154,7 @@ fn data_files_beside_the_provider_or_named_by_a_variable_are_tracked() {
 }
 
 #[test]
-fn launchers_and_executables_with_a_sidecar_are_never_cached() {
+fn skips_launchers_and_sidecar_executables() {
     for (file, content) in [(PROGRAM, "#!/bin/sh"), ("real/x.denobridge.json", "{}"), ("linked/x.denobridge.json", "")]
     {
         for fixture in [Fixture::local(), Fixture::installed()] {
@@ -166,7 +166,7 @@ fn launchers_and_executables_with_a_sidecar_are_never_cached() {
 }
 
 #[test]
-fn a_provider_that_changes_while_it_starts_bypasses_the_cache() {
+fn skips_provider_changed_during_startup() {
     let fixture = Fixture::local();
     let entry = fixture.saved();
     fixture.write(PROGRAM, "\x7fELF rebuilt");
@@ -176,7 +176,7 @@ fn a_provider_that_changes_while_it_starts_bypasses_the_cache() {
 }
 
 #[test]
-fn invalidation_covers_all_environments_of_one_provider() {
+fn invalidation_covers_all_environments() {
     let mut fixture = Fixture::installed();
     let other_provider = fixture.saved();
     fixture.checksums.clear();
@@ -188,7 +188,7 @@ fn invalidation_covers_all_environments_of_one_provider() {
 }
 
 #[test]
-fn the_least_recently_used_files_are_evicted() {
+fn evicts_least_recently_used_files() {
     let mut fixture = Fixture::local();
     fixture.set(MAX_BYTES, "12");
     let [used, unused] = ["1", "2"].map(|value| fixture.set("FLAG", value).saved());
@@ -206,7 +206,7 @@ fn the_least_recently_used_files_are_evicted() {
 }
 
 #[test]
-fn a_limit_of_zero_disables_the_cache_and_an_invalid_limit_is_an_error() {
+fn handles_zero_and_invalid_limits() {
     let mut fixture = Fixture::local();
     assert!(fixture.set(MAX_BYTES, "0").try_entry().is_none());
     let error = SchemaCache::of(&fixture.set(MAX_BYTES, "1GB").environment()).err().unwrap();
@@ -214,7 +214,7 @@ fn a_limit_of_zero_disables_the_cache_and_an_invalid_limit_is_an_error() {
 }
 
 #[test]
-fn a_failed_write_leaves_no_file() {
+fn failed_write_leaves_no_file() {
     let fixture = Fixture::local();
     let entry = fixture.entry();
     fs::create_dir_all(entry.path()).unwrap();
@@ -224,7 +224,7 @@ fn a_failed_write_leaves_no_file() {
 }
 
 #[test]
-fn concurrent_writers_never_expose_a_partial_entry() {
+fn concurrent_writers_never_expose_partial_entry() {
     let fixture = Fixture::local();
     let contents = ["a", "b", "c", "d"].map(|letter| letter.repeat(4096));
     std::thread::scope(|scope| {
@@ -241,7 +241,7 @@ fn concurrent_writers_never_expose_a_partial_entry() {
 }
 
 #[test]
-fn cleaning_spares_open_entries_downloads_and_unknown_files() {
+fn clean_keeps_open_and_unrelated_files() {
     let fixture = Fixture::local();
     let entry = fixture.saved();
     let open = entry.open().unwrap();

@@ -153,12 +153,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_command_line_is_sound() {
+    fn clap_definition_is_valid() {
         CommandLine::command().debug_assert();
     }
 
     #[test]
-    fn steps_that_need_a_state_file_ask_for_it() {
+    fn step_flags_require_state_file() {
         let refused = |arguments: &[&str]| {
             let arguments = ["denobridge", "try", "script.ts"].iter().chain(arguments);
             CommandLine::try_parse_from(arguments).is_err()

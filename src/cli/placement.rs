@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn links_and_copies_replace_each_other_and_nothing_is_left_aside() {
+    fn switches_between_link_and_copy_without_leftovers() {
         let folder = tempfile::tempdir().unwrap();
         let (program, other) = (folder.path().join("program"), folder.path().join("other"));
         fs::write(&program, "one").unwrap();
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn a_dangling_link_is_replaced_and_a_folder_is_not() {
+    fn replaces_dangling_link_but_not_folder() {
         let folder = tempfile::tempdir().unwrap();
         let (program, file) = (folder.path().join("program"), folder.path().join("plugin"));
         fs::write(&program, "one").unwrap();

@@ -81,7 +81,7 @@ fn cell(text: impl ToString) -> String {
 }
 
 #[test]
-fn the_cli_reference_is_up_to_date() {
+fn cli_reference_is_up_to_date() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/reference/cli.md");
     let generated = reference();
     if std::env::var_os("UPDATE_DOCS").is_some() {

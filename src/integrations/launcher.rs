@@ -146,7 +146,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn programs_are_found_from_the_folder_of_the_file() {
+    fn resolves_programs_relative_to_configuration() {
         let folder = Path::new("/folder");
         let command = |given: &[&str]| {
             let given: Vec<String> = given.iter().map(|word| (*word).to_owned()).collect();
@@ -161,7 +161,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn scripts_get_the_permissions_that_are_written_in_any_form() {
+    fn accepts_all_permission_formats() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("s.ts"), "").unwrap();
         let line = |permissions| {
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn m05_deno_gets_what_it_needs_and_a_program_what_is_listed() {
+    fn applies_environment_allowlist() {
         let ours = || ["HOME", "DENO_DIR", "TF_VAR_x", "LISTED", "OTHER"].map(|name| (name.into(), "v".into())).into();
         let names = |program, only: Option<&[&str]>| {
             let mut integration = integration(program, Path::new("/d"));
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_script_is_run_with_its_permissions_and_environment() {
+    async fn runs_script_with_permissions_and_environment() {
         let folder = tempfile::tempdir().unwrap();
         let text = r#"
             import { greeting } from "greeting";
@@ -225,7 +225,7 @@ mod tests {
 
     #[cfg(unix)]
     #[tokio::test]
-    async fn m14_a_program_leads_a_group_of_its_own() {
+    async fn program_gets_own_process_group() {
         let line = "ps -o pgid= -p $$ | tr -d ' '; echo $$";
         let program = Program::Command(["sh", "-c", line].map(str::to_owned).into());
         let text = output(integration(program, Path::new("/"))).await.unwrap();
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn m10_a_program_that_is_not_there_is_named() {
+    async fn error_names_missing_program() {
         let program = Program::Command(vec!["no-such-program".into()]);
         let error = output(integration(program, Path::new("/"))).await.unwrap_err().to_string();
         assert!(error.starts_with("no-such-program: "), "{error}");

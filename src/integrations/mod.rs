@@ -180,7 +180,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn patience_is_a_whole_number_of_seconds() {
+    fn parses_heartbeat_timeout_as_seconds() {
         assert_eq!((patience(None), patience(Some(""))), (Ok(DEFAULT_PATIENCE), Ok(DEFAULT_PATIENCE)));
         assert_eq!(patience(Some("90")), Ok(Duration::from_secs(90)));
         for wrong in ["0", "-1", "1.5", "soon"] {

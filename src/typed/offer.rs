@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_changed_is_said() {
+    fn reports_api_changes() {
         let bucket = |now: &mut Json| now["resources"]["infra:index:Bucket"].take();
         let all = [
             told(|_| {}),
@@ -303,13 +303,13 @@ mod tests {
     }
 
     #[test]
-    fn a_new_deno_setting_is_not_a_script_change() {
+    fn ignores_new_deno_setting() {
         let offer = |settings| Offer::of(&json!({"types": {"infra:index:ProviderDeno": {"properties": settings}}}));
         assert!(offer(json!({})).changes(&offer(json!({"added": {"type": "boolean"}}))).is_empty());
     }
 
     #[test]
-    fn is_kept_in_short() {
+    fn compressed_format_round_trips() {
         let offer = Offer::of(&schema());
         let kept = serde_json::to_string(&offer).unwrap();
         assert_eq!(serde_json::from_str::<Offer>(&kept).unwrap(), offer);

@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn is_found_beside_the_name_and_then_beside_the_file() {
+    fn prefers_sidecar_beside_invoked_path() {
         let place = tempfile::tempdir().unwrap();
         let path = |name: &str| place.path().join(name);
         for folder in ["named", "real"] {

@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read_again_beside_the_program() {
+    fn sidecar_round_trips() {
         let place = tempfile::tempdir().unwrap();
         let program = place.path().join("terraform-provider-random_v3.6.3");
         assert_eq!(Wrapped::behind(&program).unwrap(), None);

@@ -194,7 +194,7 @@ mod tests {
 
     /// F63: a self-install helper for `dev_overrides`.
     #[test]
-    fn f63_entries_are_added_and_changed_and_nothing_else_is() {
+    fn adds_and_updates_entries() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("rc");
         let written = Installed::Written(path.clone());
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn f63_foreign_settings_are_never_overwritten() {
+    fn never_overwrites_user_settings() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("rc");
         let ours = tiny("/a").configuration().unwrap();
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn f63_a_program_must_have_the_name_that_terraform_looks_for() {
+    fn validates_executable_name() {
         let of_program = |name| DevOverride::of_program("example/tiny".to_owned(), &Path::new("/bin").join(name));
         assert_eq!(of_program("terraform-provider-tiny").unwrap(), tiny("/bin"));
         assert_eq!(of_program("terraform-provider-tiny.exe").unwrap(), tiny("/bin"));

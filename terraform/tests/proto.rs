@@ -26,14 +26,14 @@ const PREVIEW_IN_6_5: [&str; 2] = [
 ];
 
 #[test]
-fn protocol_6_matches_the_record_of_6_10() {
+fn protocol_6_matches_6_10_snapshot() {
     let record = include_str!("../../proto/testdata/tfplugin6-6.10.txt");
     let differences = facts::unexpected_differences(&FILES, record, &[], &NEW_IN_6_11);
     assert!(differences.is_empty(), "{differences:#?}");
 }
 
 #[test]
-fn everything_in_6_5_is_still_there() {
+fn protocol_6_includes_6_5_definitions() {
     let record = include_str!("../../proto/testdata/tfplugin6-6.5.txt");
     let missing: Vec<String> = facts::unexpected_differences(&FILES, record, &PREVIEW_IN_6_5, &[])
         .into_iter()
@@ -43,7 +43,7 @@ fn everything_in_6_5_is_still_there() {
 }
 
 #[test]
-fn protocol_5_matches_the_record_of_5_10() {
+fn protocol_5_matches_5_10_snapshot() {
     let record = include_str!("../../proto/testdata/tfplugin5-5.10.txt");
     let differences = facts::unexpected_differences(&["tfplugin5/tfplugin5.proto"], record, &[], &[]);
     assert!(differences.is_empty(), "{differences:#?}");
@@ -72,7 +72,7 @@ fn shared_facts_of_5() -> BTreeSet<String> {
 }
 
 #[test]
-fn messages_that_are_one_type_have_the_same_fields_in_both_protocols() {
+fn shared_messages_match_across_protocols() {
     let of_5 = shared_facts_of_5();
     let is_shared = |fact: &str| {
         let name = fact.split(' ').nth(1).and_then(|name| name.strip_prefix(".tfplugin6."));

@@ -139,7 +139,7 @@ impl Machine {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_sdk_is_the_same_wherever_it_is_made_and_names_what_it_was_made_of() {
+async fn generated_sdk_is_reproducible_and_records_source() {
     let machine = Machine::new().await;
     machine.publish(&time_provider().for_platforms(&[&platform(), "plan9_mips"]));
     // Without a version, from the registry; then the exact version, from the cache.
@@ -160,7 +160,7 @@ async fn an_sdk_is_the_same_wherever_it_is_made_and_names_what_it_was_made_of() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_goes_wrong_with_a_registry_is_told() {
+async fn reports_registry_failures() {
     let mut told = Vec::new();
     let faults: [(&str, &str, Fault); 6] = [
         ("unknown provider", "/versions", Fault::Instead(Reply::status(404))),
@@ -209,7 +209,7 @@ async fn what_goes_wrong_with_a_registry_is_told() {
 const PROGRAM: &str = "name: hashes\nruntime: yaml\nresources:\n  static:\n    type: time:Static\n    properties: { rfc3339: \"2026-01-02T03:04:05Z\" }\n";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_provider_must_be_the_recorded_one_wherever_the_sdk_is_used() {
+async fn sdk_requires_recorded_provider() {
     let machine = Machine::new().await;
     machine.publish(&time_provider());
     machine.succeeds(machine.gen_sdk("project", PROVIDER, &[])).await;
@@ -238,7 +238,7 @@ async fn a_provider_must_be_the_recorded_one_wherever_the_sdk_is_used() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn many_ask_at_once_for_what_nobody_has_yet_and_one_of_them_is_killed() {
+async fn concurrent_downloads_survive_killed_process() {
     let machine = Machine::new().await;
     machine.publish(&time_provider());
     machine.registry.server.fault(".zip", Fault::Slow(Duration::from_secs(2)));

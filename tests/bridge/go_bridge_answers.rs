@@ -56,7 +56,7 @@ fn start(folder: &Path) -> Result<(Plugin, String)> {
 }
 
 #[tokio::test]
-async fn answers_are_those_of_the_go_bridge() -> Result<()> {
+async fn responses_match_go_bridge() -> Result<()> {
     let scene = tempfile::tempdir()?;
     let provider = scene.path().join("terraform-provider-pfprovider");
     link(&tool("terraform-provider-everything", "DENOBRIDGE_TEST_EVERYTHING")?, &provider)?;

@@ -82,7 +82,7 @@ async fn configured(player: &Player, package: &str, settings: Json) -> Result<Js
 }
 
 #[tokio::test]
-async fn a_create_asks_the_provider_byte_for_byte_what_the_go_bridge_asked() {
+async fn create_requests_match_go_bridge_exactly() {
     let (player, tape) = door(RANDOM_PET, "random").await;
     configured(&player, "random", json!({})).await.unwrap();
     let ty = "random:index/pet:Pet";
@@ -103,7 +103,7 @@ async fn a_create_asks_the_provider_byte_for_byte_what_the_go_bridge_asked() {
 
 /// A recording of a bridged provider includes its package and replays identically. Secrets stay secret everywhere.
 #[tokio::test]
-async fn a_foreign_provider_is_recorded_and_played() {
+async fn records_and_replays_bridged_provider() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run.jsonl");
     let recorder = recording::recorder(&file, recording::DEFAULT_MAX_BYTES, "pulumi", Some(&plugin())).unwrap();
@@ -133,7 +133,7 @@ async fn a_foreign_provider_is_recorded_and_played() {
 }
 
 #[tokio::test]
-async fn a_destroy_sends_the_state_that_the_go_bridge_made_of_the_outputs() {
+async fn destroy_state_matches_go_bridge() {
     let (player, tape) = door(PHPIPAM, "phpipam").await;
     let settings = json!({
         "appId": "pulumi",
@@ -169,7 +169,7 @@ async fn a_destroy_sends_the_state_that_the_go_bridge_made_of_the_outputs() {
 }
 
 #[test]
-fn what_is_no_log_is_refused_with_the_place() {
+fn rejects_invalid_log_with_location() {
     let told = |text: &str| go_log::read(text).unwrap_err();
     assert!(told("[{]").starts_with("invalid Go bridge log: "), "{}", told("[{]"));
     let wrong = r#"{"name":"x.Provider.Invented","request":"","response":{}},"#;
@@ -183,7 +183,7 @@ fn what_is_no_log_is_refused_with_the_place() {
 }
 
 #[test]
-fn entries_are_named_by_the_function_that_asked() {
+fn derives_procedure_from_calling_function() {
     let of = "github.com/pulumi/pulumi-terraform-bridge/v3/pkg/pf/tfbridge.(*provider)";
     let text = format!(
         r#"{{"name":"main.providerInfo.New.func2","request":"","response":"{{}}"}},
@@ -198,7 +198,7 @@ fn entries_are_named_by_the_function_that_asked() {
 }
 
 #[test]
-fn entries_that_are_not_yet_an_array_and_protocol_5_are_read() {
+fn reads_unterminated_and_protocol_5_logs() {
     let path = r#"{"steps":[{"Selector":{"AttributeName":"a"}},{"Selector":{"ElementKeyInt":1}}]}"#;
     let entry = r#"{"name":"tfplugin5.Provider.ValidateResourceTypeConfig","request":"type_name:\"x_y\"","response":"#;
     let text = format!(

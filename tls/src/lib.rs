@@ -93,7 +93,7 @@ mod tests {
     const MESSAGE: &[u8] = b"denobridge";
 
     #[test]
-    fn verifies_openssl_signatures_and_rejects_changed_input() {
+    fn verifies_openssl_test_vectors() {
         let lines: Vec<Vec<u8>> = VECTORS.lines().map(|line| hex::decode(line).unwrap()).collect();
         let [key, signatures @ ..] = lines.as_slice() else { panic!("no vectors") };
         assert_eq!(signatures.len(), 3);
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn offers_the_scheme_of_go_plugin_certificates() {
+    fn supports_go_plugin_signature_scheme() {
         let schemes = provider().signature_verification_algorithms.supported_schemes();
         assert!(schemes.contains(&SignatureScheme::ECDSA_NISTP521_SHA512));
     }

@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wildcard_matches_exactly_one_label() {
+    fn wildcard_matches_exactly_one_label() {
         for (pattern, host, expected) in [
             ("*.example.com", "A.Example.com.", true),
             ("*.example.com", "example.com", false),

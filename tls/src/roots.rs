@@ -170,14 +170,14 @@ mod tests {
     }
 
     #[test]
-    fn accepts_trusted_certificates_whether_or_not_they_are_authorities() {
+    fn accepts_trusted_ca_and_leaf_certificates() {
         for kind in KINDS {
             assert_eq!(verify_each_way(&params("server", kind)), [const { Ok(()) }; 4], "{kind:?}");
         }
     }
 
     #[test]
-    fn always_checks_the_name_validity_and_purpose() {
+    fn checks_name_validity_and_purpose() {
         type Change = fn(&mut CertificateParams);
         let changes: [(&str, Change); 4] = [
             ("NotValidForName", |it| it.subject_alt_names = vec![rcgen::SanType::IpAddress([127, 0, 0, 1].into())]),
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn a_trusted_server_certificate_cannot_issue_others() {
+    fn trusted_leaf_cannot_issue_certificates() {
         for kind in [IsCa::NoCa, IsCa::ExplicitNoCa] {
             let trusted = issue(params("trusted", kind), None);
             let error = verify(&trusted, &issue(params("server", IsCa::NoCa), Some(&trusted)), &[]).unwrap_err();
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn finds_a_valid_chain_beside_an_expired_one() {
+    fn skips_expired_intermediate() {
         let root = issue(params("root", AUTHORITY), None);
         let intermediate = issue(params("intermediate", AUTHORITY), Some(&root));
         let mut expired = params("intermediate", AUTHORITY);
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn rejects_changes_to_the_signed_part_and_the_signature() {
+    fn rejects_tampered_certificates() {
         let root = issue(params("root", AUTHORITY), None);
         let mut server = issue(params("server", IsCa::ExplicitNoCa), Some(&root));
         let original = server.der.to_vec();
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn rejects_certificates_without_a_valid_chain() {
+    fn rejects_invalid_chains() {
         let root = issue(params("root", AUTHORITY), None);
         let namesake = issue(params("root", AUTHORITY), None);
         let server = issue(params("another server", IsCa::ExplicitNoCa), Some(&root));

@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_named_as_the_registries_want_them() {
+    fn file_names_match_registry_conventions() {
         let folder = tempfile::tempdir().unwrap();
         let out = folder.path().join("dist");
         let files = pack(&out, &binaries(folder.path()), &Extras::default(), None).unwrap();
@@ -175,7 +175,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn sums_hold_and_can_be_signed() {
+    fn checksums_verify_and_can_be_signed() {
         let folder = tempfile::tempdir().unwrap();
         let signer = folder.path().join("sign.sh");
         fs::write(&signer, "cp \"$1\" \"$1.sig\"\n").unwrap();

@@ -122,7 +122,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn test_programs_are_recognised_among_cargos_messages() {
+    fn finds_test_executables_in_cargo_messages() {
         let message = |test: bool| {
             json!({
                 "package_id": "path+file:///p/terraform#denobridge-terraform@0.1.0",

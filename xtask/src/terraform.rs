@@ -30,7 +30,7 @@ mod tests {
     use super::quote;
 
     #[test]
-    fn templates_are_switched_off() {
+    fn quote_escapes_templates() {
         assert_eq!(quote(&"a \"b\"\n${c} %{d}"), r#""a \"b\"\n$${c} %%{d}""#);
     }
 }

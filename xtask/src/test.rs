@@ -25,7 +25,7 @@ use crate::{differential, process, released};
 const SYSTEM_PROGRAMS: [&str; 4] = ["pgrep", "pkill", "ps", "strip"];
 
 /// The test that mounts a small file system, which many containers forbid.
-const FULL_DISK_TEST: &str = "faults::a_full_disk_is_told_and_leaves_nothing";
+const FULL_DISK_TEST: &str = "faults::full_disk_leaves_no_partial_install";
 
 /// The longest test executable.
 const END_TO_END: &str = "denobridge test end_to_end";
@@ -52,11 +52,11 @@ const QUICK_CASES: [&str; 3] = ["/life_cycle", "--skip", "("];
 
 /// The slowest unit tests, which `--quick` skips.
 const QUICK_SKIPPED_TESTS: [&str; 5] = [
-    "a_hundred_scripts_are_one_start_and_none_when_they_are_known",
-    "a_real_deno_is_downloaded_once_by_sixteen_that_start_together",
-    "a_script_that_keeps_deno_busy_costs_another_start",
-    "an_answer_of_a_hundred_megabytes",
-    "secrets_of_any_length_and_position_are_redacted",
+    "starts_deno_once_then_uses_cache",
+    "concurrent_installs_download_once",
+    "blocking_script_restarts_deno",
+    "hundred_megabyte_response",
+    "redacts_any_length_and_position",
 ];
 
 /// Command-line options.

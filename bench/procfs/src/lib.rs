@@ -79,7 +79,7 @@ mod tests {
     use super::Process;
 
     #[test]
-    fn memory_includes_an_allocation() {
+    fn memory_includes_new_allocation() {
         let _allocation = std::hint::black_box(vec![1_u8; 64 << 20]);
         for read in [Process::resident_mib, Process::peak_mib, Process::proportional_mib] {
             let memory = read(Process::current()).unwrap();

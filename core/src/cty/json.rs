@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn values_keep_their_digits() {
+    fn preserves_number_precision() {
         let long = "123456789012345678901234567890.12345678901234567890123456789";
         check(long, &Value::number(long.parse::<Number>().unwrap()), &Type::Number);
         check("0.1", &Value::number("0.1".parse::<Number>().unwrap()), &Type::Number);
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn primitives_convert_where_nothing_is_lost() {
+    fn coerces_primitives_losslessly() {
         let read = |text: &str, ty: &Type| from_json(&json(text), ty).unwrap();
         assert_eq!(read("\"5\"", &Type::Number), Value::number(5));
         assert_eq!(read("5.50", &Type::String), Value::string("5.50"));
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn absent_attributes_become_null_and_unsupported_ones_are_refused() {
+    fn nulls_missing_and_rejects_unknown_attributes() {
         let ty = Type::object([("a", Type::String), ("b", Type::list(Type::Number))]);
         let value = Value::object([("a", Value::string("x")), ("b", Value::null(Type::list(Type::Number)))]);
         assert_eq!(from_json(&json(r#"{"a":"x"}"#), &ty).unwrap(), value);
@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn dynamic_values_bring_their_type() {
+    fn dynamic_values_include_type() {
         check(r#"{"value":"a","type":"string"}"#, &Value::string("a"), &Type::Dynamic);
         check(r#"{"value":null,"type":"string"}"#, &Value::null(Type::String), &Type::Dynamic);
         check("null", &Value::null(Type::Dynamic), &Type::Dynamic);
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn json_alone_implies_objects_and_tuples() {
+    fn infers_object_and_tuple_types() {
         let text = json(r#"{"a":[1,"x",null],"b":{"c":true}}"#);
         let expected = Type::object([
             ("a", Type::tuple([Type::Number, Type::String, Type::Dynamic])),
@@ -328,13 +328,13 @@ mod tests {
     }
 
     #[test]
-    fn unknowns_have_no_json() {
+    fn rejects_unknown_values() {
         let value = Value::object([("a", Value::unknown(Type::String))]);
         assert_eq!(to_json(&value, &value.ty()).unwrap_err().to_string(), "a: value is not known");
     }
 
     #[test]
-    fn deep_nesting_is_an_error() {
+    fn rejects_deep_nesting() {
         let text = "[".repeat(100_000);
         assert!(decode(text.as_bytes(), &Type::Dynamic).is_err());
         let mut deep = Json::from("x");

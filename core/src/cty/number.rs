@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_of_one_value_are_equal() {
+    fn equivalent_literals_are_equal() {
         for (text, plain) in [
             ("1", "1"),
             ("+1.0", "1"),
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn other_texts_are_no_numbers() {
+    fn rejects_invalid_literals() {
         for text in
             ["", " 1", "1 ", "1_000", "0x10", "Inf", "-inf", "NaN", "1e", "1e+", ".", "-", "+-1", "1.2.3", "1p3", "١"]
         {
@@ -270,7 +270,7 @@ mod tests {
 
     /// go-cty would round it to 512 bits.
     #[test]
-    fn long_numbers_stay_exact() {
+    fn preserves_high_precision() {
         let digits = "1234567890".repeat(20);
         assert_eq!(number(&digits).to_string(), digits);
         let fraction = format!("0.{}1", "0".repeat(300));
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_too_long_to_write_are_refused() {
+    fn rejects_oversized_numbers() {
         for text in ["1e5000", "1e-5000", "1e999999999999", "-1e99999999999999999999", &"9".repeat(100_000)] {
             assert_eq!(text.parse::<Number>(), Err(NumberError::TooLong));
         }
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn doubles_stand_for_their_shortest_decimal() {
+    fn from_f64_uses_shortest_decimal() {
         let from = |double: f64| Number::from_f64(double).map(|number| number.to_string());
         assert_eq!(from(0.1).as_deref(), Some("0.1"));
         assert_eq!(from(-1e21).as_deref(), Some("-1000000000000000000000"));
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn only_some_decimals_are_doubles() {
+    fn to_f64_exact_rejects_lossy_values() {
         assert_eq!(number("0.5").to_f64_exact(), Some(0.5));
         assert_eq!(number("0.1").to_f64_exact(), None);
         assert_eq!(number("9007199254740993").to_f64_exact(), None);
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn order_is_by_value() {
+    fn orders_by_value() {
         let mut numbers: Vec<Number> = ["1e20", "0.5", "-3", "1e-9", "9223372036854775808", "2"].map(number).into();
         numbers.sort();
         let sorted: Vec<String> = numbers.iter().map(Number::to_string).collect();

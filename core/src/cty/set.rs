@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_written_to_ten_digits() {
+    fn formats_numbers_with_ten_digits() {
         for (number, expected) in [
             ("0", "0"),
             ("-12", "-12"),
@@ -293,13 +293,13 @@ mod tests {
     }
 
     #[test]
-    fn text_is_quoted_as_go_does() {
+    fn quotes_strings_like_go() {
         let quoted = key(&Value::string("é\"\\\n\u{0}\u{7f}\u{200b}\u{e0001}\u{301}😀"));
         assert_eq!(quoted, "\"é\\\"\\\\\\n\\x00\\x7f\\u200b\\U000e0001\u{301}😀\"");
     }
 
     #[test]
-    fn known_elements_come_first_and_null_last() {
+    fn sorts_known_before_unknown_and_null() {
         let set = Value::set(
             Type::Bool,
             [Value::null(Type::Bool), Value::unknown(Type::Bool), Value::bool(true), Value::bool(false)],
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_elements_are_not_taken_for_duplicates() {
+    fn does_not_deduplicate_unknown_elements() {
         let unknown = Value::object([("a", Value::unknown(Type::String))]);
         let set = Value::set(unknown.ty(), [unknown.clone(), unknown.clone()]);
         assert_eq!(set.as_elements().map(<[Value]>::len), Some(2));

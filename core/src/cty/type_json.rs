@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn types_and_their_json() {
+    fn round_trips_types() {
         check(r#""string""#, &Type::String);
         check(r#"["list",["map",["set","number"]]]"#, &Type::list(Type::map(Type::set(Type::Number))));
         check(r#"["tuple",[]]"#, &Type::tuple([]));
@@ -278,13 +278,13 @@ mod tests {
     }
 
     #[test]
-    fn blanks_and_escapes_are_read() {
+    fn parses_whitespace_and_escapes() {
         let ty = decode(" [ \"object\" , { \"\\u0061\\\"\" : \"string\" , \"e\u{301}\" : \"bool\" } ] ".as_bytes());
         assert_eq!(ty.unwrap(), Type::object([("a\"", Type::String), ("é", Type::Bool)]));
     }
 
     #[test]
-    fn what_is_no_type_is_refused() {
+    fn rejects_invalid_types() {
         for text in [
             "",
             "null",
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn deep_nesting_is_an_error() {
+    fn rejects_deep_nesting() {
         let nested = |levels: usize| {
             let opening = "[\"object\",{\"a\":".repeat(levels);
             decode(format!("{opening}\"string\"{}", "}]".repeat(levels)).as_bytes())

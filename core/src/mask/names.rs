@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn secrets_are_named_by_whole_words_however_they_are_joined() {
+    fn detects_secret_names_in_any_case() {
         for name in [
             "password",
             "PASSWORD",
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn words_end_where_capitals_begin() {
+    fn splits_words_at_case_boundaries() {
         assert_eq!(segments("myHTTPServer2Key_x"), ["my", "http", "server2", "key", "x"]);
         assert_eq!(segments("ÜberKey"), ["über", "key"]);
     }

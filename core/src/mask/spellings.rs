@@ -150,13 +150,13 @@ mod tests {
     }
 
     #[test]
-    fn plain_texts_have_none() {
+    fn escapes_only_special_characters() {
         assert!(of("Abc-123_x.y").is_empty());
         assert_eq!(of("a+b/c="), ["a%2Bb%2Fc%3D"]);
     }
 
     #[test]
-    fn json_and_javascript() {
+    fn includes_json_and_javascript_escapes() {
         assert_eq!(of("a\"b"), [r#"a%22b"#, r#"a\"b"#, r#"a\\"b"#, r#"a\\\"b"#]);
         // The output of `JSON.stringify` and `console.log`, alone and applied to JSON.
         let all = of("q'd\"b`\\\u{1b}\u{b}");
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_and_forms() {
+    fn includes_url_and_form_escapes() {
         assert_eq!(of("a b=c"), ["a%20b%3Dc", "a+b%3Dc"]);
         assert_eq!(of("a!b"), ["a%21b"]);
     }

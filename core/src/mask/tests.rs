@@ -20,13 +20,13 @@ fn value() -> Value {
 }
 
 #[test]
-fn f61_whole_sensitive_values_are_masked_however_deep() {
+fn masks_nested_sensitive_values() {
     let marked = mark_sensitive(&block(), &value());
     assert_eq!(shown(&marked), json!({"keys": MASK, "name": "visible"}));
 }
 
 #[test]
-fn f61_texts_lose_their_secrets_and_nothing_else() {
+fn masks_only_secrets_in_strings() {
     let secrets = Secrets::of(&block(), &value());
     for (text, masked) in [
         ("the key canary-1 of visible", "the key (sensitive) of visible"),
@@ -40,7 +40,7 @@ fn f61_texts_lose_their_secrets_and_nothing_else() {
 }
 
 #[test]
-fn secrets_of_several_lines_are_masked_line_by_line_and_the_longest_first() {
+fn masks_multiline_secrets_longest_first() {
     let mut secrets = Secrets::default();
     for secret in ["hunter2", "hunter2-and-more", "KEY START\n  abcdef\n}\n"] {
         secrets.add_text(secret);
@@ -50,7 +50,7 @@ fn secrets_of_several_lines_are_masked_line_by_line_and_the_longest_first() {
 }
 
 #[test]
-fn secrets_are_masked_however_they_are_escaped() {
+fn masks_escaped_secrets() {
     let mut secrets = Secrets::default();
     for secret in ["PASS\"word", "back\\slash\tab", "two\nlines \"a\"\n", "a\"b"] {
         secrets.add_text(secret);
@@ -69,7 +69,7 @@ fn secrets_are_masked_however_they_are_escaped() {
 }
 
 #[test]
-fn json_stays_json_without_its_secrets() {
+fn masks_json_keys_and_values() {
     let mut secrets = Secrets::default();
     secrets.add_text("hunter2");
     secrets.add_text("12345");
@@ -79,14 +79,14 @@ fn json_stays_json_without_its_secrets() {
 }
 
 #[test]
-fn f61_stored_secrets_of_another_version_are_secrets() {
+fn masks_secrets_from_stored_state() {
     let mut secrets = Secrets::default();
     secrets.add_stored(&block(), &json!({"keys": {"k": ["canary-1", 12345]}, "name": "visible"}));
     assert_eq!(secrets.mask("canary-1 and 12345 of visible"), "(sensitive) and (sensitive) of visible");
 }
 
 #[test]
-fn f61_secrets_stay_out_of_the_log() {
+fn masks_secrets_in_logs() {
     #[derive(Default)]
     struct Lines(std::sync::Mutex<Vec<String>>);
     impl LogSink for Lines {
@@ -113,7 +113,7 @@ fn secrets(texts: &[&str]) -> Secrets {
 }
 
 #[test]
-fn overlapping_secrets_leave_nothing() {
+fn masks_overlapping_secrets() {
     assert_eq!(secrets(&["abcdefgh"]).mask_with(&secrets(&["ghijkl"]), "<abcdefghijkl>"), "<(sensitive)>");
     let text: String = (0..2000).map(|number| format!("{number}é")).collect();
     let (first, second) = (text.trim_end_matches("1999é"), text.trim_start_matches("0é"));
@@ -121,14 +121,14 @@ fn overlapping_secrets_leave_nothing() {
 }
 
 #[test]
-fn truncated_secrets_are_redacted_but_similar_values_are_not() {
+fn masks_truncated_secrets_not_similar_values() {
     let secrets = secrets(&["https://example.com/hooks/T0123456789"]);
     assert_eq!(secrets.mask("POST https://example.com/hooks/T012... failed"), "POST (sensitive)... failed");
     assert!(!secrets.contains("https://example.com/health"));
 }
 
 #[test]
-fn encoded_secrets_and_strings_in_json_secrets_are_found() {
+fn finds_encoded_and_json_embedded_secrets() {
     let secrets = secrets(&["a<b>&ü c~*", r#"{"token":"canary-1","kind":"user"}"#]);
     for text in [r"a\u003cb\u003e\u0026ü c~*", r"a<b>&\u00fc c~*", "a%3Cb%3E%26%C3%BC+c~%2A", "canary-1"] {
         assert_eq!(secrets.mask(text), MASK);
@@ -140,21 +140,21 @@ fn encoded_secrets_and_strings_in_json_secrets_are_found() {
 }
 
 #[test]
-fn short_secrets_and_syntax_are_not_shared() {
+fn long_excludes_short_secrets_and_syntax() {
     let secrets = secrets(&["admin", "-----BEGIN CERTIFICATE-----\nMIIBsecret\nlast\n-----END CERTIFICATE-----"]);
     assert_eq!(secrets.short().mask("admin last"), "(sensitive) (sensitive)");
     assert!(!secrets.long().contains("admin last -----BEGIN CERTIFICATE-----\nMIIBpublic\n-----END CERTIFICATE-----"));
 }
 
 #[test]
-fn attribute_names_and_earlier_redactions_are_unchanged() {
+fn preserves_attribute_names_and_earlier_redactions() {
     let secrets = secrets(&["password", "id", "sensitive", "canary-1", "canary-2"]);
     let json = json!({"db_password": "password", "id": MASK, "canary-1": 1, "canary-2": 2});
     assert_eq!(secrets.mask_json(json), json!({"db_password": MASK, "id": MASK, MASK: 1, "(sensitive) 4": 2}));
 }
 
 #[test]
-fn an_addition_after_a_search_does_not_affect_clones() {
+fn adding_secret_does_not_affect_clones() {
     let mut secrets = secrets(&["canary-1"]);
     assert!(!secrets.contains("canary-2"));
     let clone = secrets.clone();
@@ -163,7 +163,7 @@ fn an_addition_after_a_search_does_not_affect_clones() {
 }
 
 #[test]
-fn marks_follow_moved_elements_and_changed_shapes() {
+fn marks_follow_moved_and_reshaped_elements() {
     let user = |name: &str, pin: Value| Value::object([("name", Value::string(name)), ("pin", pin)]);
     let pin = || Value::number(1);
     let from = Value::tuple([user("a", pin().with_marks(Marks::SECRET)), user("b", pin())]);
@@ -177,7 +177,7 @@ fn marks_follow_moved_elements_and_changed_shapes() {
 
 proptest! {
     #[test]
-    fn the_index_agrees_with_a_naive_search(texts in prop::collection::vec("[aéè]{4,7}", 1..30), text in "[aéè]{0,80}") {
+    fn index_matches_naive_search(texts in prop::collection::vec("[aéè]{4,7}", 1..30), text in "[aéè]{0,80}") {
         let secrets = secrets(&texts.iter().map(String::as_str).collect::<Vec<_>>());
         let mut expected = BTreeSet::new();
         for (start, _) in text.char_indices() {

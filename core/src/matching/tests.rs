@@ -41,7 +41,7 @@ proptest! {
 }
 
 #[test]
-fn a_short_list_of_lookalikes_starts_with_the_most_similar() {
+fn shortlist_ranks_most_similar_first() {
     type Element = fn(usize, usize) -> [usize; 3];
     let without_rare_values: Element = |at, version| [at % 40, 100 + at / 40, 200 + version];
     let with_swapped_values: Element = |at, version| [at, 2000 + at, 4000 + (at + version) % 2];

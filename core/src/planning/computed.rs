@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_null_and_computed_becomes_unknown() {
+    fn null_computed_values_become_unknown() {
         let inner = block("port", Vec::new());
         let nested = NestedBlock {
             name: "rule".into(),

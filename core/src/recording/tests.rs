@@ -12,7 +12,7 @@ fn recorded(placeholders: &Placeholders, value: &Value, ty: &Type) -> Json {
 }
 
 #[test]
-fn values_are_read_as_they_were_recorded() {
+fn round_trips_recorded_values() {
     let ty = Type::object([
         ("any", Type::Dynamic),
         ("big", Type::Number),
@@ -47,7 +47,7 @@ fn values_are_read_as_they_were_recorded() {
 }
 
 #[test]
-fn what_is_marked_gets_placeholders_of_its_type() {
+fn marked_values_get_typed_placeholders() {
     let placeholders = Placeholders::default();
     let ty =
         Type::object([("a", Type::map(Type::String)), ("b", Type::Number), ("c", Type::Bool), ("d", Type::Dynamic)]);
@@ -72,7 +72,7 @@ fn what_is_marked_gets_placeholders_of_its_type() {
 }
 
 #[test]
-fn known_secrets_are_found_wherever_they_stand() {
+fn replaces_known_secrets_everywhere() {
     let placeholders = Placeholders::default();
     placeholders.text("pass\"word");
     placeholders.text("hunter2");
@@ -111,7 +111,7 @@ fn known_secrets_are_found_wherever_they_stand() {
 }
 
 #[test]
-fn json_text_stays_json_text() {
+fn json_secrets_remain_valid_json() {
     let placeholders = Placeholders::default();
     let secret = r#"{"token":"canary","level":[7,true]}"#;
     let placeholder = placeholders.text(secret);
@@ -122,7 +122,7 @@ fn json_text_stays_json_text() {
 
 /// Providers that are made with terraform-plugin-sdk have `{"schema_version":"1"}` in their private data.
 #[test]
-fn texts_that_are_short_numbers_are_secret_in_their_place_only() {
+fn does_not_replace_short_numbers_elsewhere() {
     let placeholders = Placeholders::default();
     assert_eq!(placeholders.text(r#"{"schema_version":"1"}"#), r#"{"schema_version":"denobridge-secret-1"}"#);
     assert_eq!(placeholders.text("1"), "denobridge-secret-1");
@@ -133,7 +133,7 @@ fn texts_that_are_short_numbers_are_secret_in_their_place_only() {
 }
 
 #[test]
-fn marks_come_back_to_what_was_asked_for() {
+fn restores_request_marks_on_response() {
     let secret = |value: Value| value.with_marks(Marks::SECRET);
     let asked = Value::object([
         ("port", secret(Value::number(80))),
@@ -153,7 +153,7 @@ fn marks_come_back_to_what_was_asked_for() {
 }
 
 #[test]
-fn differences_are_told_with_their_place() {
+fn differences_include_paths() {
     let recorded = json!({"config": {"a": 1, "b": ["x", "y"], "gone": true}, "meta": "{\"v\":1}", "same": 2.0});
     let now = json!({"config": {"a": 1.0, "b": ["x", "z"], "t.1": 0}, "meta": "{\"v\":2}", "same": 2});
     let told: Vec<_> = differences(&recorded, &now).iter().map(ToString::to_string).collect();
@@ -167,7 +167,7 @@ fn differences_are_told_with_their_place() {
 }
 
 #[test]
-fn what_is_hidden_is_the_same_as_anything_but_nothing() {
+fn hidden_values_match_any_non_null() {
     let recorded = json!({"a": {"$hidden": true}, "b": {"$hidden": true}, "text": "{\"c\":{\"$hidden\":true}}"});
     let now = json!({"a": "whatever", "b": null, "text": "{\"c\":7}"});
     let told: Vec<_> = differences(&recorded, &now).iter().map(|difference| difference.path.clone()).collect();
@@ -175,7 +175,7 @@ fn what_is_hidden_is_the_same_as_anything_but_nothing() {
 }
 
 #[test]
-fn a_line_is_a_call() {
+fn writes_one_line_per_call() {
     let lines = Arc::new(Mutex::new(Vec::new()));
     let kept = Arc::clone(&lines);
     let recorder = Recorder::new("p1".to_owned(), move |line: &str| kept.lock().unwrap().push(line.to_owned()));
@@ -209,7 +209,7 @@ fn a_line_is_a_call() {
 }
 
 #[test]
-fn a_short_secret_is_replaced_only_for_its_own_resource() {
+fn scopes_short_secrets_to_resource() {
     let placeholders = Placeholders::default();
     placeholders.assign(Some("a"), &json!({"password": placeholders.text("admin")}));
     for (subject, expected) in [(Some("a"), "no denobridge-secret-1"), (Some("b"), "no admin"), (None, "no admin")] {
@@ -220,7 +220,7 @@ fn a_short_secret_is_replaced_only_for_its_own_resource() {
 }
 
 #[test]
-fn map_keys_are_replaced_but_attribute_names_and_types_are_not() {
+fn replaces_map_keys_not_attribute_names() {
     let placeholders = Placeholders::default();
     placeholders.replace(&mut json!(["swordfish", "sha256sum", "string"]));
     let ty = Type::object([("sha256sum", Type::map(Type::Dynamic))]);

@@ -73,14 +73,14 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn half_a_surrogate_pair_is_a_replacement_character() {
+    fn replaces_lone_surrogates() {
         let text = br#"{"a":"\ud800","b":"x\udc00\n\ud83d\ude00","c":"\\ud800","d":"\ud800\ud83d\ude00"}"#;
         let expected = json!({"a": "\u{fffd}", "b": "x\u{fffd}\n\u{1f600}", "c": "\\ud800", "d": "\u{fffd}\u{1f600}"});
         assert_eq!(parse(text).unwrap(), expected);
     }
 
     #[test]
-    fn what_is_too_deep_is_cut_and_nothing_around_it() {
+    fn truncates_only_overly_nested_values() {
         let nested =
             |depth: usize| format!("{{\"deep\":{}1{},\"after\":[\"]\"]}}", "[".repeat(depth), "]".repeat(depth));
         let depth = |mut value: &Value| {
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_json_stays_none() {
+    fn rejects_invalid_json() {
         assert!(parse(br#"{"a":01}"#).is_err() && parse(b"[\"\xff\"]").is_err());
     }
 }

@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_whole_id_of_the_result() {
+    fn recovers_only_complete_result_id() {
         let id = |text: &str| object_id(text.as_bytes());
         assert_eq!(id(r#"{"jsonrpc":"2.0","id":"1","result":{"id":"a\"b","state":{"#), Some("a\"b".to_owned()));
         assert_eq!(id(r#"{"result": { "state": {"id": "no"}, "id" : "x" "#), None, "it may go on");

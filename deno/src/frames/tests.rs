@@ -28,7 +28,7 @@ fn broken(frame: &Frame) -> (&str, &str) {
 }
 
 #[test]
-fn one_a_line_several_a_line_and_pretty_printed() {
+fn splits_values_regardless_of_line_breaks() {
     let output = "\n{\"id\":1}\r\n\n{\"id\":2} {\"id\":3}{\"id\":\n 4,\n \"result\": {\n  \"a\": [1, -2.5e3, true, null, \"}\\\"\"]\n }\n}\n[{\"id\":5}]";
     let values = [
         json!({"id": 1}),
@@ -49,7 +49,7 @@ fn numbers_stay_exact() {
 }
 
 #[test]
-fn stray_lines_before_between_and_after() {
+fn separates_stray_lines_from_messages() {
     let output = "hello\n[INFO] starting\n{\"id\":1}\nbetween {\n{\"id\":2} behind\nend";
     assert_eq!(
         frames(output),
@@ -77,13 +77,13 @@ fn printed_objects_are_stray() {
 }
 
 #[test]
-fn an_answer_behind_text_without_a_line_end() {
+fn finds_response_after_unterminated_text() {
     let answer = json!({"jsonrpc": "2.0", "id": 1, "result": {"a": "b"}});
     assert_eq!(frames(&format!("Loading... {answer}\n")), [stray("Loading..."), Frame::Value(answer)]);
 }
 
 #[test]
-fn half_a_value_keeps_no_answer_that_somebody_waits_for() {
+fn recovers_response_after_unclosed_value() {
     let answer = r#"{"jsonrpc":"2.0","id":1,"result":{"id":"x"}}"#;
     let value = || Frame::Value(serde_json::from_str(answer).unwrap());
     for before in ["{\"a\":", "[", "{\"jsonrpc\":\"2.0\"", "{\"id\":7,\"result\":{", "[1,"] {
@@ -99,14 +99,14 @@ fn half_a_value_keeps_no_answer_that_somebody_waits_for() {
 }
 
 #[test]
-fn a_line_inside_an_answer_is_named() {
+fn reports_stray_line_inside_response() {
     let frames = frames("{\n  \"jsonrpc\": \"2.0\",\nDEBUG: here\n  \"id\": 1}\n{\"id\":2}\n");
     assert_eq!(broken(&frames[0]), ("DEBUG: here", "key must be a string"));
     assert_eq!(frames.last(), Some(&Frame::Value(json!({"id": 2}))));
 }
 
 #[test]
-fn damaged_answers() {
+fn reports_malformed_responses() {
     let line = "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":{undefined}}";
     assert_eq!(broken(&frames(&format!("{line}\n"))[0]), (line, "key must be a string"));
     let line = "{\"id\":1,\"result\":01}";
@@ -121,7 +121,7 @@ fn damaged_answers() {
 }
 
 #[test]
-fn values_of_a_damaged_answer_are_not_shown() {
+fn redacts_values_in_malformed_response() {
     let line = r#"{"jsonrpc":"2.0","id":"1","result":{"key": "very \"secret\"","other":"hidden",oops} "more" "#;
     let frames = frames(line);
     let shown = r#"{"jsonrpc":"2.0","id":"1","result":{"key": "…","other":"…",oops} "…"#;
@@ -148,7 +148,7 @@ fn values_of_a_damaged_answer_are_not_shown() {
 }
 
 #[test]
-fn nesting_beyond_the_limit_is_no_overflow_and_loses_nothing_around_it() {
+fn excessive_nesting_preserves_surrounding_values() {
     let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
     let mut framer = Framer::new(1 << 20);
     let frames = framer.push(format!("{{\"id\":1,\"result\":{{\"state\":{deep},\"id\":\"x\"}}}}\n").as_bytes());
@@ -157,7 +157,7 @@ fn nesting_beyond_the_limit_is_no_overflow_and_loses_nothing_around_it() {
 }
 
 #[test]
-fn the_object_of_a_damaged_answer_is_found() {
+fn recovers_id_from_malformed_response() {
     let object = |output: &str| match frames(output).swap_remove(0) {
         Frame::Broken { object, .. } => object,
         other => panic!("{other:?}"),
@@ -173,7 +173,7 @@ fn the_object_of_a_damaged_answer_is_found() {
 }
 
 #[test]
-fn long_stray_lines_come_in_pieces_and_hide_no_answer() {
+fn chunks_long_stray_lines() {
     let mut framer = Framer::new(1 << 20);
     let output = format!("{}{}\n", "x".repeat(2 * STRAY_PIECE), json!({"jsonrpc": "2.0", "id": 1}));
     let mut frames = Vec::new();
@@ -187,7 +187,7 @@ fn long_stray_lines_come_in_pieces_and_hide_no_answer() {
 }
 
 #[test]
-fn too_large_is_said_once_and_the_rest_is_dropped() {
+fn reports_oversized_message_once() {
     let mut framer = Framer::new(1000);
     assert_eq!(
         framer.push(format!("{{\"id\":1,\"result\":\"{}", "x".repeat(2000)).as_bytes()),
@@ -198,7 +198,7 @@ fn too_large_is_said_once_and_the_rest_is_dropped() {
 }
 
 #[test]
-fn no_bytes_can_panic_it() {
+fn arbitrary_bytes_never_panic() {
     // A small generator of nasty input: pieces of JSON in every order, cut everywhere.
     let pieces: [&[u8]; 14] =
         [b"{", b"}", b"[", b"]", b"\"id\"", b":", b",", b"1", b"\n", b" ", b"\\", b"\"", b"\xFF", b"{\"jsonrpc\""];

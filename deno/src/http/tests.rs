@@ -36,7 +36,7 @@ impl Served {
 }
 
 #[tokio::test]
-async fn every_method_of_the_life_cycle() {
+async fn supports_all_lifecycle_methods() {
     let served = Served::new();
     let nulls = json!({ "id": "k", "nextProps": { "key": "k" }, "currentProps": { "key": "k" },
         "currentState": { "made": true }, "currentSensitiveState": null });
@@ -79,7 +79,7 @@ async fn every_method_of_the_life_cycle() {
 }
 
 #[tokio::test]
-async fn one_process_serves_all_calls_and_knows_that_it_serves() {
+async fn one_process_serves_all_calls() {
     let served = Served::new();
     let first = served.call("pid", json!({})).await.unwrap();
     assert_eq!((first["main"].clone(), served.call("pid", json!({})).await.unwrap()), (json!(true), first.clone()));
@@ -94,7 +94,7 @@ async fn one_process_serves_all_calls_and_knows_that_it_serves() {
 }
 
 #[tokio::test]
-async fn a_script_that_asks_is_told_the_configuration_before_anything_else() {
+async fn sends_requested_configuration_first() {
     let mut secrets = Secrets::default();
     secrets.add_text("canary-token");
     let params = json!({ "config": null, "sensitiveConfig": { "token": "canary-token" } });
@@ -137,7 +137,7 @@ async fn a_script_that_asks_is_told_the_configuration_before_anything_else() {
 }
 
 #[tokio::test]
-async fn a_package_json_is_in_force_beside_a_deno_json() {
+async fn honors_package_json_beside_deno_json() {
     let mut served = Served::new();
     let (beside, elsewhere) = (served.bench.folder.path().to_owned(), tempfile::tempdir().unwrap());
     let package = beside.join("node_modules/greet");
@@ -163,7 +163,7 @@ async fn a_package_json_is_in_force_beside_a_deno_json() {
 }
 
 #[tokio::test]
-async fn the_configuration_beside_the_script_counts_and_not_that_of_the_working_directory() {
+async fn prefers_script_config_over_working_directory() {
     let mut served = Served::new();
     let (beside, elsewhere) = (served.bench.folder.path().to_owned(), tempfile::tempdir().unwrap());
     for (folder, greeting) in [(&*beside, "hello"), (elsewhere.path(), "wrong")] {
@@ -184,7 +184,7 @@ async fn the_configuration_beside_the_script_counts_and_not_that_of_the_working_
 }
 
 #[tokio::test]
-async fn told_that_it_speaks_json_rpc_such_a_script_fails() {
+async fn fails_with_json_rpc_transport() {
     let mut served = Served::new();
     served.spec.transport = Transport::JsonRpc;
     let error = served.call("create", json!({})).await.unwrap_err();
@@ -198,7 +198,7 @@ async fn told_that_it_speaks_json_rpc_such_a_script_fails() {
 }
 
 #[tokio::test]
-async fn statuses_are_heeded() {
+async fn maps_error_statuses() {
     let served = Served::new();
     let mut messages = Vec::new();
     for (path, method, answer) in [
@@ -232,7 +232,7 @@ async fn statuses_are_heeded() {
 }
 
 #[tokio::test]
-async fn a_process_that_ends_during_a_call_fails_it_and_the_next_gets_another() {
+async fn replaces_process_after_mid_call_exit() {
     let served = Served::new();
     let error = served.call("exit", json!({})).await.unwrap_err().to_string();
     assert!(error.contains("terminated with exit code 3 during \"exit\""), "{error}");
@@ -245,7 +245,7 @@ async fn a_process_that_ends_during_a_call_fails_it_and_the_next_gets_another() 
 }
 
 #[test]
-fn parameters_that_the_contract_does_not_have_are_left_out() {
+fn omits_params_outside_contract() {
     let body = |method: &str, params: Value| Request::new(method, &params, &[]).body;
     assert_eq!(
         body(
@@ -278,7 +278,7 @@ fn parameters_that_the_contract_does_not_have_are_left_out() {
 }
 
 #[test]
-fn answers_become_those_of_the_other_contract() {
+fn converts_responses_to_json_rpc() {
     let result = |method: &str, params: Value, status, body| Request::new(method, &params, &[]).result(status, body);
     let diagnostic = json!({ "severity": "warning", "summary": "s", "detail": "d", "propName": "color" });
     assert_eq!(
@@ -305,7 +305,7 @@ fn remote_spec(server: &Server, token: Option<&str>) -> ScriptSpec {
 }
 
 #[tokio::test]
-async fn a_script_on_another_machine() {
+async fn calls_remote_script() {
     let server = Server::start(|asked| match (asked.path.as_str(), asked.authorization.as_deref()) {
         (_, Some("Bearer hunter2-token")) if asked.path.ends_with("/health") => Reply::Text(204, String::new()),
         ("/scripts/quote.ts/create", Some("Bearer hunter2-token")) => {
@@ -340,7 +340,7 @@ async fn a_script_on_another_machine() {
 }
 
 #[tokio::test]
-async fn nobody_there_and_broken_answers() {
+async fn reports_unreachable_server_and_malformed_responses() {
     let server = Server::start(|asked| match asked.path.as_str() {
         path if path.ends_with("/health") => Reply::Text(200, "fine".into()),
         path if path.ends_with("/create") => Reply::Text(200, r#"{"id":"made","state":{"#.into()),
@@ -361,7 +361,7 @@ async fn nobody_there_and_broken_answers() {
 }
 
 #[test]
-fn only_what_is_below_the_address_is_remote() {
+fn only_urls_under_base_are_remote() {
     let remote = Remote::new("https://host/scripts", None).unwrap();
     let is_remote = |script: &str| remote.endpoint(script).is_some();
     assert!(is_remote("https://host/scripts/a.ts") && is_remote("https://host:443/scripts/a/b?c=1"));

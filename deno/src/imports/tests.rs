@@ -33,7 +33,7 @@ fn assert_runs(files: &[(&str, &str)]) {
 }
 
 #[test]
-fn every_spelling_resolves_without_a_configuration() {
+fn all_specifiers_resolve_without_config() {
     assert_runs(&[
         (SCRIPT, "import '@denobridge/script-sdk'; import 'jsr:@denobridge/script-sdk/compat'; import '../shared.ts';"),
         ("shared.ts", "export { resource } from\n  \"jsr:@denobridge/script-sdk@^0.1.7/testing\";"),
@@ -41,19 +41,19 @@ fn every_spelling_resolves_without_a_configuration() {
 }
 
 #[test]
-fn a_utf16_script_resolves_the_library() {
+fn utf16_script_resolves_library() {
     // ASCII text with a zero byte after each character is UTF-16.
     let script: String = "import '@denobridge/script-sdk';".chars().flat_map(|character| [character, '\0']).collect();
     assert!(!flags(&[(SCRIPT, &script)]).unwrap().is_empty());
 }
 
 #[test]
-fn modules_that_cannot_be_scanned_resolve_the_library() {
+fn unscannable_modules_resolve_library() {
     assert_runs(&[(SCRIPT, "import 'data:text/javascript,import%22jsr:@denobridge/script-sdk@^0.1%22';")]);
 }
 
 #[test]
-fn the_project_import_map_still_applies() {
+fn project_import_map_still_applies() {
     let map = r#"{
         "imports": { "sdk": "jsr:@denobridge/script-sdk@^0.1", "lib/": "./lib/" },
         "scopes": { "./lib/": { "scoped": "./scoped.ts" } }
@@ -77,20 +77,20 @@ fn workspace_maps_still_apply() {
 }
 
 #[test]
-fn a_project_copy_takes_precedence() {
+fn project_copy_takes_precedence() {
     let config = r#"{ "imports": { "@denobridge/script-sdk": "./denobridge-sdk/mod.ts" } }"#;
     assert!(flags(&[("deno.json", config), (SCRIPT, "import '@denobridge/script-sdk';")]).unwrap().is_empty());
 }
 
 #[test]
-fn a_remote_import_map_does_not_cause_a_download_of_the_library() {
+fn remote_import_map_uses_embedded_library() {
     let config = r#"{ "importMap": "https://example.invalid/map.json" }"#;
     let error = flags(&[("deno.json", config), (SCRIPT, "import 'jsr:@denobridge/script-sdk';")]).unwrap_err();
     assert!(error.to_string().contains("is not a local file"), "{error}");
 }
 
 #[test]
-fn node_modules_is_bypassed_only_for_packages_that_it_lacks() {
+fn bypasses_node_modules_for_missing_packages() {
     let installed = ("node_modules/@acme/api/package.json", r#"{ "name": "@acme/api", "version": "3.2.1" }"#);
     for (specifier, is_bypassed) in [
         ("@acme/api", false),

@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_user_has_a_cache_of_their_own() {
+    fn resolves_per_user_cache_folder() {
         let folder = |system, variables: &[(&str, &str)]| {
             let found = |name: &str| variables.iter().find(|(known, _)| *known == name).map(|(_, value)| value.into());
             cache_folder_of(system, &found).map(|path| path.to_string_lossy().into_owned())
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn each_platform_of_ours_has_its_archive() {
+    fn supported_platforms_have_archives() {
         for system in ["linux", "macos", "windows"] {
             for architecture in ["x86_64", "aarch64"] {
                 assert!(target(system, architecture).is_some_and(|target| target.starts_with(architecture)));

@@ -163,7 +163,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sums_of_both_kinds_of_files() {
+    fn parses_unix_and_windows_checksums() {
         let sum = "0123456789abcdef".repeat(4);
         assert_eq!(sum_in(&format!("{sum}  deno-x86_64-unknown-linux-gnu.zip\n")), Some(sum.clone()));
         let upper = sum.to_ascii_uppercase();

@@ -89,7 +89,7 @@ fn folders() -> (tempfile::TempDir, tempfile::TempDir) {
 }
 
 #[tokio::test]
-async fn a_real_deno_is_downloaded_once_by_sixteen_that_start_together() {
+async fn concurrent_installs_download_once() {
     let (files, cache) = folders();
     let real = super::super::version::version_of(&deno()).await.unwrap();
     let (path, sum) = archive(files.path(), &std::fs::read(deno()).unwrap());
@@ -125,7 +125,7 @@ async fn slow_mirror(folder: &Path, pause: Duration) -> Server {
 }
 
 #[tokio::test]
-async fn running_providers_share_a_download_that_outlasts_the_timeout() {
+async fn shared_download_outlasts_timeout() {
     let (files, cache) = folders();
     let server = slow_mirror(files.path(), Duration::from_millis(100)).await;
     let search = Search { download_limit: Duration::from_secs(2), ..search(&server, cache.path(), "2.1.4") };
@@ -136,7 +136,7 @@ async fn running_providers_share_a_download_that_outlasts_the_timeout() {
 }
 
 #[tokio::test]
-async fn a_stalled_download_and_a_stalled_lock_holder_time_out() {
+async fn stalled_download_and_lock_time_out() {
     let (files, cache) = folders();
     let server = slow_mirror(files.path(), LIMIT).await;
     let search = Search { download_limit: Duration::from_millis(300), ..search(&server, cache.path(), "2.1.4") };
@@ -167,7 +167,7 @@ async fn server_errors_are_retried() {
 }
 
 #[tokio::test]
-async fn versions_ranges_and_the_newest() {
+async fn resolves_exact_range_and_latest_versions() {
     let (files, cache) = folders();
     let server = mirror(files.path(), &["2.9.8", "2.4.0"]).await;
     let base = search(&server, cache.path(), "");
@@ -189,7 +189,7 @@ async fn versions_ranges_and_the_newest() {
 }
 
 #[tokio::test]
-async fn what_is_damaged_cut_or_missing_is_not_installed() {
+async fn rejects_corrupt_truncated_and_missing_archives() {
     let (files, cache) = folders();
     let (archive, _) = archive(files.path(), &pretender("2.1.4"));
     let server = Server::start(move |asked| match asked.path.as_str() {
@@ -217,7 +217,7 @@ async fn what_is_damaged_cut_or_missing_is_not_installed() {
 }
 
 #[tokio::test]
-async fn github_names_releases_and_gets_the_token_and_nobody_else_does() {
+async fn sends_token_only_to_github() {
     let (files, cache) = folders();
     let (archive, sum) = archive(files.path(), &pretender("2.3.1"));
     let address: std::sync::Arc<OnceLock<String>> = std::sync::Arc::default();
@@ -258,7 +258,7 @@ async fn github_names_releases_and_gets_the_token_and_nobody_else_does() {
 }
 
 #[tokio::test]
-async fn old_versions_go_except_those_in_use_and_the_new_one() {
+async fn prunes_old_unused_versions() {
     let (files, cache) = folders();
     let server = mirror(files.path(), &["2.9.0", "2.8.0", "2.7.0", "2.6.0", "2.1.0", "2.0.0"]).await;
     let installer = Installer::new(Source::Mirror { base: server.address.clone() }, Cache::new(cache.path())).unwrap();
@@ -274,7 +274,7 @@ async fn old_versions_go_except_those_in_use_and_the_new_one() {
 }
 
 #[tokio::test]
-async fn what_the_user_is_told() {
+async fn errors_include_summary_and_hint() {
     let (files, cache) = folders();
     let server = mirror(files.path(), &["2.9.0"]).await;
     let told = |search: Search| async move {
@@ -322,7 +322,7 @@ async fn what_the_user_is_told() {
 }
 
 #[tokio::test]
-async fn a_folder_that_cannot_be_written_is_named() {
+async fn reports_unwritable_cache_folder() {
     let (files, cache) = folders();
     let server = mirror(files.path(), &["2.9.0"]).await;
     let blocked = cache.path().join("file");

@@ -153,13 +153,13 @@ fn permissions(allow: &str, deny: &str) -> Permissions {
 }
 
 #[tokio::test]
-async fn random_sets_are_enforced_by_the_oldest_deno() {
+async fn oldest_deno_enforces_random_sets() {
     assert_eq!(version_of(&oldest_deno()).await.unwrap(), MINIMUM);
     check_random_sets(oldest_deno(), EVERY_VERSION).await;
 }
 
 #[tokio::test]
-async fn random_sets_are_enforced_by_the_newest_deno() {
+async fn newest_deno_enforces_random_sets() {
     let is_recent = version_of(&deno()).await.unwrap() >= semver::Version::new(2, 4, 0);
     check_random_sets(deno(), &[EVERY_VERSION, if is_recent { SINCE_2_4 } else { &[] }].concat()).await;
 }
@@ -181,7 +181,7 @@ async fn shorthands_and_default_grants_respect_denials() {
 }
 
 #[test]
-fn entries_that_deno_would_misread_are_rejected() {
+fn rejects_ambiguous_entries() {
     let folder = tempfile::tempdir().unwrap();
     for name in ["Acme, Inc", "a/x,y,z", "b", "end,"] {
         std::fs::create_dir_all(folder.path().join(name)).unwrap();

@@ -137,21 +137,21 @@ mod tests {
     }
 
     #[test]
-    fn slow_calls_run_side_by_side() {
+    fn slow_calls_run_in_parallel() {
         let (processes, time) = simulate(10, MS * 2000, MS * 60);
         assert_eq!(processes, 10);
         assert!(time < MS * 3000, "{time:?}");
     }
 
     #[test]
-    fn a_long_queue_of_middling_calls_gets_more_than_one() {
+    fn long_queue_adds_processes() {
         let (processes, time) = simulate(200, MS * 40, MS * 60);
         assert!((4..=16).contains(&processes), "{processes}");
         assert!(time < MS * 2500, "{time:?}");
     }
 
     #[test]
-    fn never_more_than_the_limit_and_none_without_waiting_calls() {
+    fn respects_limit_and_empty_queue() {
         assert_eq!(simulate(1000, MS * 500, MS * 60).0, 16);
         let pace = Pace::new(Instant::now());
         let idle =

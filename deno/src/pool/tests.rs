@@ -23,7 +23,7 @@ pub(super) fn pids(answers: &[Value]) -> usize {
 }
 
 #[tokio::test]
-async fn two_hundred_quick_calls_need_one_process() {
+async fn quick_calls_share_one_process() {
     let bench = Bench::new(Limits::default());
     // Speed is relative to startup time, so a slow start keeps these calls fast on a busy machine.
     let slow_start =
@@ -36,7 +36,7 @@ async fn two_hundred_quick_calls_need_one_process() {
 }
 
 #[tokio::test]
-async fn a_script_that_ends_after_each_call_is_started_for_each() {
+async fn restarts_script_that_exits_after_call() {
     let bench = Bench::new(Limits::default());
     let spec = bench.script("case \"once\": setTimeout(() => Deno.exit(0)); return { pid: Deno.pid };");
     let mut answers = Vec::new();
@@ -63,7 +63,7 @@ pub(super) fn meeting(bench: &Bench) -> ScriptSpec {
 }
 
 #[tokio::test]
-async fn ten_slow_calls_run_side_by_side() {
+async fn slow_calls_run_in_parallel() {
     let bench = Bench::new(Limits::default());
     let spec = meeting(&bench);
     let answers = join_all((0..10).map(|_| call(&bench, &spec, "meet", json!({ "count": 10 })))).await;
@@ -72,7 +72,7 @@ async fn ten_slow_calls_run_side_by_side() {
 }
 
 #[tokio::test]
-async fn no_more_processes_than_the_limit() {
+async fn respects_process_limit() {
     let bench = Bench::new(Limits { processes: 2, ..Limits::default() });
     let spec = meeting(&bench);
     let answers = join_all((0..6).map(|_| call(&bench, &spec, "meet", json!({ "count": 2 })))).await;
@@ -81,7 +81,7 @@ async fn no_more_processes_than_the_limit() {
 }
 
 #[tokio::test]
-async fn a_concurrent_script_gets_all_calls_at_once() {
+async fn concurrent_script_receives_calls_in_parallel() {
     let bench = Bench::new(Limits::default());
     let spec = gated(&bench, "{ ok: true, concurrent: true }");
     let answers = join_all((0..50).map(|_| call(&bench, &spec, "barrier", json!({ "count": 50 })))).await;
@@ -101,7 +101,7 @@ async fn a_concurrent_script_gets_all_calls_at_once() {
 }
 
 #[tokio::test]
-async fn fresh_scripts_and_different_keys_share_nothing() {
+async fn isolates_fresh_scripts_and_distinct_specs() {
     let bench = Bench::new(Limits::default());
     let spec = bench.script("");
     let first = pid(&bench, &spec).await;
@@ -117,7 +117,7 @@ async fn fresh_scripts_and_different_keys_share_nothing() {
 }
 
 #[tokio::test]
-async fn an_edited_script_gets_a_new_process_and_running_calls_finish() {
+async fn edited_script_gets_new_process() {
     let bench = Bench::new(Limits::default());
     let spec = gated(&bench, "{ ok: true }");
     let first = pid(&bench, &spec).await;
@@ -137,7 +137,7 @@ async fn an_edited_script_gets_a_new_process_and_running_calls_finish() {
 }
 
 #[tokio::test]
-async fn idle_processes_end_with_shutdown() {
+async fn shuts_down_idle_processes() {
     let bench = Bench::new(Limits { idle: Duration::from_millis(200), ..Limits::default() });
     let spec = bench.script("");
     let first = pid(&bench, &spec).await;
@@ -148,7 +148,7 @@ async fn idle_processes_end_with_shutdown() {
 }
 
 #[tokio::test]
-async fn a_crash_fails_its_own_call_only() {
+async fn crash_fails_only_its_own_call() {
     let bench = Bench::new(Limits::default());
     let spec = bench.script("case \"create\": Deno.exit(3);");
     let first = pid(&bench, &spec).await;
@@ -159,7 +159,7 @@ async fn a_crash_fails_its_own_call_only() {
 }
 
 #[tokio::test]
-async fn given_up_calls_take_their_process_with_them() {
+async fn cancelled_call_retires_process() {
     let bench = Bench::new(Limits::default());
     let spec = bench.script("");
     let first = pid(&bench, &spec).await;
@@ -187,7 +187,7 @@ async fn given_up_calls_take_their_process_with_them() {
 }
 
 #[tokio::test]
-async fn a_script_that_does_not_start_fails_every_waiting_call_at_once() {
+async fn startup_failure_fails_all_queued_calls() {
     let bench = Bench::new(Limits::default());
     let spec = bench.raw_script("await new Promise((r) => setTimeout(r, 300)); throw new Error(\"no\");\n");
     let options = CallOptions::default();
@@ -201,7 +201,7 @@ async fn a_script_that_does_not_start_fails_every_waiting_call_at_once() {
 }
 
 #[tokio::test]
-async fn what_a_script_prints_is_logged_at_the_level_that_it_says() {
+async fn logs_output_at_declared_level() {
     let bench = Bench::new(Limits::default());
     let says = r#"case "say": for (const level of ["", "<7>", "<6>", "<4>", "<3>"]) console.error(level + "said"); return {};"#;
     let spec = bench.script(says);
@@ -215,7 +215,7 @@ async fn what_a_script_prints_is_logged_at_the_level_that_it_says() {
 }
 
 #[tokio::test]
-async fn the_console_of_the_authoring_library_says_levels_and_keeps_off_the_protocol() {
+async fn sdk_console_logs_with_levels() {
     let bench = Bench::new(Limits::default());
     let library = denobridge_test_support::project().join("script-sdk/mod.ts");
     let spec = bench.raw_script(&format!(
@@ -242,7 +242,7 @@ async fn the_console_of_the_authoring_library_says_levels_and_keeps_off_the_prot
 }
 
 #[tokio::test]
-async fn progress_is_in_order_and_before_the_answer() {
+async fn progress_precedes_response_in_order() {
     let bench = Bench::new(Limits::default());
     let spec = bench.script(
         "case \"invoke\":
@@ -265,7 +265,7 @@ async fn progress_is_in_order_and_before_the_answer() {
 }
 
 #[tokio::test]
-async fn progress_of_concurrent_calls_goes_by_request_id() {
+async fn routes_concurrent_progress_by_request_id() {
     let bench = Bench::new(Limits::default());
     let text =
         include_str!("../tests/testdata/server.ts").replace("{ ok: true }", "{ ok: true, concurrent: true }").replace(
@@ -294,7 +294,7 @@ async fn progress_of_concurrent_calls_goes_by_request_id() {
 }
 
 #[tokio::test]
-async fn second_answers_and_unknown_ids_are_ignored_with_a_warning() {
+async fn warns_on_duplicate_and_unknown_responses() {
     let bench = Bench::new(Limits::default());
     let spec = bench.script("case \"create\": send({ id, result: 1 }); send({ id: 77, result: 2 }); return 3;");
     assert_eq!(call(&bench, &spec, "create", json!({})).await, json!(1));
@@ -305,7 +305,7 @@ async fn second_answers_and_unknown_ids_are_ignored_with_a_warning() {
 }
 
 #[tokio::test]
-async fn a_script_that_ignores_shutdown_is_killed_after_the_grace_period() {
+async fn kills_script_that_ignores_shutdown() {
     let bench = Bench::new(Limits { stop: Duration::from_millis(300), ..Limits::default() });
     let text = include_str!("../tests/testdata/server.ts").replace("Deno.exit(0)", "setInterval(() => {}, 1000)");
     let spec = bench.raw_script(&text);
@@ -316,7 +316,7 @@ async fn a_script_that_ignores_shutdown_is_killed_after_the_grace_period() {
 }
 
 #[tokio::test]
-async fn the_configuration_beside_the_script_is_found_wherever_we_are() {
+async fn finds_config_beside_script() {
     let bench = Bench::new(Limits::default());
     let mut spec = bench.script("case \"create\": return (await import(\"mapped\")).default;");
     let write = |name: &str, text: &str| std::fs::write(bench.folder.path().join(name), text).unwrap();
@@ -349,7 +349,7 @@ fn configured_bench() -> Bench {
 }
 
 #[tokio::test]
-async fn each_process_of_a_script_that_asks_for_it_is_configured_once_before_its_first_call() {
+async fn configures_each_process_once() {
     let bench = configured_bench();
     let spec = bench.script(
         "case \"configure\": told.push(params); return {};
@@ -367,7 +367,7 @@ async fn each_process_of_a_script_that_asks_for_it_is_configured_once_before_its
 }
 
 #[tokio::test]
-async fn a_script_that_does_not_ask_is_not_configured() {
+async fn skips_configure_unless_requested() {
     let bench = configured_bench();
     let spec = bench.script("case \"configure\": Deno.exit(3);");
     pid(&bench, &spec).await;
@@ -375,7 +375,7 @@ async fn a_script_that_does_not_ask_is_not_configured() {
 }
 
 #[tokio::test]
-async fn a_configuration_that_is_refused_is_an_error_without_its_secrets() {
+async fn configure_error_redacts_secrets() {
     let bench = configured_bench();
     let text = include_str!("../tests/testdata/server.ts")
         .replace("{ ok: true }", "{ ok: true, configure: true }")
@@ -420,7 +420,7 @@ async fn said(bench: &Bench, spec: &ScriptSpec, text: &str, ms: u64) -> (Vec<Str
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_a_script_writes_is_in_the_log_of_its_call() {
+async fn routes_output_to_call_log() {
     let bench = Bench::new(Limits::default());
     let spec = gated(&bench, "{ ok: true }");
     // Sequential calls on one process, which responds right after logging.
@@ -442,7 +442,7 @@ async fn what_a_script_writes_is_in_the_log_of_its_call() {
 }
 
 #[tokio::test]
-async fn what_may_be_of_several_calls_is_in_the_log_of_the_provider() {
+async fn routes_ambiguous_output_to_provider_log() {
     let bench = Bench::new(Limits::default());
     let spec = gated(&bench, "{ ok: true, concurrent: true }");
     assert_eq!(said(&bench, &spec, "alone", 0).await.0, ["script.ts: alone"]);

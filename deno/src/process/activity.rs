@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn a_call_that_does_not_run_is_blocked_once_it_is_slow() {
+    fn slow_sleeping_call_is_blocked() {
         let now = Instant::now();
         let activity = busy(u32::MAX, now);
         assert!(!activity.is_blocked(now));
@@ -99,7 +99,7 @@ mod tests {
 
     #[test]
     #[cfg(target_os = "linux")]
-    fn a_running_call_is_blocked_only_once_it_is_overdue() {
+    fn running_call_is_blocked_when_overdue() {
         let now = Instant::now();
         let activity = busy(std::process::id(), now);
         assert!(!activity.is_blocked(now + SLOW_CALL));

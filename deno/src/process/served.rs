@@ -112,7 +112,7 @@ mod tests {
     use super::listening_port;
 
     #[test]
-    fn the_port_in_what_deno_prints() {
+    fn parses_listening_port() {
         assert_eq!(listening_port("deno serve: Listening on http://127.0.0.1:43991/"), Some(43991));
         assert_eq!(listening_port("Listening on http://127.0.0.1:80/ with 4 threads"), Some(80));
         assert_eq!(listening_port("Listening on http://0.0.0.0:80/"), None);

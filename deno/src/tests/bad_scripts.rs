@@ -110,7 +110,7 @@ async fn uncaught_throw() {
 }
 
 #[tokio::test]
-async fn ends_at_once() {
+async fn immediate_exit() {
     insta::assert_snapshot!(run_raw("console.log(\"done\");\n").await.message(), @r#"
     Script script.ts failed to start: The process terminated with exit code 0 before responding to "health".
 
@@ -137,7 +137,7 @@ async fn unknown_permission() {
 }
 
 #[tokio::test]
-async fn a_served_script_without_health() {
+async fn http_script_without_health_route() {
     let outcome = run_raw("export default { fetch: () => new Response(null, { status: 404 }) };\n").await;
     insta::assert_snapshot!(outcome.message(), @r#"
     Script script.ts failed to start: GET /health returned status 404; expected 204.
@@ -146,7 +146,7 @@ async fn a_served_script_without_health() {
 }
 
 #[tokio::test]
-async fn not_healthy() {
+async fn failed_health_check() {
     let bench = Bench::new(limits());
     let spec = bench.raw_script(&include_str!("testdata/server.ts").replace("{ ok: true }", "{ ok: \"yes\" }"));
     let outcome = run(bench, spec, "create").await;
@@ -157,7 +157,7 @@ async fn not_healthy() {
 }
 
 #[tokio::test]
-async fn no_health_in_time() {
+async fn health_check_timeout() {
     let message = timeout_error(
         |limit| Limits { start: limit, ..limits() },
         |bench| bench.raw_script("console.error(\"waiting\");\nsetInterval(() => {}, 1000);\n"),
@@ -173,7 +173,7 @@ async fn no_health_in_time() {
 }
 
 #[tokio::test]
-async fn throw_inside_a_method() {
+async fn throw_inside_method() {
     let outcome = run_case("case \"create\": throw new Error(\"disk full\");").await;
     insta::assert_snapshot!(outcome.message(), @r#"Script script.ts reported an error: "create" failed: disk full (code -32000)"#);
 }
@@ -188,7 +188,7 @@ async fn error_with_code_and_data() {
 }
 
 #[tokio::test]
-async fn internal_error_of_the_library() {
+async fn sdk_internal_error() {
     let outcome = run_case(
         "case \"create\":
            send({ id, error: { code: -32603, message: \"Internal error\" } });
@@ -211,7 +211,7 @@ async fn method_not_implemented() {
 }
 
 #[tokio::test]
-async fn missing_result_and_text_id() {
+async fn missing_result_and_string_id() {
     let outcome = run_case("case \"create\": send({ id: String(id) }); return send;").await;
     assert_eq!(outcome.result.unwrap(), Value::Null);
 }
@@ -228,7 +228,7 @@ async fn invalid_json() {
 }
 
 #[tokio::test]
-async fn noise_before_and_between_is_ignored_with_a_warning() {
+async fn stray_output_logs_warning() {
     let bench = Bench::new(limits());
     let server = include_str!("testdata/server.ts")
         .replace("/* CASES */", "case \"create\": console.log(\"creating\"); console.log({ a: 1 }); return 1;");
@@ -243,7 +243,7 @@ async fn noise_before_and_between_is_ignored_with_a_warning() {
 }
 
 #[tokio::test]
-async fn noise_inside_an_answer() {
+async fn stray_output_inside_response() {
     let outcome = run_case(
         "case \"create\":
            write('{\"jsonrpc\":\"2.0\",\"id\":1,');
@@ -260,7 +260,7 @@ async fn noise_inside_an_answer() {
 }
 
 #[tokio::test]
-async fn noise_on_a_line_inside_a_pretty_printed_answer() {
+async fn stray_line_inside_pretty_printed_response() {
     let outcome = run_case(
         "case \"create\":
            write('{\\n  \"jsonrpc\": \"2.0\",\\n  \"id\": 1,\\n');
@@ -277,7 +277,7 @@ async fn noise_on_a_line_inside_a_pretty_printed_answer() {
 }
 
 #[tokio::test]
-async fn answer_of_ten_megabytes() {
+async fn ten_megabyte_response() {
     let outcome = run_case("case \"create\": return { text: \"x\".repeat(10 << 20), n: [1.10, \"é\"] };").await;
     let result = outcome.result.unwrap();
     assert_eq!(result["text"].as_str().unwrap().len(), 10 << 20);
@@ -285,7 +285,7 @@ async fn answer_of_ten_megabytes() {
 }
 
 #[tokio::test]
-async fn answer_beyond_the_limit() {
+async fn response_exceeds_size_limit() {
     let bench = Bench::new(Limits { message_bytes: 1 << 20, ..limits() });
     let spec = bench.script("case \"create\": return \"x\".repeat(2 << 20);");
     let outcome = run(bench, spec, "create").await;
@@ -296,7 +296,7 @@ async fn answer_beyond_the_limit() {
 }
 
 #[tokio::test]
-async fn long_lines_on_stderr_block_nothing() {
+async fn long_stderr_lines_do_not_block() {
     let outcome = run_case("case \"create\": console.error(\"x\".repeat(1 << 20)); return 1;").await;
     assert_eq!(*outcome.result.as_ref().unwrap(), json!(1));
     let logged: usize =
@@ -305,7 +305,7 @@ async fn long_lines_on_stderr_block_nothing() {
 }
 
 #[tokio::test]
-async fn no_answer_in_time() {
+async fn response_timeout() {
     let message = timeout_error(
         |limit| Limits { call: Some(limit), ..limits() },
         |bench| bench.script("case \"create\": console.error(\"still at it\"); await sleep(60000);"),
@@ -321,7 +321,7 @@ async fn no_answer_in_time() {
 }
 
 #[tokio::test]
-async fn unfinished_answer() {
+async fn incomplete_response() {
     let message = timeout_error(
         |limit| Limits { call: Some(limit), ..limits() },
         |bench| bench.script("case \"create\": write('{\"id\":1,\"result\":{\"a\":'); return send;"),
@@ -335,7 +335,7 @@ async fn unfinished_answer() {
 }
 
 #[tokio::test]
-async fn exit_in_mid_call() {
+async fn exit_during_call() {
     let outcome =
         run_case("case \"create\": console.error(\"giving up\"); write('{\"id\":1,\"result\":{\"a\":'); Deno.exit(3);")
             .await;
@@ -350,7 +350,7 @@ async fn exit_in_mid_call() {
 
 #[cfg(unix)]
 #[tokio::test]
-async fn output_closed() {
+async fn stdout_closed() {
     // A Deno script cannot really close its output, so a shell plays Deno: `sh run …` runs the file "run".
     let bench = Bench::new(limits());
     let mut spec = bench.script("");
@@ -362,7 +362,7 @@ async fn output_closed() {
 }
 
 #[tokio::test]
-async fn permission_denied_in_an_answer() {
+async fn permission_denied_in_response() {
     let outcome = run_case("case \"create\": Deno.writeTextFileSync(\"/etc/hosts\", \"\");").await;
     insta::assert_snapshot!(outcome.message(), @r#"
     Script script.ts is missing a permission: "create" failed: Requires write access to "/etc/hosts", run again with the --allow-write flag.
@@ -371,7 +371,7 @@ async fn permission_denied_in_an_answer() {
 }
 
 #[tokio::test]
-async fn permission_denied_behind_an_internal_error() {
+async fn permission_denied_behind_internal_error() {
     let outcome = run_case(
         "case \"create\":
            try { await fetch(\"https://example.com\"); } catch (error) { console.error(\"uncaught error\", error); }
@@ -385,7 +385,7 @@ async fn permission_denied_behind_an_internal_error() {
 }
 
 #[tokio::test]
-async fn permission_denied_at_the_start() {
+async fn permission_denied_at_startup() {
     insta::assert_snapshot!(run_raw("Deno.readTextFileSync(\"/etc/hosts\");\n").await.message(), @r#"
     Script script.ts is missing a permission: Startup failed: NotCapable: Requires read access to "/etc/hosts", run again with the --allow-read flag.
     hint: To grant access, add "read=/etc/hosts" to `permissions.allow` (Deno's flag --allow-read=/etc/hosts).
@@ -393,7 +393,7 @@ async fn permission_denied_at_the_start() {
 }
 
 #[tokio::test]
-async fn secrets_never_show() {
+async fn errors_redact_secrets() {
     let bench = Bench::new(limits());
     let spec = bench.script(
         "case \"create\":
@@ -413,7 +413,7 @@ async fn secrets_never_show() {
 }
 
 #[tokio::test]
-async fn half_an_object_on_standard_output_keeps_no_answer_back() {
+async fn unclosed_object_does_not_block_response() {
     for stray in ["{\"a\":", "{\"jsonrpc\":\"2.0\"", "{\"jsonrpc\":\"2.0\"}"] {
         let outcome = run_case(&format!("case \"create\": console.log('{stray}'); return {{ id: \"x\" }};")).await;
         assert_eq!(outcome.result.as_ref().unwrap(), &json!({ "id": "x" }), "{stray}");

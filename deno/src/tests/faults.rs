@@ -30,7 +30,7 @@ async fn gone(id: &Value) {
 const DIE: &str = "Deno.kill(Deno.pid, \"SIGKILL\");";
 
 #[tokio::test]
-async fn killed_while_it_starts() {
+async fn killed_during_startup() {
     let bench = Bench::new(limits());
     let spec = permitted(bench.raw_script(&format!("{DIE}\nawait new Promise(() => {{}});\n")));
     let error = call(&bench, &spec, "create").await.unwrap_err();
@@ -41,7 +41,7 @@ async fn killed_while_it_starts() {
 }
 
 #[tokio::test]
-async fn killed_during_a_call_while_idle_and_while_it_ends() {
+async fn killed_during_call_idle_and_shutdown() {
     let bench = Bench::new(limits());
     let dies =
         format!("case \"create\": {DIE} return;\ncase \"last\": globalThis.dies = true; return {{ pid: Deno.pid }};");
@@ -66,7 +66,7 @@ async fn killed_during_a_call_while_idle_and_while_it_ends() {
 }
 
 #[tokio::test]
-async fn what_it_has_started_ends_with_it() {
+async fn subprocesses_exit_with_script() {
     let bench = Bench::new(limits());
     let forks = "case \"fork\": return { pid: new Deno.Command(\"sleep\", { args: [\"600\"] }).spawn().pid };";
     let spec = permitted(bench.script(forks));
@@ -77,7 +77,7 @@ async fn what_it_has_started_ends_with_it() {
 }
 
 #[tokio::test]
-async fn floods_on_both_outputs_and_the_answer_behind_them() {
+async fn response_survives_output_flood() {
     let bench = Bench::new(limits());
     let flood = r#"
     case "create": {
@@ -94,7 +94,7 @@ async fn floods_on_both_outputs_and_the_answer_behind_them() {
 }
 
 #[tokio::test]
-async fn an_answer_of_a_hundred_megabytes() {
+async fn hundred_megabyte_response() {
     let bench = Bench::new(limits());
     let spec = bench.script("case \"create\": return { id: \"made\", state: { text: \"x\".repeat(100_000_000) } };");
     let answer = call(&bench, &spec, "create").await.unwrap();
@@ -104,7 +104,7 @@ async fn an_answer_of_a_hundred_megabytes() {
 }
 
 #[tokio::test]
-async fn a_damaged_answer_to_shutdown_is_nobodys_business() {
+async fn ignores_malformed_shutdown_response() {
     let bench = Bench::new(limits());
     let spec =
         bench.script("case \"shutdown\": write('{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":oh}\\n'); Deno.exit(0);");
@@ -125,7 +125,7 @@ fn cancellable(bench: &Bench, health: &str) -> ScriptSpec {
 }
 
 #[tokio::test]
-async fn a_script_that_wants_to_know_is_told_of_a_cancellation_and_may_still_answer() {
+async fn notifies_cancellable_script_and_accepts_response() {
     for health in ["{ ok: true, cancel: true }", "{ ok: true, cancel: true, concurrent: true }"] {
         let bench = Bench::new(limits());
         let spec = cancellable(&bench, health);
@@ -145,7 +145,7 @@ async fn a_script_that_wants_to_know_is_told_of_a_cancellation_and_may_still_ans
 }
 
 #[tokio::test]
-async fn a_script_that_does_not_want_to_know_is_not_told() {
+async fn skips_cancel_notification_unless_supported() {
     let bench = Bench::new(limits());
     let spec = cancellable(&bench, "{ ok: true }");
     let options = CallOptions { grace: Duration::from_millis(300), ..CallOptions::default() };
@@ -160,7 +160,7 @@ async fn a_script_that_does_not_want_to_know_is_not_told() {
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
-async fn a_script_that_finds_the_disk_full_says_so_and_goes_on() {
+async fn script_survives_full_disk_error() {
     let bench = Bench::new(limits());
     let writes = "case \"create\": Deno.writeTextFileSync(\"/dev/full\", \"x\"); return { id: \"made\" };";
     let spec = permitted(bench.script(writes));
@@ -173,7 +173,7 @@ async fn a_script_that_finds_the_disk_full_says_so_and_goes_on() {
 
 /// Sixteen scripts start concurrently. All respond, and no process remains.
 #[tokio::test]
-async fn sixteen_cold_starts_at_once() {
+async fn concurrent_cold_starts() {
     let bench = Bench::new(limits());
     let script = include_str!("testdata/server.ts");
     let specs: Vec<_> = (0..16)
@@ -213,10 +213,10 @@ fn with_full_disk(test: &str, folder: &Path) {
 }
 
 #[tokio::test]
-async fn a_full_disk_leaves_nothing_half() {
+async fn full_disk_leaves_no_partial_install() {
     use crate::install::{Cache, Installer, Source};
     let Some(folder) = std::env::var_os(FULL_DISK) else {
-        return with_full_disk("a_full_disk_leaves_nothing_half", tempfile::tempdir().unwrap().path());
+        return with_full_disk("full_disk_leaves_no_partial_install", tempfile::tempdir().unwrap().path());
     };
     let folder = Path::new(&folder);
     let server = Server::start(|asked| match asked.path.ends_with(".sha256sum") {
@@ -248,10 +248,10 @@ async fn call_downloaded(cache: &Path) -> Result<Value, String> {
 }
 
 #[tokio::test]
-async fn deno_without_room_for_downloads_says_so_and_goes_on_when_there_is_some() {
+async fn module_download_recovers_from_full_disk() {
     let Some(folder) = std::env::var_os(FULL_DISK) else {
         let folder = tempfile::tempdir().unwrap();
-        with_full_disk("deno_without_room_for_downloads_says_so_and_goes_on_when_there_is_some", folder.path());
+        with_full_disk("module_download_recovers_from_full_disk", folder.path());
         call_downloaded(folder.path()).await.unwrap();
         return;
     };
@@ -270,11 +270,11 @@ async fn deno_without_room_for_downloads_says_so_and_goes_on_when_there_is_some(
 }
 
 #[tokio::test]
-async fn a_script_of_this_machine_needs_no_room() {
+async fn local_script_runs_on_full_disk() {
     if std::env::var_os(FULL_DISK).is_none() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("script.ts"), include_str!("testdata/server.ts")).unwrap();
-        return with_full_disk("a_script_of_this_machine_needs_no_room", folder.path());
+        return with_full_disk("local_script_runs_on_full_disk", folder.path());
     }
     let folder = std::env::var(FULL_DISK).unwrap();
     let bench = Bench::new(limits());

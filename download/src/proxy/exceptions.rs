@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn matches_hosts_as_go_does() {
+    fn matches_hosts_like_go() {
         for (list, direct, proxied) in [
             ("", "localhost 127.0.0.1 127.9.9.9:8443 [::1]", "a.example localhost.example a.example."),
             ("x, *", "a.example 192.0.2.1", ""),

@@ -169,7 +169,7 @@ async fn served(builder: ProviderBuilder, lines: &Arc<Lines>) -> GetProviderSche
 }
 
 #[tokio::test]
-async fn f22_f23_marked_and_registered_by_hand_every_kind_is_the_same() {
+async fn matches_manual_registration() {
     use everything::{Store, Things, upper};
     let lines = Arc::new(Lines::default());
     let found = served(ProviderBuilder::new("all").discover_in(EVERYTHING), &lines).await;
@@ -206,7 +206,7 @@ async fn f22_f23_marked_and_registered_by_hand_every_kind_is_the_same() {
 }
 
 #[test]
-fn f24_discovering_twice_adds_nothing_and_modules_are_kept_apart() {
+fn is_idempotent_and_scoped_to_module() {
     let hub = Hub::new();
     assert_eq!(hub.discover(EVERYTHING).added.len(), 8);
     let again = hub.discover(EVERYTHING);
@@ -216,7 +216,7 @@ fn f24_discovering_twice_adds_nothing_and_modules_are_kept_apart() {
 }
 
 #[tokio::test]
-async fn f24_what_cannot_be_made_is_a_warning_and_the_others_are_served() {
+async fn skips_failed_constructors_with_warning() {
     let make: fn() -> Result<Component, String> = || Ok(Component::data_source(everything::Things));
     let marked = |name: &'static str, make| Marker::new(ComponentKind::DataSource, name, "here", make);
     let markers = [

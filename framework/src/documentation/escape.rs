@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn html_becomes_text_and_markdown_stays() {
+    fn escapes_html_and_preserves_markdown() {
         for (text, expected) in [
             ("<script>run()</script>", "&lt;script>run()&lt;/script>"),
             ("<!-- open\n`<code>` <name>", "&lt;!-- open\n`<code>` &lt;name>"),

@@ -26,7 +26,7 @@ fn paths(generated: &Generated) -> Vec<&str> {
 }
 
 #[test]
-fn markdown_loses_its_marks_and_nothing_else() {
+fn plain_text_strips_only_markup() {
     for (markdown, expected) in [
         ("# A title\n\nA **bold** word, `code * _x_`, and _more_.", "A title\nA bold word, code * _x_, and more."),
         ("See [the *guide*](https://example.com/a) or [below](#b).", "See the guide https://example.com/a or below."),
@@ -41,7 +41,7 @@ fn markdown_loses_its_marks_and_nothing_else() {
 }
 
 #[test]
-fn examples_are_shown_by_name_and_those_of_nothing_are_told() {
+fn sorts_examples_and_reports_orphans() {
     let generated = generate(&[
         ("examples/resources/some_thing/resource.tf", "first\n"),
         ("examples/resources/some_thing/resource_b.tf", "second\n"),
@@ -61,7 +61,7 @@ fn examples_are_shown_by_name_and_those_of_nothing_are_told() {
 }
 
 #[test]
-fn an_example_must_say_something_and_fit_the_resource() {
+fn rejects_empty_and_inapplicable_examples() {
     let identity = "examples/resources/some_thing/import-by-identity.tf";
     let empty = "examples/resources/some_thing/resource.tf";
     let generated = generate(&[(identity, "import {}"), (empty, " \n")]);
@@ -74,14 +74,14 @@ fn an_example_must_say_something_and_fit_the_resource() {
 }
 
 #[test]
-fn a_page_that_somebody_wrote_takes_the_place_of_the_generated_one() {
+fn custom_page_overrides_generated_page() {
     let generated = generate(&[("templates/resources/thing.md", "mine"), ("templates/guides/start.md", "guide")]);
     assert_eq!(paths(&generated), ["docs/guides/start.md", "docs/index.md", "docs/resources/thing.md"]);
     assert_eq!(generated.pages[2].text, "mine");
 }
 
 #[test]
-fn the_default_of_a_secret_is_not_shown() {
+fn omits_sensitive_defaults() {
     let annotations = Annotations { default: Some(Value::string("hunter2")), ..Annotations::default() };
     let key = Attribute {
         optional: true,
@@ -94,7 +94,7 @@ fn the_default_of_a_secret_is_not_shown() {
 }
 
 #[test]
-fn pages_that_the_registry_would_not_show_are_told() {
+fn reports_pages_exceeding_registry_limits() {
     let page = |number: usize, size: usize| Page { path: format!("docs/{number}.md"), text: "x".repeat(size) };
     let mut pages: Vec<Page> = (0..MOST_PAGES).map(|number| page(number, 1)).collect();
     pages[3] = page(3, LARGEST_PAGE - 1);
@@ -125,7 +125,7 @@ impl Drop for Folder {
 }
 
 #[test]
-fn what_is_on_disk_is_compared_and_only_generated_pages_are_removed() {
+fn detects_drift_and_removes_only_generated_pages() {
     let folder = Folder::new("disk");
     let pages = generate(&[]).pages;
     let expected = ["docs/index.md: missing", "docs/resources/thing.md: missing"].map(str::to_owned).to_vec();
@@ -148,7 +148,7 @@ fn what_is_on_disk_is_compared_and_only_generated_pages_are_removed() {
 }
 
 #[test]
-fn line_ends_of_windows_make_no_difference() {
+fn ignores_windows_line_endings() {
     let folder = Folder::new("line-ends");
     let pages = generate(&[]).pages;
     for page in &pages {

@@ -87,14 +87,14 @@ fn printed(number: Number) -> Number {
 
 proptest! {
     #[test]
-    fn f36_models_survive_as_values(model in everything()) {
+    fn round_trips_through_values(model in everything()) {
         let value = model.to_value();
         prop_assert!(value.ty().conforms_to(&Everything::ty()), "{:?}", value.ty());
         prop_assert_eq!(Everything::from_value(&value), Ok(model));
     }
 
     #[test]
-    fn f36_models_survive_the_wire(model in everything()) {
+    fn round_trips_through_wire_format(model in everything()) {
         let ty = Everything::ty();
         let bytes = denobridge_core::cty::msgpack::encode(&model.to_value(), &ty).unwrap();
         let value = denobridge_core::cty::msgpack::decode(&bytes, &ty).unwrap();
@@ -107,7 +107,7 @@ fn inner(port: Value) -> Value {
 }
 
 #[test]
-fn what_does_not_fit_is_named_as_users_write_it() {
+fn conversion_errors_include_attribute_path() {
     #[derive(Debug, Model)]
     #[allow(dead_code)]
     struct Outer {
@@ -137,7 +137,7 @@ fn what_does_not_fit_is_named_as_users_write_it() {
 }
 
 #[test]
-fn f44_checks_run_inside_collections_and_leave_the_unknown_alone() {
+fn checks_collection_elements_and_skips_unknowns() {
     #[derive(Model)]
     #[allow(dead_code)]
     struct Outer {
@@ -155,7 +155,7 @@ fn f44_checks_run_inside_collections_and_leave_the_unknown_alone() {
 }
 
 #[test]
-fn secrets_are_marked_and_doubles_without_a_number_are_not_hidden() {
+fn secrets_are_sensitive_and_nan_is_unknown() {
     assert_eq!(format!("{:?}", Secret::new("hunter2".to_owned()).to_value()), "(sensitive)");
     assert!(!f64::NAN.to_value().is_known());
 }

@@ -66,7 +66,7 @@ fn replacing(edit: PlanEdit) -> Vec<String> {
 }
 
 #[test]
-fn of_a_new_object_everything_computed_is_unknown_and_nothing_write_only_is_kept() {
+fn create_marks_computed_unknown_and_clears_write_only() {
     let config = thing("a", None, false, vec![rule(80, None)]).with_attribute("secret", Value::string("s"));
     let edit = start(config.clone(), null(), config);
     assert_eq!(edit.kind(), PlanKind::Create);
@@ -76,7 +76,7 @@ fn of_a_new_object_everything_computed_is_unknown_and_nothing_write_only_is_kept
 }
 
 #[test]
-fn without_a_change_nothing_is_unknown() {
+fn no_op_has_no_unknowns() {
     let prior = thing("a", Some(3), true, vec![rule(80, Some("h"))]);
     let edit = start(thing("a", None, false, vec![rule(80, None)]), prior.clone(), prior.clone());
     assert!(!edit.has_changes());
@@ -84,7 +84,7 @@ fn without_a_change_nothing_is_unknown() {
 }
 
 #[test]
-fn a_change_makes_computed_attributes_unknown_but_for_those_that_stay() {
+fn update_marks_computed_unknown_unless_preserved() {
     let prior = thing("a", Some(3), true, vec![rule(80, Some("h"))]);
     let config = thing("a", Some(4), false, vec![rule(80, None)]);
     let proposed = thing("a", Some(4), true, vec![rule(80, Some("h"))]);
@@ -96,14 +96,14 @@ fn a_change_makes_computed_attributes_unknown_but_for_those_that_stay() {
 }
 
 #[test]
-fn annotated_attributes_replace_where_they_differ() {
+fn changed_annotated_attributes_force_replacement() {
     let prior = thing("a", Some(3), true, vec![]);
     let edit = start(thing("b", None, false, vec![]), prior, thing("b", Some(3), true, vec![]));
     assert_eq!(replacing(edit), ["name"]);
 }
 
 #[test]
-fn what_requires_replacement_is_sorted_and_said_once() {
+fn replace_paths_are_sorted_and_deduplicated() {
     let prior = thing("a", Some(3), true, vec![]);
     let mut edit = start(thing("b", None, false, vec![]), prior, thing("b", Some(3), true, vec![]));
     for name in ["size", "name", "id", "size"] {
@@ -113,7 +113,7 @@ fn what_requires_replacement_is_sorted_and_said_once() {
 }
 
 #[test]
-fn a_resource_can_see_a_change_that_nobody_else_sees_and_take_one_back() {
+fn resource_can_force_and_suppress_changes() {
     let prior = thing("a", Some(3), true, vec![]);
     let mut edit = start(thing("a", Some(3), false, vec![]), prior.clone(), prior.clone());
     edit.expect_changes();
@@ -126,7 +126,7 @@ fn a_resource_can_see_a_change_that_nobody_else_sees_and_take_one_back() {
 }
 
 #[test]
-fn a_deletion_plans_null() {
+fn delete_plans_null() {
     let mut edit = start(null(), thing("a", Some(3), true, vec![]), null());
     assert_eq!(edit.kind(), PlanKind::Delete);
     edit.expect_changes();
@@ -134,7 +134,7 @@ fn a_deletion_plans_null() {
 }
 
 #[test]
-fn what_is_computed_in_an_element_of_a_set_is_unknown_until_it_has_a_value() {
+fn unset_computed_values_in_sets_are_unknown() {
     let parts = vec![
         attribute("port", Type::Number, |a| a.required = true),
         attribute("handle", Type::String, |a| a.computed = true),
@@ -208,7 +208,7 @@ fn rule_type() -> Type {
 }
 
 #[test]
-fn what_replaces_does_so_while_what_it_is_in_is_unknown() {
+fn unknown_parent_forces_replacement() {
     let replaces = Arc::new(Annotations { replaces: true, ..Annotations::default() });
     let size = attribute("size", Type::Number, |a| (a.optional, a.annotations) = (true, Some(replaces)));
     let disk = Attribute { optional: true, ..Attribute::nested("disk", Nesting::Single, vec![size]) };
@@ -285,7 +285,7 @@ fn sized(size: Option<i32>) -> Value {
 }
 
 #[test]
-fn defaults_are_planned_wherever_the_configuration_says_nothing() {
+fn defaults_apply_in_every_nesting() {
     let default = |a: &mut Attribute| {
         let annotations = Annotations { default: Some(Value::number(5)), ..Annotations::default() };
         a.annotations = Some(Arc::new(annotations));
@@ -305,7 +305,7 @@ fn defaults_are_planned_wherever_the_configuration_says_nothing() {
 }
 
 #[test]
-fn a_configuration_has_what_a_user_writes_and_nothing_else() {
+fn generated_config_has_only_configurable_attributes() {
     type Flag = fn(&mut Attribute);
     let flags: [(Flag, bool); 6] = [
         (|_| {}, true),

@@ -130,7 +130,7 @@ fn by_definitions() -> Schema {
 }
 
 #[test]
-fn f27_three_styles_give_one_schema() {
+fn all_definition_styles_are_equivalent() {
     let schema = Server::schema(0);
     assert_eq!(schema, by_functions());
     assert_eq!(schema, by_definitions());
@@ -143,7 +143,7 @@ fn flags(attribute: &Attribute) -> String {
 }
 
 #[test]
-fn f29_flags_are_settled_and_contradictions_refused() {
+fn resolves_flags_and_rejects_conflicts() {
     use SchemaFault::*;
     let table = [
         (string("a"), "o", vec![]),
@@ -173,7 +173,7 @@ fn f29_flags_are_settled_and_contradictions_refused() {
 }
 
 #[test]
-fn f31_all_faults_are_told_at_once_with_their_paths() {
+fn reports_all_errors_with_paths() {
     let schema = resource([
         string("Name").required(),
         string("count"),
@@ -212,7 +212,7 @@ fn f31_all_faults_are_told_at_once_with_their_paths() {
 }
 
 #[test]
-fn an_identity_is_flat_and_useful_at_import() {
+fn identity_is_flat_with_import_flags() {
     let schema = identity([string("region"), map("tags", Type::String).required()]);
     assert!(schema.attributes[0].optional_for_import && schema.attributes[1].required_for_import);
     let problems = check_identity("identity of x", &schema);
@@ -249,7 +249,7 @@ fn sample(ty: &Type) -> Value {
 
 proptest! {
     #[test]
-    fn f32_values_of_generated_schemas_are_held_to_them(ty in any_type(), nested in any_type(), max in 1u64..3) {
+    fn validates_values_against_random_schemas(ty in any_type(), nested in any_type(), max in 1u64..3) {
         let block = resource([
             attribute("needed", ty.clone()).required(),
             attribute("free", ty.clone()),

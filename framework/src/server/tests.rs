@@ -143,7 +143,7 @@ fn summaries(diagnostics: &Diagnostics) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn names_and_capabilities_agree_everywhere() {
+async fn metadata_matches_schema() {
     let provider = provider();
     let metadata = provider.get_metadata(&Call::new(), GetMetadataRequest {}).await.unwrap();
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
@@ -154,14 +154,14 @@ async fn names_and_capabilities_agree_everywhere() {
 }
 
 #[test]
-fn two_components_of_one_name_are_refused() {
+fn rejects_duplicate_component_names() {
     let builder = ProviderBuilder::new("test").resource(TYPE, Box::new(Thing)).resource(TYPE, Box::new(Thing));
     let error = builder.build().map(|_| ()).unwrap_err();
     assert!(matches!(&error, BuildError::Duplicate { name, .. } if name == TYPE), "{error}");
 }
 
 #[tokio::test]
-async fn a_type_that_is_not_there_is_a_diagnostic() {
+async fn unknown_type_returns_diagnostic() {
     for (type_name, summary) in [("", "Invalid request"), ("test_other", "Resource type not found")] {
         let request = ReadResourceRequest { type_name: type_name.into(), ..Default::default() };
         let response = provider().read_resource(&Call::new(), request).await.unwrap();
@@ -170,7 +170,7 @@ async fn a_type_that_is_not_there_is_a_diagnostic() {
 }
 
 #[tokio::test]
-async fn creation_update_and_deletion_are_told_apart_by_what_is_null() {
+async fn null_states_select_the_operation() {
     let response = create("a").await;
     assert_eq!(state(&response.new_state), made("a"));
     assert_eq!(response.private, Bytes::from_static(br#"{"made":"dHJ1ZQ==","old":"dHJ1ZQ=="}"#));
@@ -181,7 +181,7 @@ async fn creation_update_and_deletion_are_told_apart_by_what_is_null() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_decoded_is_no_deletion() {
+async fn undecodable_plan_does_not_delete() {
     let broken = DynamicValue::MessagePack(Bytes::from_static(&[0xff]));
     let request = ApplyResourceChangeRequest {
         type_name: TYPE.into(),
@@ -195,7 +195,7 @@ async fn what_cannot_be_decoded_is_no_deletion() {
 }
 
 #[tokio::test]
-async fn a_panic_is_a_diagnostic() {
+async fn panic_becomes_diagnostic() {
     let response = create("panic").await;
     assert!(response.new_state.is_null());
     let diagnostic = response.diagnostics.iter().next().unwrap();
@@ -204,14 +204,14 @@ async fn a_panic_is_a_diagnostic() {
 }
 
 #[tokio::test]
-async fn state_and_errors_come_together() {
+async fn returns_partial_state_with_errors() {
     let response = create("half").await;
     assert_eq!(state(&response.new_state), made("half"));
     assert_eq!(summaries(&response.diagnostics), ["half made"]);
 }
 
 #[tokio::test]
-async fn what_is_unknown_after_apply_is_null_and_an_error() {
+async fn unknown_after_apply_becomes_null_with_error() {
     let response = create("unknown").await;
     assert_eq!(state(&response.new_state), thing("unknown", Value::null(Type::String)));
     let diagnostic = response.diagnostics.iter().next().unwrap();
@@ -219,13 +219,13 @@ async fn what_is_unknown_after_apply_is_null_and_an_error() {
 }
 
 #[tokio::test]
-async fn neither_a_state_nor_an_error_is_an_error() {
+async fn missing_state_without_error_fails() {
     let response = create("nothing").await;
     assert!(response.new_state.is_null() && response.diagnostics.has_errors());
 }
 
 #[tokio::test]
-async fn failed_changes_leave_the_object_as_it_was() {
+async fn failed_changes_keep_prior_state() {
     let response = apply(made("a"), thing("refused", Value::unknown(Type::String))).await;
     assert_eq!(state(&response.new_state), made("a"));
     assert_eq!(response.private, Bytes::from_static(br#"{"old":"dHJ1ZQ=="}"#));
@@ -235,7 +235,7 @@ async fn failed_changes_leave_the_object_as_it_was() {
 }
 
 #[tokio::test]
-async fn secrets_leave_with_a_mark() {
+async fn marks_secrets_in_responses() {
     let response = create("a").await;
     let DynamicValue::Value(value) = &response.new_state else { panic!("it is not encoded") };
     assert_eq!(value.attribute("secret").unwrap().marks(), Marks::SENSITIVE);
@@ -249,7 +249,7 @@ async fn read(name: &str) -> ReadResourceResponse {
 }
 
 #[tokio::test]
-async fn a_read_gives_private_data_back_and_keeps_what_it_cannot_reach() {
+async fn read_preserves_private_data_and_unreachable_objects() {
     for (name, exists, summary) in [
         ("a", true, None),
         ("gone", false, None),
@@ -276,7 +276,7 @@ async fn plan(name: &str) -> PlanResourceChangeResponse {
 }
 
 #[tokio::test]
-async fn an_invalid_configuration_is_not_planned() {
+async fn plan_rejects_invalid_config() {
     let response = plan("invalid").await;
     assert!(response.planned_state.is_null());
     assert_eq!(summaries(&response.diagnostics), ["invalid name"]);
@@ -292,14 +292,14 @@ async fn upgrade(version: i64, json: &'static str) -> UpgradeResourceStateRespon
 }
 
 #[tokio::test]
-async fn a_state_of_this_version_may_have_other_attributes() {
+async fn current_version_tolerates_different_attributes() {
     let response = upgrade(2, r#"{"name":"a","of_later":1}"#).await;
     assert!(response.diagnostics.is_empty(), "{:?}", response.diagnostics);
     assert_eq!(state(&response.upgraded_state), thing("a", Value::null(Type::String)));
 }
 
 #[tokio::test]
-async fn states_that_cannot_be_read_are_named() {
+async fn reports_unreadable_states() {
     for (version, json, summary) in [
         (1, "{}", "Unable to upgrade resource state"),
         (3, "{}", "State was written by a newer provider version"),
@@ -313,7 +313,7 @@ async fn states_that_cannot_be_read_are_named() {
 }
 
 #[tokio::test]
-async fn a_state_of_another_type_is_told_with_what_to_do() {
+async fn state_type_mismatch_suggests_fix() {
     let response = upgrade(2, r#"{"name":[]}"#).await;
     let detail = &response.diagnostics.iter().next().unwrap().detail;
     assert!(
@@ -324,7 +324,7 @@ async fn a_state_of_another_type_is_told_with_what_to_do() {
 }
 
 #[tokio::test]
-async fn an_import_brings_state_and_private_data() {
+async fn import_returns_state_and_private_data() {
     let request = ImportResourceStateRequest { type_name: TYPE.into(), id: "a".to_owned(), ..Default::default() };
     let response = provider().import_resource_state(&Call::new(), request).await.unwrap();
     let imported = &response.imported_resources[0];
@@ -333,7 +333,7 @@ async fn an_import_brings_state_and_private_data() {
 }
 
 #[tokio::test]
-async fn stopping_ends_what_runs_and_nothing_else() {
+async fn stop_cancels_only_running_operations() {
     let provider = Arc::new(provider());
     let running = tokio::spawn({
         let provider = Arc::clone(&provider);

@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn each_set_element_is_compared_only_with_its_own_versions() {
+    fn set_elements_compare_only_with_candidates() {
         let [held, exact] = ["0.01", EXACT]
             .map(|digits| Value::set(Type::Number, (1..=100).map(|tens| number(&format!("{tens}{digits}")))));
         assert_eq!(complete(held.clone(), &held, &exact), exact);
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_double_has_no_room_for_is_kept_wherever_it_is() {
+    fn restores_digits_in_every_nesting() {
         for text in [EXACT, "0.25", "340282346638528859811704183484516925440"] {
             let completed = completed(&prices(text), |_| ());
             assert_eq!(completed.attribute("secret").map(Value::marks), Some(Marks::SENSITIVE));
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_provider_has_changed_stays_changed() {
+    fn preserves_provider_changes() {
         let attribute = |change: fn(&mut Prices), name: &str| {
             completed(&prices(EXACT), change).attribute(name).unwrap().clone().without_marks_deep()
         };
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn elements_of_a_set_stay_apart() {
+    fn set_elements_stay_distinct() {
         let set = |texts: &[&str]| Value::set(Type::Number, texts.iter().map(|text| number(text)));
         let (exact, held) = (set(&[EXACT, "0.5", "7"]), set(&["0.01", "0.5", "7"]));
         assert_eq!(complete(set(&["0.01", "7"]), &held, &exact), set(&[EXACT, "7"]));

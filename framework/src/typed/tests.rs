@@ -63,7 +63,7 @@ fn done<T>(step: Step<T>) -> T {
 }
 
 #[tokio::test]
-async fn f3_without_an_update_any_change_replaces_and_import_goes_by_id() {
+async fn defaults_to_replacement_and_import_by_id() {
     let host = host().await;
     let thing = host.resource("test_thing", "one").unwrap();
     let config = thing.config(&named("a")).unwrap();
@@ -86,7 +86,7 @@ async fn f3_without_an_update_any_change_replaces_and_import_goes_by_id() {
 }
 
 #[tokio::test]
-async fn what_failed_halfway_is_kept() {
+async fn partial_create_keeps_tainted_state() {
     let host = host().await;
     let thing = host.resource("test_thing", "one").unwrap();
     let config = thing.config(&named("half")).unwrap();
@@ -120,7 +120,7 @@ impl Resource for HandWritten {
 }
 
 #[test]
-fn f2_a_schema_that_disagrees_with_its_model_is_refused_with_all_faults() {
+fn reports_all_schema_model_mismatches() {
     let schema = resource_schema([number("id").computed(), list("Tags", Type::Dynamic)]).build();
     let error = ProviderBuilder::new("test").add_resource("test_thing", HandWritten(schema)).build().err().unwrap();
     let BuildError::Schema { problems, .. } = &error else { panic!("{error}") };
@@ -144,7 +144,7 @@ fn f2_a_schema_that_disagrees_with_its_model_is_refused_with_all_faults() {
 }
 
 #[test]
-fn f45_changes_are_told_with_old_and_new() {
+fn changes_include_old_and_new_values() {
     let object = |a: i64, b: i64| Value::object([("a", Value::number(a)), ("b", Value::number(b))]);
     let changed = changes(&object(1, 2), &object(1, 3));
     assert_eq!(changed.len(), 1);

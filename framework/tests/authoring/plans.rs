@@ -61,7 +61,7 @@ async fn replacement_works_in_every_nesting() {
 }
 
 #[tokio::test]
-async fn value_that_moves_between_set_elements_replaces() {
+async fn moving_value_between_set_elements_replaces() {
     let host = start(provider(Stored::<Disks>(|model| model))).await;
     // Each word is the zone and the label of one disk.
     let disks = |name: &str, words: &str| {
@@ -135,7 +135,7 @@ async fn condition_selects_replacements() {
 }
 
 #[tokio::test]
-async fn default_returns_to_a_set_element() {
+async fn restores_default_in_set_element() {
     let steps = [
         (json!({"rule": [{"port": 1, "weight": 5}, {"port": 2}]}), Create),
         (json!({"rule": [{"port": 1}, {"port": 2}]}), Update),
@@ -214,7 +214,7 @@ fn normalize(model: Spellings) -> Spellings {
 }
 
 #[tokio::test]
-async fn other_spellings_are_not_changes() {
+async fn equivalent_values_are_not_changes() {
     let host = start(provider(Stored(normalize))).await;
     for (name, [first, same, other], action) in [
         ("policy", [json!(r#"{"a": 1.0, "b": 2}"#), json!(r#"{"b":2,"a":1}"#), json!(r#"{"a": "1", "b": 2}"#)], Update),

@@ -25,7 +25,7 @@ const SEEDS: [&[u8]; 16] = [
 ];
 
 /// A seed with a few mutated bytes.
-fn nearly_right() -> impl Strategy<Value = Vec<u8>> {
+fn mutated_seed() -> impl Strategy<Value = Vec<u8>> {
     let change = (any::<Index>(), any::<Index>(), vec(any::<u8>(), 0..3));
     (select(&SEEDS[..]), vec(change, 0..4), proptest::option::of(0..4_u8)).prop_map(|(seed, changes, version)| {
         let mut input = seed.to_vec();
@@ -43,55 +43,55 @@ fn nearly_right() -> impl Strategy<Value = Vec<u8>> {
 }
 
 fn input() -> impl Strategy<Value = Vec<u8>> {
-    prop_oneof![1 => vec(any::<u8>(), 0..80), 4 => nearly_right()]
+    prop_oneof![1 => vec(any::<u8>(), 0..80), 4 => mutated_seed()]
 }
 
 /// Cases enough to reach most branches, in a second or so.
-fn bounded() -> ProptestConfig {
+fn bounded_config() -> ProptestConfig {
     let config = ProptestConfig { failure_persistence: None, ..ProptestConfig::default() };
     ProptestConfig { cases: config.cases.max(2_000), ..config }
 }
 
 proptest! {
     // More cases for a long run: PROPTEST_CASES=50000.
-    #![proptest_config(bounded())]
+    #![proptest_config(bounded_config())]
 
     #[test]
-    fn msgpack(input in input()) {
+    fn msgpack_round_trips(input in input()) {
         denobridge_properties::msgpack(&input);
     }
 
     #[test]
-    fn json(input in input()) {
+    fn json_round_trips(input in input()) {
         denobridge_properties::json(&input);
     }
 
     #[test]
-    fn type_json(input in input()) {
+    fn type_json_round_trips(input in input()) {
         denobridge_properties::type_json(&input);
     }
 
     #[test]
-    fn handshake(input in input()) {
+    fn handshake_parser_never_panics(input in input()) {
         denobridge_properties::handshake(&input);
     }
 
     #[test]
-    fn raw_state(input in input()) {
+    fn state_upgrade_is_valid_or_fails(input in input()) {
         denobridge_properties::raw_state(&input);
     }
 }
 
 /// Too many digits for a seed to become one by chance.
 #[test]
-fn a_number_that_is_printed_shorter_is_no_difference() {
+fn shortened_doubles_round_trip() {
     denobridge_properties::msgpack(b"\"number\"\0\xb310000000000000.4375");
     denobridge_properties::json(b"\"number\"\x0010000000000000.4375");
 }
 
 /// The seeds must be valid, so that mutations get past the first checks.
 #[test]
-fn the_seeds_are_read() {
+fn seeds_satisfy_properties() {
     for seed in SEEDS {
         denobridge_properties::msgpack(seed);
         denobridge_properties::json(seed);

@@ -144,7 +144,7 @@ mod tests {
     const OPEN: (&str, &str) = (GATE, "1");
 
     #[test]
-    fn m06_a_file_that_is_found_needs_the_gate() {
+    fn discovered_file_requires_opt_in() {
         let home = Home::with(&["project/integrations.toml"]);
         assert_eq!(home.find(&[OPEN], None), Ok(home.file("project/integrations.toml")));
         let gated = Discovery::Gated(home.folder.path().join("project/integrations.toml"));
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn m06_a_file_that_is_named_needs_no_gate_and_comes_first() {
+    fn explicit_file_takes_precedence_without_opt_in() {
         let home = Home::with(&["project/integrations.toml"]);
         assert_eq!(home.find(&[], Some("mine.json")), Ok(home.file("project/module/mine.json")));
         assert_eq!(home.find(&[(VARIABLE, "../ci.hcl")], Some("x.json")), Ok(home.file("project/module/../ci.hcl")));
@@ -162,7 +162,7 @@ mod tests {
 
     #[test]
     #[cfg(all(unix, not(target_os = "macos")))]
-    fn m06_the_nearest_folder_comes_first_and_the_users_directory_last() {
+    fn prefers_nearest_folder_over_user_directory() {
         let home = Home::with(&["integrations.hcl", "settings/denobridge/integrations.json"]);
         assert_eq!(home.find(&[OPEN], None), Ok(home.file("integrations.hcl")));
         let home = Home::with(&["settings/denobridge/integrations.json"]);
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn m06_several_files_in_one_folder_are_an_error() {
+    fn rejects_multiple_files_in_one_folder() {
         let home = Home::with(&["project/integrations.toml", "project/integrations.hcl"]);
         let error = home.find(&[OPEN], None).unwrap_err().to_string();
         insta::assert_snapshot!(error.replace(&home.folder.path().display().to_string(), "HOME").replace('\\', "/"));

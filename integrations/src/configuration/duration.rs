@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn m01_times_are_written_as_go_writes_them() {
+    fn parses_go_style_durations() {
         let milliseconds = |text| parse(text).map(|time| time.as_millis());
         assert_eq!(milliseconds("2s"), Ok(2_000));
         assert_eq!(milliseconds("500ms"), Ok(500));
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn m02_what_is_no_time_is_told() {
+    fn rejects_invalid_durations() {
         for (text, reason) in [
             ("", BadDuration::Form),
             ("soon", BadDuration::Form),

@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn m05_what_belongs_to_others_is_not_inherited() {
+    fn credentials_are_not_inherited() {
         let others = [
             "TF_VAR_db_password",
             "TF_VAR_region",
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn m05_everything_else_is_inherited_and_what_is_set_wins() {
+    fn explicit_variables_override_inherited_ones() {
         let usual = ["AWS_REGION=eu", "HOME=/home/me", "PATH=/bin", "PWD=/", "TF_WORKSPACE=w", "TOKENIZERS=1"];
         assert_eq!(given(&Environment::default(), &usual), usual);
         let set = [("PATH", "/opt/bin"), ("VAULT_TOKEN", "mine")].map(|(name, value)| (name.into(), value.into()));
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn m05_a_list_of_what_is_inherited_is_taken_at_its_word() {
+    fn allowlist_overrides_default_filter() {
         let environment = Environment { only: Some(vec!["PATH".into(), "GITHUB_TOKEN".into()]), ..Default::default() };
         assert_eq!(
             given(&environment, &["PATH=/bin", "HOME=/", "GITHUB_TOKEN=wanted", "PATHS=/"]),

@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn m01_permissions_come_in_four_forms() {
+    fn accepts_all_four_formats() {
         for good in [
             json!("all"),
             json!("none"),

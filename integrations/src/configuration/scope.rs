@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn m03_a_provider_is_known_by_its_name_or_its_address() {
+    fn matches_provider_by_name_or_address() {
         let spellings = [
             "random",
             "HashiCorp/Random",
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn publishers_are_compared_only_when_both_are_known() {
+    fn compares_publishers_only_when_both_known() {
         for entry in ["other/random", "example.com/hashicorp/random", "example.com/local/random"] {
             assert!(!matches(entry, "registry.terraform.io/hashicorp/random"), "{entry}");
             assert!(matches(entry, entry) && matches(entry, "random"), "{entry}");
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn m02_what_cannot_be_a_provider_is_none() {
+    fn rejects_invalid_provider_names() {
         assert!(is_provider("random") && is_provider("localhost:8080/a/b"));
         for text in ["", "a//b", "a/b/c/d", "a b", "/a", "https://a"] {
             assert!(!is_provider(text), "{text:?}");

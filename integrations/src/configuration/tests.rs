@@ -127,7 +127,7 @@ fn errors(name: &str, text: &str) -> String {
 }
 
 #[test]
-fn m01_the_proposals_example_is_read_field_by_field() {
+fn parses_proposal_example() {
     let mut configuration = read("/project/integrations.hcl", PROPOSED).unwrap();
     for integration in &mut configuration.integrations {
         // On Windows it has a drive.
@@ -140,7 +140,7 @@ fn m01_the_proposals_example_is_read_field_by_field() {
 }
 
 #[test]
-fn m01_the_three_syntaxes_say_the_same() {
+fn toml_json_and_hcl_are_equivalent() {
     let configuration = read("p/i.toml", EVERYTHING_IN_TOML).unwrap();
     assert_eq!(read("p/i.json", EVERYTHING_IN_JSON).unwrap(), configuration);
     assert_eq!(read("p/i.hcl", EVERYTHING_IN_HCL).unwrap(), configuration);
@@ -167,14 +167,14 @@ fn m01_the_three_syntaxes_say_the_same() {
 }
 
 #[test]
-fn m01_a_script_without_permissions_has_none() {
+fn scripts_default_to_no_permissions() {
     let configuration = read("i.toml", "[[integration]]\nname = \"a\"\nscript = \"a.ts\"\n").unwrap();
     let permissions = json!("none");
     assert_eq!(configuration.integrations[0].program, Program::Script { script: "a.ts".into(), permissions });
 }
 
 #[test]
-fn m02_everything_that_is_wrong_in_toml_is_told_with_its_line() {
+fn reports_all_toml_errors_with_lines() {
     let text = r#"
 reports = "r"
 
@@ -227,7 +227,7 @@ attributes = ["a", 1]
 }
 
 #[test]
-fn m02_everything_that_is_wrong_in_json_is_told_with_its_line() {
+fn reports_all_json_errors_with_lines() {
     let text = r#"{
   "integration": [
     {
@@ -251,7 +251,7 @@ fn m02_everything_that_is_wrong_in_json_is_told_with_its_line() {
 }
 
 #[test]
-fn m02_everything_that_is_wrong_in_hcl_is_told_with_its_line() {
+fn reports_all_hcl_errors_with_lines() {
     let text = r#"
 terraform {
   required_version = ">= 1.0"
@@ -276,7 +276,7 @@ provider "aws" {}
 }
 
 #[test]
-fn m02_a_text_that_does_not_follow_its_syntax_is_told() {
+fn reports_syntax_errors() {
     let texts = [
         ("a.toml", "[[integration]]\nname = \n"),
         ("a.json", "{\n  \"integration\": [,]\n}"),
@@ -295,7 +295,7 @@ fn m02_a_text_that_does_not_follow_its_syntax_is_told() {
 }
 
 #[test]
-fn m02_values_that_are_nested_too_deeply_are_told() {
+fn rejects_deeply_nested_values() {
     let deep = |depth: usize| ("[".repeat(depth), "]".repeat(depth));
     for (name, before, after) in
         [("a.toml", "settings = ", ""), ("a.json", "{\"settings\":", "}"), ("a.hcl", "settings = ", "\n")]
@@ -309,7 +309,7 @@ fn m02_values_that_are_nested_too_deeply_are_told() {
 }
 
 #[test]
-fn m04_integrations_come_in_the_order_of_the_file() {
+fn preserves_declaration_order() {
     let toml: String =
         ["c", "a", "b"].map(|name| format!("[[integration]]\nname = \"{name}\"\ncommand = [\"x\"]\n")).concat();
     let hcl: String =
@@ -321,7 +321,7 @@ fn m04_integrations_come_in_the_order_of_the_file() {
 }
 
 #[test]
-fn a_file_without_integrations_is_one() {
+fn accepts_file_without_integrations() {
     for (name, text) in [
         ("i.toml", ""),
         ("i.json", "{}"),
@@ -336,7 +336,7 @@ fn a_file_without_integrations_is_one() {
 proptest! {
     /// Of whatever is in a file, in any syntax, the outcome is a configuration or a list of faults.
     #[test]
-    fn m02_no_file_makes_us_fall(
+    fn arbitrary_input_never_panics(
         text in r#"([a-z"{}\[\]=,<\-\\#/*\n .0-9u$:é]|integration|name|command|timeout|env|scope|<<E\n|\$\{|"x"|\[\[)*"#,
         name in "a\\.(toml|json|hcl)",
     ) {
@@ -347,7 +347,7 @@ proptest! {
 }
 
 #[test]
-fn the_report_table_is_read_in_every_syntax() {
+fn parses_report_table_in_every_syntax() {
     for (path, text) in [
         ("/p/i.toml", "[report]\ndirectory = 'out'\nvalues = 'none'"),
         ("/p/i.json", r#"{"report": {"directory": "out", "values": "none"}}"#),

@@ -21,7 +21,7 @@ fn said(status: Status, action: Option<RequestedAction>) -> Result<HookResult, F
 
 /// The table of `docs/reference/integration-protocol.md`: for each of pass, warn, fail, halt and a fault, what becomes of it.
 #[test]
-fn m24_m26_the_table_of_effects() {
+fn effects_match_documented_table() {
     use Effect::{Denied, DeniedAndHalt, Error, Noted, Verdict, Warning, WarningAndHalt};
     let answers = [
         said(Status::Pass, None),
@@ -53,7 +53,7 @@ fn m24_m26_the_table_of_effects() {
 }
 
 #[test]
-fn m43_metadata_has_limits() {
+fn enforces_metadata_limits() {
     let refused = |metadata: Json| {
         let Json::Object(metadata) = metadata else { panic!("no object") };
         Metadata::default().keep(&"fake".into(), Some(&metadata)).1
@@ -69,7 +69,7 @@ fn m43_metadata_has_limits() {
 }
 
 #[test]
-fn m43_all_metadata_of_an_integration_has_a_limit() {
+fn limits_total_metadata_per_integration() {
     let metadata = Map::from_iter([("a".to_owned(), json!("x".repeat(16_000)))]);
     let (all, name): (_, Arc<str>) = (Metadata::default(), "fake".into());
     let kept = (0..100).filter(|_| all.keep(&name, Some(&metadata)).0.is_some()).count();

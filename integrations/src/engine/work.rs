@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_is_under_way_is_cut_off() {
+    fn stop_interrupts_only_in_flight_calls() {
         let work = Work::default();
         drop(work.begin(&Call::new()));
         work.stop();
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn a_call_that_ended_because_it_was_cancelled_was_cut_off() {
+    fn cancelled_call_counts_as_interrupted() {
         let (work, cancellation) = (Work::default(), CancellationToken::new());
         let under_way = work.begin(&Call::new().with_cancellation(cancellation.clone()));
         cancellation.cancel();

@@ -156,7 +156,7 @@ mod tests {
     use super::type_and_name;
 
     #[test]
-    fn the_type_and_name_of_a_urn() {
+    fn parses_urn_type_and_name() {
         assert_eq!(type_and_name("urn:pulumi:dev::shop::a:b:C$d:e:F::web::1"), Some(("d:e:F", "web::1")));
         assert_eq!(type_and_name("urn:pulumi:dev::shop::d:e:F::web"), Some(("d:e:F", "web")));
         assert_eq!(type_and_name("aws_instance.web"), None);

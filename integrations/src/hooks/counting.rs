@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_summary_names_what_there_is() {
+    fn summary_lists_nonzero_counts() {
         let mut counts = Counts::default();
         assert_eq!(counts.summary(false), "no changes");
         for action in [Action::Create, Action::Create, Action::Delete, Action::NoOp, Action::Replace] {

@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn filter_entries_that_cannot_match_are_reported() {
+    fn reports_unmatchable_filter_entries() {
         let filter = json!({"types": ["aws_db", "aws_dv", "aws:rds:Db", "gcp_db", "x*"], "actions": ["replace"]});
         let hooks = ["post-plan", "pre-apply"];
         let answer = json!({"name": "x", "version": "1", "subscribed_hooks": hooks, "filter": filter});
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn m09_effective_hooks_are_subscribed_and_possible_in_either_spelling() {
+    fn intersects_subscribed_and_available_hooks() {
         let subscribed = json!(["pre-plan", "post_plan_resource", "post-apply", "pre-destroy"]);
         let agreement = agreed(&subscribed, &[Hook::PrePlan, Hook::PostPlan, Hook::PreApply]);
         assert_eq!(asked(&agreement), [Hook::PrePlan, Hook::PostPlan]);
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_filter_restricts_only_what_it_names() {
+    fn filter_restricts_only_specified_fields() {
         let answer = |filter| json!({"name": "x", "version": "1", "subscribed_hooks": ["pre-apply"], "filter": filter});
         let wants = |filter, type_name, action| {
             let possible = [Hook::PreApply].into_iter().collect();
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn m10_answers_that_are_none() {
+    fn rejects_invalid_initialize_responses() {
         let failure = |answer| Agreement::of(answer, Hooks::default(), &Known::default()).unwrap_err().to_string();
         let error = RpcError { code: -32000, message: "no licence".into() };
         let told = [

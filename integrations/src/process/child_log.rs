@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_flood_is_cut_to_a_rate_and_what_is_left_out_is_counted() {
+    fn rate_limit_counts_dropped_lines() {
         let limits = Limits { log_burst: 3, log_rate: 2, ..Limits::default() };
         let mut allowance = Allowance::new(&limits);
         let start = allowance.since;

@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn what_lines_mean() {
+    fn classifies_stdout_lines() {
         let answer = |id, result| Incoming::Response { id, answer: Ok(result) };
         assert_eq!(parse(b" \r"), Incoming::Blank);
         assert_eq!(parse(br#"{"jsonrpc":"2.0","id":3,"result":null,"more":1}"#), answer(3, Json::Null));
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn m33_what_is_no_message_is_told_with_what_it_is() {
+    fn describes_invalid_messages() {
         let deep = "[".repeat(1000);
         let told: Vec<String> = [
             "Policy daemon 1.2 ready \u{1b}[1m",

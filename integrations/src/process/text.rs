@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn m23_both_forms_of_messages_merge_into_single_lines() {
+    fn merges_message_fields_into_single_lines() {
         assert_eq!(lines(&result(None, &[])), Vec::<String>::new());
         assert_eq!(
             lines(&result(Some(" first\n  and\tmore "), &["second", "", " \r\n"])),
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_terminal_would_act_on_is_gone() {
+    fn strips_terminal_control_sequences() {
         let tricks = "a\u{1b}[31;1mred\u{1b}[0m\u{7}\u{0}b\u{202e}c\u{9b}2J\u{1b}7d";
         assert_eq!(one_line(tricks, CHARACTERS), "aredbc2Jd");
         let links = "\u{1b}]8;;http://evil\u{1b}\\text\u{1b}]8;;\u{7} more";
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn length_and_number_are_bounded() {
+    fn limits_line_length_and_count() {
         let long = "ä".repeat(CHARACTERS + 1);
         assert_eq!(one_line(&long, CHARACTERS), "ä".repeat(CHARACTERS) + "…");
         assert_eq!(one_line(&long[..2 * CHARACTERS], CHARACTERS), long[..2 * CHARACTERS]);

@@ -27,7 +27,7 @@ fn request(method: &str, params: Json) -> Json {
 }
 
 #[test]
-fn m45_the_schema_in_docs_is_up_to_date() {
+fn documented_schema_is_up_to_date() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/integration-protocol.schema.json");
     let text = format!("{:#}\n", schema());
     if std::env::var_os("UPDATE_EXPECT").is_some() {
@@ -39,7 +39,7 @@ fn m45_the_schema_in_docs_is_up_to_date() {
 }
 
 #[test]
-fn m21_an_event_of_every_hook_fits_the_schema() {
+fn sample_events_match_schema() {
     let samples = samples();
     assert_eq!(samples.iter().map(|(hook, _)| *hook).collect::<Vec<_>>(), Hook::ALL);
     for (hook, event) in samples {
@@ -50,7 +50,7 @@ fn m21_an_event_of_every_hook_fits_the_schema() {
 }
 
 #[test]
-fn m21_an_event_without_what_it_must_have_does_not_fit_the_schema() {
+fn schema_rejects_missing_required_fields() {
     for (hook, event) in samples() {
         let method = hook.method();
         let schema = schema();
@@ -66,7 +66,7 @@ fn m21_an_event_without_what_it_must_have_does_not_fit_the_schema() {
 }
 
 #[test]
-fn m21_the_message_of_a_plan_is_what_the_documents_show() {
+fn plan_event_matches_documentation() {
     let (_, event) = samples().into_iter().find(|(hook, _)| *hook == Hook::PostPlan).unwrap();
     insta::assert_snapshot!(format!("{:#}", event.params()));
 }
@@ -83,7 +83,7 @@ fn comes_back<T: Serialize + DeserializeOwned + PartialEq + Debug>(message: &T, 
 }
 
 #[test]
-fn m08_what_is_said_at_the_start_and_the_end_comes_back() {
+fn initialize_and_shutdown_round_trip() {
     let Some((_, Event::Stage(StageEvent { run, .. }))) = samples().into_iter().next() else { panic!() };
     let host = Host { name: "tofu".into(), version: Some("1.9.0".into()), kind: HostKind::Terraform };
     let settings = json!({ "most": 3 }).as_object().unwrap().clone();
@@ -101,7 +101,7 @@ fn m08_what_is_said_at_the_start_and_the_end_comes_back() {
 }
 
 #[test]
-fn m23_results_come_back_in_every_form() {
+fn hook_results_round_trip() {
     let metadata = json!({ "monthly": 3.5 }).as_object().cloned();
     for status in [Status::Pass, Status::Warn, Status::Fail] {
         for message in [None, Some("one".to_owned())] {
@@ -123,7 +123,7 @@ fn m23_results_come_back_in_every_form() {
 }
 
 #[test]
-fn m21_answers_and_notifications_fit_the_schema() {
+fn responses_and_notifications_match_schema() {
     for message in [
         json!({ "jsonrpc": "2.0", "id": 1, "result": { "status": "warn", "messages": ["m"] } }),
         json!({ "jsonrpc": "2.0", "id": 1, "error": { "code": -32601, "message": "Method not found" } }),

@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_lead_to_parts_and_to_all_that_is_in_them() {
+    fn path_allows_nested_values() {
         let paths = ["tags".to_owned(), "rule.port".to_owned()];
         let root = Allowed::of(Some(&paths));
         assert!(root.attribute("tags").is_whole());
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_maps_are_named_or_left_out() {
+    fn map_keys_are_optional_in_paths() {
         let paths = ["listeners.http.port".to_owned(), "listeners.host".to_owned(), "labels.a.b/c".to_owned()];
         let root = Allowed::of(Some(&paths));
         let http = root.attribute("listeners").key("http");

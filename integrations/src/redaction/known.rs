@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_busy_store_does_not_stall_the_runtime() {
+    fn busy_store_does_not_stall_runtime() {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).build().unwrap();
         let known = Known::default();
         let indexing = known.shared.write();

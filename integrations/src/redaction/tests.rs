@@ -76,7 +76,7 @@ fn users() -> (Block, Value) {
 }
 
 #[test]
-fn m37_sensitive_attributes_are_not_there_in_any_nesting() {
+fn omits_sensitive_attributes_in_every_nesting() {
     let (block, value) = users();
     let state = seen(&block, &value, &REDACTED);
     insta::assert_json_snapshot!(json!({"value": state.value, "redacted": state.redacted}));
@@ -84,7 +84,7 @@ fn m37_sensitive_attributes_are_not_there_in_any_nesting() {
 }
 
 #[test]
-fn m37_sensitive_attributes_are_not_there_as_a_whole_and_also_if_they_are_null() {
+fn omits_whole_and_null_sensitive_attributes() {
     let block = block_of([
         sensitive(plain("map", Type::map(Type::list(Type::String)))),
         sensitive(plain("dynamic", Type::Dynamic)),
@@ -109,7 +109,7 @@ fn m37_sensitive_attributes_are_not_there_as_a_whole_and_also_if_they_are_null()
 }
 
 #[test]
-fn m38_write_only_attributes_are_in_no_view() {
+fn omits_write_only_attributes_in_every_view() {
     let write_only = Attribute { write_only: true, ..plain("token", Type::String) };
     let mut block = block_of([write_only.clone(), plain("copy", Type::String)]);
     block.blocks.push(nested("auth", Nesting::Set, block_of([write_only])));
@@ -127,7 +127,7 @@ fn m38_write_only_attributes_are_in_no_view() {
 }
 
 #[test]
-fn m38_what_is_never_sent_itself_is_nowhere_else_either() {
+fn redacts_copies_of_never_sent_secrets() {
     let block = block_of([plain("url", Type::String), plain("private", Type::String), plain("pin", Type::Number)]);
     let provider = block_of([sensitive(plain("key", Type::String)), plain("region", Type::String)]);
     let config = Value::object([("key", Value::string("hunter2")), ("region", Value::string("somewhere"))]);
@@ -148,7 +148,7 @@ fn m38_what_is_never_sent_itself_is_nowhere_else_either() {
 }
 
 #[test]
-fn m39_what_is_not_known_is_absent_and_listed() {
+fn omits_and_lists_unknown_values() {
     let inner = || block_of([plain("a", Type::String), plain("b", Type::String)]);
     let pair = |a: Value| Value::object([("a", a), ("b", Value::string("b"))]);
     let (unknown, known) = (Value::unknown(Type::String), Value::string("a"));
@@ -180,7 +180,7 @@ fn m39_what_is_not_known_is_absent_and_listed() {
 }
 
 #[test]
-fn m40_values_of_open_type_lose_known_secrets_and_what_is_named_like_one() {
+fn redacts_dynamic_values_by_content_and_name() {
     let block = block_of([plain("props", Type::Dynamic), sensitive(plain("key", Type::String))]);
     let props = Value::object([
         ("url", Value::string("https://x/?key=canary-1")),
@@ -207,7 +207,7 @@ fn m40_values_of_open_type_lose_known_secrets_and_what_is_named_like_one() {
 }
 
 #[test]
-fn m40_secrets_of_pulumi_are_in_no_view() {
+fn omits_pulumi_secrets_in_every_view() {
     let block =
         block_of([plain("props", Type::Dynamic), plain("set", Type::set(Type::String)), plain("x", Type::String)]);
     let secret = Value::object([
@@ -228,7 +228,7 @@ fn m40_secrets_of_pulumi_are_in_no_view() {
 }
 
 #[test]
-fn m41_diagnostics_and_paths_are_without_known_secrets() {
+fn scrubs_diagnostics_and_paths() {
     let known = Known::default();
     known.learn_text("pass\"word");
     known.learn_text("short");
@@ -248,7 +248,7 @@ fn m41_diagnostics_and_paths_are_without_known_secrets() {
 }
 
 #[test]
-fn m41_drift_names_what_differs_and_tells_no_values() {
+fn drift_lists_paths_without_values() {
     let (block, prior) = users();
     let bob = |password: &str| Value::object([("name", Value::string("bob")), ("password", Value::string(password))]);
     let elements = prior.attribute("list").and_then(Value::as_elements).unwrap();
@@ -278,7 +278,7 @@ fn m41_drift_names_what_differs_and_tells_no_values() {
 }
 
 #[test]
-fn m42_no_values_are_seen_or_only_those_of_some_attributes() {
+fn views_hide_all_or_unlisted_attributes() {
     let (block, value) = users();
     let none = seen(&block, &value, &View { values: Values::None, ..REDACTED });
     assert_eq!(none.value, json!({}));
@@ -295,7 +295,7 @@ fn m42_no_values_are_seen_or_only_those_of_some_attributes() {
 }
 
 #[test]
-fn m42_what_a_restricted_view_does_not_see_of_a_map_has_no_keys_either() {
+fn restricted_view_omits_hidden_map_keys() {
     let block = block_of([plain("tags", Type::map(Type::String))]);
     let value =
         Value::object([("tags", Value::map(Type::String, [("a", Value::string("1")), ("b", Value::string("2"))]))]);
@@ -305,7 +305,7 @@ fn m42_what_a_restricted_view_does_not_see_of_a_map_has_no_keys_either() {
 }
 
 #[test]
-fn ids_and_identities_are_told_unless_they_are_secret() {
+fn sends_ids_and_identities_unless_secret() {
     let known = Known::default();
     known.learn_text("secret-id");
     let block = |id: Attribute| block_of([id]);
@@ -324,7 +324,7 @@ fn ids_and_identities_are_told_unless_they_are_secret() {
 }
 
 #[test]
-fn numbers_are_exact_for_whoever_reads_them_as_doubles() {
+fn encodes_numbers_without_precision_loss() {
     let texts = [
         "0",
         "-5",
@@ -345,7 +345,7 @@ fn numbers_are_exact_for_whoever_reads_them_as_doubles() {
 }
 
 #[test]
-fn what_is_not_of_its_schema_tells_nothing() {
+fn schema_mismatch_leaks_no_values() {
     let (block, _) = users();
     let list = Value::list(Type::String, [Value::string("canary")]);
     let value = Value::object([("set", Value::string("canary")), ("map", list.clone()), ("single", list)]);
@@ -354,7 +354,7 @@ fn what_is_not_of_its_schema_tells_nothing() {
 }
 
 #[test]
-fn secrets_are_found_by_the_part_and_in_what_they_are_made_of() {
+fn matches_fragments_of_secrets() {
     let known = Known::default();
     let long: String = (0..1000).map(|number| format!("part {number}, ")).collect();
     known.learn_text(&long);
@@ -375,7 +375,7 @@ fn secrets_are_found_by_the_part_and_in_what_they_are_made_of() {
 }
 
 #[test]
-fn beyond_what_can_be_remembered_nothing_is_shown() {
+fn full_store_redacts_everything() {
     let known = Known::default();
     let block = block_of([plain("a", Type::String)]);
     let value = Value::object([("a", Value::string("x"))]);

@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn the_strictest_limits_are_the_default() {
+    fn defaults_to_strictest_limits() {
         assert_eq!(limits("", &["values = 'full'"]).view(true).values, Values::Redacted);
         assert_eq!(limits("", &["", "values = 'none'"]).view(true).values, Values::None);
         assert_eq!(limits("", &["", "dynamic = 'omit'"]).view(true).dynamic, Dynamic::Omit);
@@ -70,13 +70,13 @@ mod tests {
     }
 
     #[test]
-    fn providers_outside_every_scope_have_no_values() {
+    fn unscoped_providers_have_no_values() {
         assert_eq!(limits("", &[""]).view(false).values, Values::None);
         assert_eq!(limits("", &[]).view(false).values, Values::Redacted);
     }
 
     #[test]
-    fn the_setting_replaces_inherited_limits() {
+    fn setting_overrides_inherited_limits() {
         let strict = ["values = 'none'", "attributes = []\ndynamic = 'omit'"];
         assert_eq!(limits("values = 'redacted'", &strict), ValueLimits::default());
         assert_eq!(limits("values = 'none'", &[""]).view(true).values, Values::None);

@@ -208,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn moments_are_dates() {
+    fn formats_timestamps_in_utc() {
         assert_eq!(moment(0.0), "1970-01-01 00:00:00 UTC");
         assert_eq!(moment(951_782_399.0), "2000-02-28 23:59:59 UTC");
         assert_eq!(moment(951_782_400.0), "2000-02-29 00:00:00 UTC");
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn m29_the_page_says_what_was_planned_and_who_denied_it() {
+    fn shows_plans_and_denying_integration() {
         let run = r#"{"id":"1-2","host":"terraform","operation":"apply","provider":{"address":"acme/store"}}"#;
         let lines = [
             format!(r#"{{"kind":"event","time":100.0,"hook":"post_plan_resource","subject":"thing <a>","params":{{"run":{run},"resource":{{}},"action":"create","duration_ms":12}}}}"#),

@@ -39,7 +39,7 @@ fn assert_rows(lines: &[[Json; 2]], expected: &[(Status, &str)]) {
 }
 
 #[test]
-fn identical_resources_have_separate_rows_with_or_without_request_ids() {
+fn identical_resources_get_separate_rows() {
     let mut lines = [
         create("1-0", "plan", 1),
         create("1-1", "plan", 1),
@@ -55,7 +55,7 @@ fn identical_resources_have_separate_rows_with_or_without_request_ids() {
 }
 
 #[test]
-fn concurrent_requests_keep_their_outcomes_and_problems_come_first() {
+fn concurrent_requests_sort_failures_first() {
     let [[first, succeeded], [killed, _], [denied, _]] = ["1-0", "1-1", "1-2"].map(|id| create(id, "apply", 1));
     let [last, failed] = failing(create("1-3", "apply", 1));
     let denial = json!({"kind": "answer", "hook": "pre_apply_resource", "request": "1-2", "effect": "denied"});
@@ -64,7 +64,7 @@ fn concurrent_requests_keep_their_outcomes_and_problems_come_first() {
 }
 
 #[test]
-fn a_replacement_keeps_both_outcomes_in_its_row_although_ids_collide() {
+fn replacement_keeps_both_outcomes_despite_id_collision() {
     let lines = [
         existing("1-0", "refresh", None, 1),
         existing("1-1", "refresh", None, 2),
@@ -77,21 +77,21 @@ fn a_replacement_keeps_both_outcomes_in_its_row_although_ids_collide() {
 }
 
 #[test]
-fn an_ambiguous_failure_is_not_attributed_to_a_replaced_resource() {
+fn ambiguous_failure_is_not_attributed_to_replacement() {
     let replace = |id| existing(id, "plan", Some("replace"), 1);
     let lines = [replace("1-0"), replace("1-1"), failing(create("2-0", "apply", 1))];
     assert_rows(&lines, &[(Failed, "create"), (Succeeded, "plan"), (Succeeded, "plan")]);
 }
 
 #[test]
-fn urns_separate_resources_with_the_same_name() {
+fn urns_separate_same_named_resources() {
     let read = |id, urn: &str| request(id, "refresh", json!({"resource": {"urn": urn, "address": "thing"}}));
     let lines = [read("1-0", "a$thing"), failing(read("2-0", "b$thing")), read("2-1", "b$thing")];
     assert_rows(&lines, &[(Failed, "refresh refresh"), (Succeeded, "refresh")]);
 }
 
 #[test]
-fn both_plans_of_a_destroy_share_a_row() {
+fn destroy_plans_share_one_row() {
     let mut lines = [existing("1-0", "plan", Some("update"), 1), existing("2-0", "plan", Some("delete"), 1)];
     lines.iter_mut().flatten().for_each(|line| line["params"]["run"]["operation"] = "destroy".into());
     assert_rows(&lines, &[(Succeeded, "plan plan")]);

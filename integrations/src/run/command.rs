@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn commands_and_flags_say_what_is_to_be_done() {
+    fn infers_operation_from_arguments() {
         let of = |line: &str| {
             let arguments: Vec<String> = line.split(' ').skip(1).map(str::to_owned).collect();
             operation_of(&arguments)

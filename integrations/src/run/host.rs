@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_parent_is_known_and_not_over() {
+    fn detects_running_parent_process() {
         let host = HostProcess::of_process();
         assert!(host.started > 0 && host.program().is_some(), "{host:?}");
         assert!(!HostProcess::is_over(&host.run_id()));

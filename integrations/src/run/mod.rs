@@ -334,7 +334,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_verdict_stays_and_every_process_finds_it() {
+    fn first_verdict_wins_across_processes() {
         let folder = tempfile::tempdir().unwrap();
         let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
         assert_eq!((run.halted(), run.apply_denied()), (None, None));
@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn the_apply_is_denied_until_who_was_asked_has_answered() {
+    fn pending_verdict_blocks_apply() {
         let folder = tempfile::tempdir().unwrap();
         let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
         let verdict = Verdict { integration: "budget".into(), message: "has not answered".into() };
@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn a_verdict_that_cannot_be_read_still_denies() {
+    fn unreadable_verdict_denies_apply() {
         let folder = tempfile::tempdir().unwrap();
         let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
         fs::write(run.path().join("halt.json"), "{").unwrap();
@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn walks_are_counted_for_each_provider() {
+    fn counts_walks_per_provider() {
         let folder = tempfile::tempdir().unwrap();
         let run = RunFolder::at(folder.path().join("run"), "run").unwrap();
         assert_eq!(["a/b", "a/b", "a/c"].map(|provider| run.next_pass(provider)), [1, 1, 1]);
@@ -387,7 +387,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn a_place_that_is_no_folder_is_refused() {
+    fn rejects_non_directory_path() {
         let folder = tempfile::tempdir().unwrap();
         std::os::unix::fs::symlink(folder.path(), folder.path().join("run")).unwrap();
         assert!(RunFolder::at(folder.path().join("run"), "run").is_err());

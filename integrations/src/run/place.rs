@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn terraforms_workspace_is_the_variables_or_the_selected_or_the_default() {
+    fn resolves_terraform_workspace_by_precedence() {
         let folder = tempfile::tempdir().unwrap();
         let root = folder.path().join("network");
         std::fs::create_dir_all(root.join(".terraform")).unwrap();
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn pulumi_says_it_in_its_environment() {
+    fn reads_pulumi_location_from_environment() {
         let place =
             Place::of(HostKind::Pulumi, Path::new("/x/y"), |name| (name == "PULUMI_PROJECT").then(|| "shop".into()));
         assert_eq!((place.project.as_deref(), place.workspace), (Some("shop"), None));

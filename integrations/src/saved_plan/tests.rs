@@ -13,7 +13,7 @@ fn plan_file(line: &str, environment: &[(&str, &str)]) -> Option<(Usage, String)
 }
 
 #[test]
-fn every_flag_spelling_finds_the_plan_file() {
+fn finds_plan_file_for_every_flag_spelling() {
     for line in ["plan -out p", "plan -out=p", "plan --out p", "-chdir=apply plan --out=p -json", "plan -out=q -out p"]
     {
         assert_eq!(plan_file(line, &[]), Some((Usage::Writes, "p".into())), "{line}");
@@ -35,7 +35,7 @@ fn every_flag_spelling_finds_the_plan_file() {
 }
 
 #[test]
-fn environment_arguments_have_terraforms_precedence() {
+fn environment_arguments_follow_terraform_precedence() {
     let environment = [("TF_CLI_ARGS_plan", "-out 'a b'"), ("TF_CLI_ARGS_apply", "p"), ("TF_CLI_ARGS", "-out=all")];
     assert_eq!(plan_file("plan", &environment[..2]).unwrap().1, "a b");
     assert_eq!(plan_file("apply", &environment[..2]).unwrap().1, "p");
@@ -78,7 +78,7 @@ fn replacement() -> SavedPlan {
 }
 
 #[test]
-fn a_change_has_the_shape_of_a_providers_plan() {
+fn decoded_change_matches_provider_plan() {
     let change = &replacement().changes[0];
     assert_eq!(change.action, Some(Action::Replace));
     assert_eq!(change.requires_replace.iter().map(path_text).collect::<Vec<_>>(), [r#"tags["team"]"#, "ports[0]"]);
@@ -105,7 +105,7 @@ fn marks_redact_later_events_by_position() {
 }
 
 #[test]
-fn copies_of_short_marked_values_are_redacted_in_their_own_resource() {
+fn redacts_short_secrets_within_their_resource() {
     let mut params = json!({
         "new_state": {"result": ["1", "10"]},
         "diagnostics": [{"summary": "invalid pin 1"}],
@@ -118,7 +118,7 @@ fn copies_of_short_marked_values_are_redacted_in_their_own_resource() {
 }
 
 #[test]
-fn forgetting_the_old_object_is_a_replacement() {
+fn create_and_forget_is_replacement() {
     for actions in [["create", "forget"], ["forget", "create"]] {
         let plan = decode(&document(&json!({"actions": actions}))).unwrap();
         assert_eq!(plan.changes[0].action, Some(Action::Replace));
@@ -126,7 +126,7 @@ fn forgetting_the_old_object_is_a_replacement() {
 }
 
 #[test]
-fn unsupported_documents_are_errors() {
+fn rejects_unsupported_documents() {
     for (document, expected) in [
         (json!({"format_version": "1.0", "values": {}}), "not a plan"),
         (json!({"format_version": "2.0", "planned_values": {}}), "\"2.0\""),
@@ -137,7 +137,7 @@ fn unsupported_documents_are_errors() {
 }
 
 #[test]
-fn action_invocations_are_decoded() {
+fn decodes_action_invocations() {
     let mut document = document(&json!({"actions": ["no-op"]}));
     document["action_invocations"] = json!([{
         "address": "module.m.action.box_wipe.all", "type": "box_wipe", "name": "all", "provider_name": "acme",

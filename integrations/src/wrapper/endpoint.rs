@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn where_there_can_be_no_socket_there_is_a_port() {
+    async fn falls_back_to_tcp_port() {
         let folder = tempfile::tempdir().unwrap();
         // No socket has a path of so many bytes.
         let run = RunFolder::at(folder.path().join("r".repeat(200)), "run").unwrap();

@@ -520,7 +520,7 @@ mod tests {
     }
 
     #[test]
-    fn a_configuration_that_comes_late_is_part_of_the_plan_where_the_host_says_that_it_applies() {
+    fn late_configure_starts_apply_only_for_opentofu() {
         let mut walk = Walk::new(1);
         assert!(!walk.is_repeated_by(Operation::Apply, &stage("tofu")), "it is the first");
         walk.ended.insert("acme/store".into());
@@ -532,7 +532,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_destroy_has_a_second_plan_and_no_third() {
+    fn only_destroy_plans_twice() {
         let mut walk = Walk::new(1);
         walk.ended.insert("acme/store".into());
         assert!(walk.is_followed_by(Operation::Destroy, &stage("terraform")));

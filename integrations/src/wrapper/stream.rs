@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn an_object_that_has_an_id_is_found_by_it_if_it_is_the_only_one() {
+    fn locates_object_by_unique_id() {
         let stream = Stream::default();
         stream.take(&line("refresh_start", "t.a", "", "1"));
         stream.take(&line("refresh_start", "module.m[0].t.a", "", "2"));
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_id_is_found_only_where_it_is_the_only_one_that_is_begun() {
+    fn locates_sole_active_operation_without_id() {
         let stream = Stream::default();
         assert_eq!(stream.locate("t", None, Some("create")), None);
         stream.take(&line("apply_start", "t.a", "create", ""));
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn planned_changes_are_told_when_they_are_summed_up() {
+    fn reports_planned_changes_after_summary() {
         let stream = Stream::default();
         stream.take(&line("planned_change", "t.a", "create", ""));
         stream.take(&line("planned_change", "t.b", "read", ""));

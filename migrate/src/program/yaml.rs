@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn strings_parse_back_unchanged() {
+    fn strings_round_trip() {
         let long = "k".repeat(2000);
         let pieces =
             ["", "a", " ", "\n", "\r", "'", "\"", "\\", ": ", " #", "- ", "1", "no", "\u{2028}", "\u{feff}", &long];

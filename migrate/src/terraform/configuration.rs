@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn both_syntaxes_and_override_files_describe_the_same_lifecycle() {
+    fn reads_lifecycle_from_all_syntaxes() {
         let native = "resource t a {\n lifecycle {\n ignore_changes = [\n# why\n tags[\"a.b\"], rule.0.x ]\n}\n}\n";
         let json = r#"{"resource": {"t": {"a": {"lifecycle": {"ignore_changes": ["tags[\"a.b\"]", "rule[0].x"]}}}}}"#;
         let overridden = "resource t a {\n lifecycle { ignore_changes = [other] }\n}\n";
@@ -334,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_is_declared_only_with_the_right_kinds_of_keys() {
+    fn declared_address_requires_matching_keys() {
         let root = "module m {\n source = \"./child\"\n for_each = var.x\n}\n";
         let files = [("a.tf", root), ("child/a.tf", "resource t a { count = 2 }"), ("child/a.tofu", "resource t b {}")];
         let declares = |flavor, text| read(&files, flavor).unwrap().declares(&address(text));
@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn a_syntax_error_does_not_quote_the_line() {
+    fn syntax_error_omits_source_line() {
         let error = read(&[("a.tf", "\npassword = \"hunter2\" }")], Flavor::Terraform).err().unwrap().to_string();
         assert!(error.ends_with("a.tf: invalid syntax on line 2"), "{error}");
     }

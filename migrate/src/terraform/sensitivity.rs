@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_survive_as_marks_and_a_set_is_marked_as_a_whole() {
+    fn sensitive_paths_round_trip_as_marks() {
         let strings = || [Value::string("a"), Value::string("b")];
         let value = Value::object([
             ("list", Value::list(Type::String, strings())),

@@ -250,7 +250,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn invalid_states_are_rejected_without_quoting_them() {
+    fn invalid_state_errors_omit_content() {
         for (text, expected) in [
             (r#"{"version": 4, "resources": [{"mode": "hunter2"#, "is truncated"),
             (r#"{"version": 4, "serial": "hunter2"}"#, "has an unknown format"),
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_fields_and_exact_numbers_are_preserved() {
+    fn preserves_unknown_fields_and_exact_numbers() {
         let text = r#"{"version": 4, "later": [1.10], "resources": [{"mode": "managed", "type": "t", "name": "n",
             "instances": [{"attributes": {"n": 12345678901234567890123}, "skip_destroy": true}]}]}"#;
         let written = serde_json::to_string(&State::parse(text).unwrap()).unwrap();
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn provider_blocks_survive_their_pulumi_names() {
+    fn provider_blocks_round_trip_through_names() {
         for text in
             [r#"provider["h/n/aws"].west"#, r#"module.m.provider["h/n/aws"]"#, r#"provider["h/n/aws"].by_region["eu"]"#]
         {

@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn literals_keep_their_text() {
+    fn preserves_literal_text() {
         let body = parse("a = \"$${x} \\\" #\"\nb = <<-EOT\n  one }\n    \"two\n  EOT\nc { d = 1 }").unwrap();
         assert_eq!(literal_string(body["a"].as_str().unwrap()).unwrap(), "${x} \" #");
         assert_eq!(literal_string(body["b"].as_str().unwrap()).unwrap(), "one }\n  \"two\n");
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn heredocs_keep_their_references() {
+    fn preserves_heredoc_references() {
         assert_eq!(argument("a = <<-EOT\n  \"${t.n.id}\n  EOT\n"), r#""\"${t.n.id}\n""#);
         assert!(argument("a = f({\n b = <<EOT\n${t.n.id}\nEOT\n c = 1\n})").contains("t.n.id"));
     }
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn unparsable_expressions_are_kept() {
+    fn preserves_unparsable_expressions() {
         assert_eq!(parse("a = x ?? y\nb = 1").unwrap(), json!({"a": "${x ?? y}", "b": 1}));
     }
 }

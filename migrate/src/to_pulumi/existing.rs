@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn class_includes_its_module() {
+    fn qualified_class_includes_module() {
         let expected = [((qualified_class("aws:lambda/alias:Alias"), "a".to_owned()), "live".to_owned())];
         assert_eq!(in_yaml("resources:\n  live: {type: 'aws:lambda:Alias', name: a}"), expected);
         assert_eq!(in_code("live = aws.lambda_.Alias('a')"), expected);

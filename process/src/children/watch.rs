@@ -252,7 +252,7 @@ mod unix {
         use super::*;
 
         #[test]
-        fn the_list_of_groups() {
+        fn parses_group_entries() {
             let mut groups = BTreeSet::new();
             for entry in ["+20", "+30", "-20", "+0", "+-1", "+1", "", "x", "30", "é5"] {
                 apply(entry, &mut groups);
@@ -261,14 +261,14 @@ mod unix {
         }
 
         #[test]
-        fn a_group_dies_at_the_end_of_file() {
+        fn kills_groups_at_eof() {
             let mut child = Command::new("sleep").arg("60").process_group(0).spawn().unwrap();
             watch(&mut format!("+{}\n", child.id()).as_bytes());
             assert!(!child.wait().unwrap().success());
         }
 
         #[test]
-        fn a_removed_group_and_a_cut_line_are_left_alone() {
+        fn ignores_removed_groups_and_partial_lines() {
             let mut child = Command::new("sleep").arg("60").process_group(0).spawn().unwrap();
             let id = child.id();
             watch(&mut format!("+{id}\n-{id}\n+{id}").as_bytes());

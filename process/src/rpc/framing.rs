@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn lines_come_whole_and_long_ones_in_pieces() {
+    async fn splits_only_overlong_lines() {
         assert_eq!(pieces(b"", 4).await, Vec::<String>::new());
         assert_eq!(pieces(b"a\n\nbcde\nf", 4).await, ["a", "", "bcde", "f"]);
         assert_eq!(pieces(b"abcdefghij\nk", 4).await, ["abcd…", "efgh…", "ij", "k"]);
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn memory_for_a_long_line_is_given_back() {
+    async fn releases_memory_after_long_line() {
         let text = [vec![b'x'; 1 << 20], b"\nshort\n".to_vec()].concat();
         let (mut input, mut framing) = (text.as_slice(), Framing::new(2 << 20));
         while framing.next(&mut input).await.unwrap() != Piece::End {}
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_endless_line_takes_no_more_memory_than_it_may_have() {
+    async fn endless_line_uses_bounded_memory() {
         let (mut input, mut framing) = (tokio::io::repeat(b'x'), Framing::new(1 << 16));
         for _ in 0..1000 {
             assert!(matches!(framing.next(&mut input).await.unwrap(), Piece::Cut(_)));

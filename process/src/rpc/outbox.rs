@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_is_given_up_before_it_is_written_is_not_sent() {
+    async fn withdrawn_requests_are_not_sent() {
         let outbox = Outbox::default();
         outbox.send(Line::request(1, "a", "{}".into()));
         outbox.send(Line::request(2, "b", "[1]".into()));
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_child_that_does_not_read_keeps_nothing_of_calls_that_are_given_up() {
+    async fn blocked_writer_releases_withdrawn_requests() {
         let outbox = Outbox::default();
         let (input, _unread) = tokio::io::duplex(10);
         let params: Arc<str> = "x".repeat(128 << 10).into();
@@ -177,7 +177,7 @@ mod tests {
 
     #[cfg(unix)]
     #[tokio::test]
-    async fn lines_arrive_whole_and_in_order_whoever_writes_them() {
+    async fn direct_and_queued_writes_stay_ordered() {
         use tokio::io::AsyncReadExt;
         let (sender, mut receiver) = tokio::net::unix::pipe::pipe().unwrap();
         let outbox = Outbox::default();

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_tail_is_bounded_and_knows_what_is_new() {
+    fn bounds_size_and_tracks_new_lines() {
         let tail = Tail::default();
         for number in 0..100 {
             tail.push(number.to_string());

@@ -126,12 +126,12 @@ mod tests {
     }
 
     #[test]
-    fn whole_property_proves_a_change() {
+    fn whole_property_becomes_unknown() {
         assert_eq!(forecast().predict(&PropertyValue::from("orders").into_secret()), PropertyValue::Unknown);
     }
 
     #[test]
-    fn possible_constants_prove_nothing() {
+    fn possible_constants_stay_known() {
         let metadata = PropertyValue::Object([("name".to_owned(), "orders".into())].into());
         let list = PropertyValue::Array(vec!["orders".into()]);
         for input in [metadata, list, "orders-db".into(), "Orders".into(), "app".into(), "vpc-0a1b2c3de".into()] {
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn generated_id_proves_a_change_at_any_depth() {
+    fn nested_generated_id_becomes_unknown() {
         let pair = |second| PropertyValue::Array(vec!["orders".into(), second]).into_secret();
         assert_eq!(forecast().predict(&pair("in/vpc-0a1b2c3d".into())), pair(PropertyValue::Unknown));
     }

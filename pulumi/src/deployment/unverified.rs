@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn each_resource_is_verified_separately_across_processes() {
+    fn verifies_resources_separately_across_processes() {
         let home = tempfile::tempdir().unwrap();
         let open = || Unverified::new(Some(home.path().to_owned()));
         assert!(open().is_empty(FIRST));
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn unwritable_home_is_reported_and_the_cause_stays_in_memory() {
+    fn unwritable_home_falls_back_to_memory() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let unverified = Unverified::new(Some(file.path().to_owned()));
         assert!(unverified.add(FIRST, cause()).is_err());

@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_suffix_follows_from_the_seed() {
+    fn suffix_is_deterministic_with_seed() {
         assert_eq!(suffix(b"seed", "urn:a"), suffix(b"seed", "urn:a"));
         assert_ne!(suffix(b"seed", "urn:a"), suffix(b"seed", "urn:b"));
         assert_ne!(suffix(b"seed", "urn:a"), suffix(b"other", "urn:a"));

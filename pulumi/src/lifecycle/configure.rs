@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_come_as_themselves_or_as_json_text() {
+    fn decodes_native_and_json_settings() {
         let list = Shape::List(Arc::new(Shape::String));
         let native = PropertyValue::Array(vec!["a".into()]);
         assert_eq!(native_form(&native, &list), Ok(native.clone()));
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_never_replace_and_the_version_is_the_engines_affair() {
+    fn diff_ignores_version_and_never_replaces() {
         let old = settings(&[("version", "1.0.0".into()), ("endpoint", "a".into())]);
         let new = settings(&[("version", "2.0.0".into()), ("endpoint", PropertyValue::from("a").into_secret())]);
         assert_eq!(diff_config(&old, &new), DiffResponse::default());
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn the_form_of_a_setting_is_no_difference() {
+    fn diff_ignores_setting_encoding() {
         let native = PropertyValue::Object(settings(&[("a", PropertyValue::Bool(true))]));
         let of = |value: PropertyValue| settings(&[("nested", value)]);
         for (old, new, expected) in [

@@ -308,7 +308,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn features_exclude_no_element_that_agrees(
+        fn features_include_all_matching_elements(
             inputs in elements(),
             stored in elements(),
             path in r"name|tags\.a|rules\[0\]\.zone",
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn ignoring_a_part_of_every_set_element_takes_linear_work() {
+    fn wildcard_set_paths_scale_linearly() {
         assert_linear("disks", 30, |count| {
             let disks = |size| (0..count).map(move |at| disk(&at.to_string(), size));
             let [value, expected] = [1.0, 2.0].map(|size| PropertyValue::Array(disks(size).collect()));
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn ignored_parts_keep_their_stored_value() {
+    fn ignored_paths_use_stored_values() {
         let tags = |a: &str| PropertyValue::Object(object(&[("a", a.into()), ("b", "same".into())]));
         let stored = PropertyValue::Array(vec![tags("state")]);
         let value = PropertyValue::Array(vec![tags("program")]);
@@ -344,14 +344,14 @@ mod tests {
     }
 
     #[test]
-    fn an_ignored_part_that_the_state_lacks_is_dropped() {
+    fn drops_ignored_values_missing_from_state() {
         let with_added = PropertyValue::Object(object(&[("added", "x".into())]));
         let without = PropertyValue::Object(PropertyMap::new());
         assert_eq!(kept(with_added, &without, "added", &Shape::Dynamic), without);
     }
 
     #[test]
-    fn elements_of_a_set_are_found_by_what_is_not_ignored() {
+    fn matches_set_elements_by_remaining_fields() {
         let set = Shape::Set(Shape::Dynamic.into());
         let array = |items: &[PropertyValue]| PropertyValue::Array(items.to_vec());
         let stored = array(&[disk("a", 4.0), disk("z", 3.0)]);
@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_the_same_is_as_secret_as_the_inputs_say() {
+    fn unchanged_values_preserve_input_secrecy() {
         let value = |v: f64, secret: bool| {
             let number = PropertyValue::Number(v);
             let number = if secret { number.into_secret() } else { number };
@@ -391,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn an_element_that_the_state_lacks_cannot_be_ignored() {
+    fn drops_paths_to_missing_elements() {
         let list = PropertyValue::Array(vec!["a".into()]);
         let state = object(&[("list", list.clone()), ("p", PropertyValue::Object(object(&[("list", list)])))]);
         let paths = ["list[0]", "list[1]", "p.list[1].x", "p.gone", "p[\"list\"][0]", "new", "new[0]", "list[*]", "*"];

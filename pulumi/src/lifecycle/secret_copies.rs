@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn short_secrets_match_whole_values_and_long_ones_match_anywhere() {
+    fn only_long_secrets_match_substrings() {
         let secret = |value: Value| value.with_marks(Marks::SECRET);
         let config = Value::object([
             ("token", secret(Value::string("correct-horse"))),

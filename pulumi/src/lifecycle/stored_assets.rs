@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_asset_known_by_its_hash_is_the_stored_text() {
+    fn restores_asset_content_by_hash() {
         let asset = |hash: &str| PropertyValue::Asset(Asset { hash: Some(hash.to_owned()), content: None });
         let abc = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
         let file = |value: PropertyValue| PropertyMap::from([("f".to_owned(), value)]);

@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn plaintext_inputs_lose_the_mark() {
+    fn plaintext_inputs_are_unmarked() {
         let marks = marks_of(&[("key", "canary"), ("subnet", "public")]);
         assert_eq!(marks, (Marks::NONE, vec![Marks::SECRET, Marks::NONE]));
     }
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn document_with_a_secret_is_only_withheld() {
+    fn document_with_secret_is_only_withheld() {
         let marks = marks_of(&[("key", r#"{"key":"canary","subnet":"public"}"#)]);
         assert_eq!(marks, (Marks::NONE, vec![Marks::WITHHELD]));
     }

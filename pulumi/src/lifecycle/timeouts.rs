@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn durations_are_those_of_go() {
+    fn formats_go_durations() {
         assert_eq!(duration(Duration::from_secs(5400)), "5400s");
         assert_eq!(duration(Duration::from_millis(1500)), "1500ms");
         assert_eq!(duration(Duration::from_micros(10)), "1ms");

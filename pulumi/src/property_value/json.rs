@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nested_secrets_round_trip_and_encrypted_ones_are_rejected() {
+    fn round_trips_secrets_and_rejects_ciphertext() {
         let secret = |value: Json| json!({SIGNATURE_KEY: signature::SECRET, PLAINTEXT: value.to_string()});
         let exported = json!({"a": secret(json!({"b": [1, 0.5, secret(json!("c"))]})), PLAINTEXT: "true"});
         let decoded = decode(exported.as_object().unwrap()).unwrap();

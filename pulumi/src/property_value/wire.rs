@@ -402,7 +402,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn values_survive_the_wire(value in proptest::collection::btree_map("[ -~]{0,6}", any_value(), 0..4)) {
+        fn values_round_trip(value in proptest::collection::btree_map("[ -~]{0,6}", any_value(), 0..4)) {
             prop_assert_eq!(decode(Some(encode(&value))).expect("decodes"), value);
         }
     }
@@ -413,7 +413,7 @@ mod tests {
     }
 
     #[test]
-    fn every_unknown_sentinel_is_understood_at_any_depth() {
+    fn decodes_nested_unknown_sentinels() {
         for sentinel in UNKNOWN_OF_A_KIND.iter().chain([&UNKNOWN]) {
             let decoded = decode(Some(object(&[("q", text_value(*sentinel))]))).expect("decodes");
             assert_eq!(decoded["p"], PropertyValue::Object(BTreeMap::from([("q".to_owned(), PropertyValue::Unknown)])));
@@ -423,7 +423,7 @@ mod tests {
     }
 
     #[test]
-    fn broken_special_objects_are_named_errors() {
+    fn rejects_malformed_special_objects() {
         let unknown = decode(Some(object(&[(SIGNATURE_KEY, text_value("beef"))]))).expect_err("unknown signature");
         assert_eq!(
             unknown.to_string(),
@@ -434,7 +434,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_never_shows_in_debug_output() {
+    fn debug_output_redacts_secrets() {
         let value = PropertyValue::Object(BTreeMap::from([("a".to_owned(), PropertyValue::from("x").into_secret())]));
         assert_eq!(format!("{value:?}"), r#"{"a": [secret]}"#);
     }

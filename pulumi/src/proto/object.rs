@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn objects_are_those_of_the_protocol() {
+    fn encoding_matches_protobuf_struct() {
         let kinds = [
             Kind::NullValue(0),
             Kind::NumberValue(-1.5),
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_of_later_versions_are_passed_over() {
+    fn skips_unknown_fields() {
         // A field 9 beside the entry, inside of it and inside of its value.
         let bytes = [0x48, 1, 0x0a, 12, 0x0a, 1, b'k', 0x12, 5, 0x20, 1, 0x4a, 1, 7, 0x48, 3];
         let object = Struct::decode(&bytes[..]).expect("decodes");
@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_deep_is_cut_off() {
+    fn truncates_excessive_nesting() {
         let object = |levels| Struct { fields: [("p".to_owned(), nested(levels))].into() };
         for deep in [40, MOST_VALUES - 1] {
             assert_eq!(decoded(&object(deep)), object(deep), "{deep}");

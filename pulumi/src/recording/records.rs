@@ -152,7 +152,7 @@ mod tests {
 
     /// A process can first encounter private data in stored state.
     #[test]
-    fn private_data_is_private_data_when_it_is_played() {
+    fn private_data_placeholders_are_consistent() {
         let placeholders = Placeholders::default();
         let private = r#"{"digest":"canary","pin":1234567}"#;
         let of_placeholder = STANDARD.encode(r#"{"digest":"denobridge-secret-1","pin":900000001}"#);
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn private_data_in_a_record_in_clear_is_replaced_too() {
+    fn redacts_private_data_in_plaintext_records() {
         let placeholders = Placeholders::default();
         let of_placeholder = STANDARD.encode("denobridge-secret-1");
         for name in ["private", "private_state"] {
@@ -178,7 +178,7 @@ mod tests {
 
     /// Types stay readable, and exact digits are stored only for numbers beyond double precision.
     #[test]
-    fn what_is_known_of_values_is_so_of_their_placeholders() {
+    fn preserves_types_and_redacts_exact_numbers() {
         let placeholders = Placeholders::default();
         let exact = "0.1000000000000000055";
         let types = json!({"props": ["object", {"pin": "number"}]});

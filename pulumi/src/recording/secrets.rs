@@ -163,7 +163,7 @@ mod tests {
     const SECRET: &str = "1b47061264138c4ac30d75fd1eb44270";
 
     #[test]
-    fn secrets_are_found_by_their_wrappers_and_by_their_names() {
+    fn finds_secrets_by_wrapper_and_name() {
         let placeholders = Placeholders::default();
         let names = ["token".to_owned()].into_iter().collect();
         let concealing = Concealing { placeholders: &placeholders, names, is_answer: false };
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn the_schema_says_what_is_secret() {
+    fn collects_secret_names_from_schema() {
         let secret = |name: &str| json!({"properties": {name: {"secret": true}, "visible": {"secret": false}}});
         let schema = json!({
             "provider": {"inputProperties": {"token": {"secret": true}}},
@@ -218,7 +218,7 @@ mod tests {
 
     /// Diff entries and message fields are not redacted, even if a secret property has the same name.
     #[test]
-    fn fields_of_a_message_are_no_properties() {
+    fn does_not_redact_message_fields() {
         let placeholders = Placeholders::default();
         let names = ["password".to_owned(), "name".to_owned()].into_iter().collect();
         let concealing = Concealing { placeholders: &placeholders, names, is_answer: true };
@@ -231,7 +231,7 @@ mod tests {
 
     /// In a response, one nested secret makes the whole property secret.
     #[test]
-    fn what_was_recorded_in_clear_does_not_tell_the_secret_beside_it() {
+    fn plaintext_siblings_do_not_reveal_secrets() {
         let placeholders = Placeholders::default();
         placeholders.text("hunter2");
         placeholders.replace(&mut json!(12));

@@ -18,7 +18,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_underscore_comes_before_each_capital_but_the_first() {
+    fn converts_camel_case_to_snake_case() {
         let cases =
             [("fooBar", "foo_bar"), ("FooB", "foo_b"), ("sha256", "sha256"), ("_fooÜBar", "_fooÜ_bar"), ("", "")];
         for (pulumi, expected) in cases {

@@ -200,7 +200,7 @@ fn hidden_marked(value: &Value) -> Value {
 
 proptest! {
     #[test]
-    fn a_stored_state_reads_back_the_same(value in any_everything()) {
+    fn stored_state_round_trips(value in any_everything()) {
         let names = names(everything());
         let secret = names.fields().any(|field| {
             value.attribute(&field.terraform).is_some_and(|part| {
@@ -224,7 +224,7 @@ proptest! {
     }
 
     #[test]
-    fn aligned_inputs_are_the_state_they_came_from(value in any_everything()) {
+    fn aligned_inputs_match_original_state(value in any_everything()) {
         let names = names(everything());
         let value = value.without_marks_deep();
         let properties: PropertyMap = outputs::root(&value, &names)
@@ -244,7 +244,7 @@ proptest! {
     }
 
     #[test]
-    fn marks_reach_every_place_that_has_them(value in any_dynamic(), marked in any_dynamic()) {
+    fn copies_secret_marks(value in any_dynamic(), marked in any_dynamic()) {
         let secret = marked.with_marks(Marks::SECRET);
         let result = align::with_marks_of(&value, &secret);
         prop_assert!(value.is_null() || result.marks().contains(Marks::SECRET));
@@ -269,7 +269,7 @@ fn object(entries: &[(&str, PropertyValue)]) -> PropertyValue {
 }
 
 #[test]
-fn a_double_is_the_decimal_that_it_shows() {
+fn doubles_convert_to_shortest_decimal() {
     let tenth = one("someNumber", PropertyValue::Number(0.1)).expect("a number");
     assert_eq!(tenth, Value::number("0.1".parse::<Number>().expect("a number")));
     assert_eq!(one("someText", PropertyValue::Number(1e21)).expect("text"), Value::string("1000000000000000000000"));
@@ -277,7 +277,7 @@ fn a_double_is_the_decimal_that_it_shows() {
 }
 
 #[test]
-fn secrets_and_unknowns_stay_where_they_are() {
+fn preserves_nested_secrets_and_unknowns() {
     let inner = object(&[("innerName", PropertyValue::from("x").into_secret()), ("count", PropertyValue::Unknown)]);
     let value = one("anObject", inner).expect("an object");
     assert!(value.marks().is_empty());
@@ -289,7 +289,7 @@ fn secrets_and_unknowns_stay_where_they_are() {
 }
 
 #[test]
-fn blocks_that_are_not_there_are_empty_and_unknown_blocks_unknown() {
+fn converts_absent_and_unknown_blocks() {
     let (value, _) = inputs::root(&PropertyMap::new(), &names(everything()), inputs::Origin::Program);
     assert!(value.attribute("one_block").is_some_and(Value::is_null));
     assert_eq!(value.attribute("group_block"), Some(&Value::object([("in_group", Value::null(Type::Bool))])));
@@ -301,7 +301,7 @@ fn blocks_that_are_not_there_are_empty_and_unknown_blocks_unknown() {
 }
 
 #[test]
-fn a_resource_is_its_id() {
+fn resource_reference_converts_to_id() {
     let reference =
         |id| PropertyValue::Resource(ResourceReference { urn: "urn:x".to_owned(), id, ..Default::default() });
     assert_eq!(one("someText", reference(Some(ResourceReferenceId::Known("i".to_owned())))), Ok(Value::string("i")));
@@ -310,7 +310,7 @@ fn a_resource_is_its_id() {
 }
 
 #[test]
-fn errors_name_the_place_in_the_programs_words() {
+fn errors_use_pulumi_paths() {
     let wrong = PropertyValue::Array(vec!["a".into(), object(&[])]);
     assert_eq!(one("aList", wrong), Err("aList[1]: expected a string, found an object".to_owned()));
     let wrong = object(&[("k.dot", object(&[("inner_name", "x".into())]))]);
@@ -325,7 +325,7 @@ fn errors_name_the_place_in_the_programs_words() {
 }
 
 #[test]
-fn an_omitted_entry_matches_a_stored_null() {
+fn omitted_entry_matches_stored_null() {
     let entry = |key, value: Option<&str>| (key, value.map_or(Value::null(Type::String), Value::string));
     let stored = || [entry("kept", Some("a")), entry("unset", None)];
     let given = || [entry("kept", Some("a"))];

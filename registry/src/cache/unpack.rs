@@ -177,7 +177,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn modes_are_the_archives_and_providers_can_be_run() {
+    fn normalizes_file_modes() {
         assert_eq!(mode(Some(0o100_755), false), 0o755);
         assert_eq!(mode(Some(0o100_444), false), 0o644);
         assert_eq!(mode(Some(0o106_777), false), 0o755);

@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn a_variable_names_its_host_in_any_of_the_spellings_that_terraform_takes() {
+    fn accepts_all_token_variable_spellings() {
         for name in
             ["TF_TOKEN_xn____caf__dma_fr", "TF_TOKEN_xn--caf-dma_fr", "TF_TOKEN_xn--caf-dma.fr", "TF_TOKEN_café_fr"]
         {
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn blocks_are_read_in_both_syntaxes_and_variables_come_first() {
+    fn variables_override_hcl_and_json_blocks() {
         let files = [
             (
                 ".terraformrc",

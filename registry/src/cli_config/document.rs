@@ -199,13 +199,13 @@ mod tests {
     proptest! {
         /// Of whatever is in a file, in either syntax, the outcome is a document or a fault.
         #[test]
-        fn no_file_makes_us_fall(text in r#"([a-z"{}\[\]=,<\-\\#/*\n .0-9u$é]|EOF|<<E\n|\\u00)*"#, is_json: bool) {
+        fn arbitrary_input_never_panics(text in r#"([a-z"{}\[\]=,<\-\\#/*\n .0-9u$é]|EOF|<<E\n|\\u00)*"#, is_json: bool) {
             let _ = read(Path::new(if is_json { "x.json" } else { "x" }), &text);
         }
     }
 
     #[test]
-    fn json_that_is_nested_too_deeply_is_told() {
+    fn rejects_deeply_nested_json() {
         let deep = "[".repeat(100) + &"]".repeat(100);
         assert_eq!(read(Path::new("x.json"), &deep).unwrap_err(), "the configuration is nested too deeply");
         let deeper = "[".repeat(100_000);

@@ -256,7 +256,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_that_the_syntax_has() {
+    fn parses_full_syntax() {
         let body = parse(
             r#"
             # one
@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_against_the_syntax_is_told_with_its_line() {
+    fn syntax_errors_include_line_number() {
         for (text, told) in [
             ("a = ", "line 1: expected a value, found the end of the file"),
             ("\n= 1", "line 2: expected a name before \"=\""),

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_helper_is_asked_once_for_each_host() {
+    async fn runs_once_per_host() {
         let home = tempfile::tempdir().unwrap();
         let script = r#"echo "$@" >> "$(dirname "$0")/asked"
             case $4 in known.*) echo '{"token": "hunter2"}';; *) echo '{}';; esac"#;
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_a_helper_does_wrong_is_told_without_what_it_printed() {
+    async fn errors_omit_stdout() {
         let mut told = String::new();
         for script in ["echo 'no such user' >&2; exit 3", "echo hunter2", r#"echo '{"token": 7}'"#, "exec sleep 60"] {
             let home = tempfile::tempdir().unwrap();

@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn patterns_say_what_comes_from_a_place() {
+    fn patterns_select_providers() {
         for (method, address, fits) in [
             ("", "a/b", true),
             (r#"include = ["a/*"]"#, "a/b", true),
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn methods_keep_their_order_and_overrides_their_folders() {
+    fn preserves_method_order_and_override_folders() {
         let (read, overrides) = installation(
             r#"provider_installation {
                  dev_overrides { "a/b" = "../bin" }
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn json_says_the_same() {
+    fn parses_json_syntax() {
         let json = r#"{"provider_installation": {"dev_overrides": {"a/b": "/bin"},
             "filesystem_mirror": [{"path": "/one"}, {"path": "/two", "include": ["a/*"]}]}}"#;
         let (read, overrides) = installation(json).unwrap();
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_meant_is_told() {
+    fn rejects_invalid_methods() {
         for (methods, told) in [
             ("network_mirror { url = \"http://m/\" }", "the network_mirror URL \"http://m/\" must start with https://"),
             ("filesystem_mirror {}", "filesystem_mirror requires \"path\""),

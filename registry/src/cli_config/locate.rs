@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_users_file_is_found_where_opentofu_looks_for_it() {
+    fn search_order_matches_opentofu() {
         let home = tempfile::tempdir().unwrap();
         let path = |name: &str| home.path().join(name);
         let home_folder = home.path();

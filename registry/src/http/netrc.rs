@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn finds_the_first_matching_machine_and_then_the_default() {
+    fn prefers_first_matching_machine_over_default() {
         let text = "default login anyone password any\r\n\
                     # machine a.example login commented password out\n\
                     macdef init\nmachine a.example login macro password body\n\n\

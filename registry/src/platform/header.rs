@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_header_belongs_to_one_platform() {
+    fn matches_exactly_one_platform() {
         let elf = |machine: u8| [&b"\x7fELF"[..], &[0; 14], &[machine, 0]].concat();
         let pe = |machine: &[u8]| [&b"MZ"[..], &[0; 58], &[64, 0, 0, 0], b"PE\0\0", machine].concat();
         let headers = [

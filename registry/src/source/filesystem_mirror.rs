@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_layouts_are_found_and_what_fits_neither_is_left_alone() {
+    fn finds_both_layouts_and_ignores_others() {
         let folder = tempfile::tempdir().unwrap();
         let below = |path: &str| folder.path().join("registry.opentofu.org/a/b").join(path);
         for path in ["1.0.0/linux_amd64", "1.0.0/darwin_arm64", "1.1.0/linux", "x/linux_amd64"] {
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn a_configured_folder_must_be_there() {
+    fn configured_folder_must_exist() {
         let address = ProviderAddress::parse("a/b").unwrap();
         assert!(FilesystemMirror::implied("/none".into()).versions(&address).unwrap().is_none());
         let error = FilesystemMirror::configured("/none".into()).versions(&address).unwrap_err();

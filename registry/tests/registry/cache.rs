@@ -17,7 +17,7 @@ async fn installed() -> (Registry, Machine, String, std::path::PathBuf) {
 }
 
 #[tokio::test]
-async fn the_layout_is_the_go_bridges() {
+async fn layout_matches_go_bridge() {
     let (_registry, machine, address, path) = installed().await;
     let folder = machine.cached(&address, "1.0.0");
     assert_eq!(path, folder.join(platform()).join("terraform-provider-random_v1.0.0"));
@@ -32,7 +32,7 @@ async fn the_layout_is_the_go_bridges() {
 }
 
 #[tokio::test]
-async fn what_was_tampered_with_is_installed_again_and_told() {
+async fn reinstalls_tampered_provider_with_warning() {
     let (registry, machine, address, path) = installed().await;
     let good = fs::read(&path).unwrap();
     let changes: [(&str, &dyn Fn()); 3] = [
@@ -60,7 +60,7 @@ async fn what_was_tampered_with_is_installed_again_and_told() {
 }
 
 #[tokio::test]
-async fn files_are_hashed_again_only_when_they_look_different() {
+async fn rehashes_only_when_metadata_changes() {
     let (registry, machine, address, path) = installed().await;
     let record = path.parent().unwrap().with_extension("denobridge.json");
     let before = fs::metadata(&record).unwrap().ino();
@@ -75,7 +75,7 @@ async fn files_are_hashed_again_only_when_they_look_different() {
 }
 
 #[tokio::test]
-async fn what_nobody_recorded_is_installed_again() {
+async fn reinstalls_unrecorded_provider() {
     let (registry, machine, address, path) = installed().await;
     fs::remove_file(path.parent().unwrap().with_extension("denobridge.json")).unwrap();
     fs::write(&path, "whatever").unwrap();
@@ -85,7 +85,7 @@ async fn what_nobody_recorded_is_installed_again() {
 }
 
 #[tokio::test]
-async fn what_was_recorded_elsewhere_is_what_is_installed_here() {
+async fn enforces_recorded_hashes() {
     let (registry, machine, address, _) = installed().await;
     let recorded = machine.install(&address, "1.0.0").await.unwrap().hashes;
     machine.install_recorded(&address, "1.0.0", &recorded).await.unwrap();
@@ -113,7 +113,7 @@ async fn what_was_recorded_elsewhere_is_what_is_installed_here() {
 }
 
 #[tokio::test]
-async fn a_cache_that_cannot_be_written_is_named() {
+async fn unwritable_cache_error_includes_path() {
     let (registry, mut machine, address, _) = installed().await;
     fs::write(machine.path("file"), "").unwrap();
     machine.set("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR", machine.path("file/cache").to_str().unwrap());
@@ -123,7 +123,7 @@ async fn a_cache_that_cannot_be_written_is_named() {
 }
 
 #[tokio::test]
-async fn the_go_bridges_copy_is_used_while_the_registry_is_unavailable() {
+async fn uses_go_bridge_copy_when_registry_unavailable() {
     let (registry, mut machine, address, path) = installed().await;
     let recorded = machine.install(&address, "1.0.0").await.unwrap().hashes;
     machine.set("TF_REGISTRY_DISCOVERY_RETRY", "").configure("registry_protocols { retry_count = 0 }");
@@ -148,7 +148,7 @@ async fn the_go_bridges_copy_is_used_while_the_registry_is_unavailable() {
 }
 
 #[tokio::test]
-async fn a_record_without_the_optional_fields_stays_valid() {
+async fn accepts_record_without_optional_fields() {
     let (registry, machine, address, path) = installed().await;
     let file = path.parent().unwrap().with_extension("denobridge.json");
     let mut record: serde_json::Map<_, _> = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();

@@ -13,7 +13,7 @@ fn pack(machine: &Machine, folder: &str, package: &Package, address: &str) {
 }
 
 #[tokio::test]
-async fn a_network_mirror_is_asked_instead_of_the_registry_with_its_own_token() {
+async fn network_mirror_replaces_registry_and_token() {
     let (_authority, mirror, mut machine) = world().await;
     mirror.publish(&Package::new("acme/random", "1.0.0"), &[]);
     machine.set(&format!("TF_TOKEN_{}", mirror.host()), "hunter2").set("TF_TOKEN_unreachable_example", "other");
@@ -41,7 +41,7 @@ async fn a_network_mirror_is_asked_instead_of_the_registry_with_its_own_token() 
 }
 
 #[tokio::test]
-async fn a_filesystem_mirror_has_providers_in_both_layouts() {
+async fn filesystem_mirror_supports_both_layouts() {
     let (_authority, _registry, machine) = world().await;
     let package = Package::new("acme/random", "1.0.0");
     pack(&machine, "mirror", &package, "unreachable.example/acme/random");
@@ -62,7 +62,7 @@ async fn a_filesystem_mirror_has_providers_in_both_layouts() {
 }
 
 #[tokio::test]
-async fn include_and_exclude_lead_providers_to_places_and_the_order_counts() {
+async fn include_and_exclude_select_sources_in_order() {
     let (_authority, registry, machine) = world().await;
     let key = SigningKey::new();
     let host = registry.host();
@@ -88,7 +88,7 @@ async fn include_and_exclude_lead_providers_to_places_and_the_order_counts() {
 }
 
 #[tokio::test]
-async fn folders_that_terraform_implies_come_before_the_registry() {
+async fn implied_mirrors_precede_registry() {
     let (_authority, registry, machine) = world().await;
     let address = format!("{}/acme/random", registry.host());
     registry.publish(&Package::new("acme/random", "2.0.0"), &[&SigningKey::new()]);
@@ -98,7 +98,7 @@ async fn folders_that_terraform_implies_come_before_the_registry() {
 }
 
 #[tokio::test]
-async fn terraforms_plugin_cache_is_read_and_never_written() {
+async fn plugin_cache_is_read_only() {
     let (authority, registry, mut machine) = world().await;
     let address = format!("{}/acme/random", registry.host());
     machine.unpack("plugin-cache", &address, "1.0.0", &platform(), b"cached");
@@ -117,7 +117,7 @@ async fn terraforms_plugin_cache_is_read_and_never_written() {
 }
 
 #[tokio::test]
-async fn a_provider_that_is_being_developed_comes_before_everything() {
+async fn dev_overrides_take_precedence() {
     let (_authority, registry, machine) = world().await;
     let address = format!("{}/acme/random", registry.host());
     fs::create_dir(machine.path("bin")).unwrap();
@@ -136,7 +136,7 @@ async fn a_provider_that_is_being_developed_comes_before_everything() {
 /// The registry's token comes from a program, and goes where a token goes.
 #[cfg(unix)]
 #[tokio::test]
-async fn a_credentials_helper_is_asked_for_tokens() {
+async fn credentials_helper_supplies_token() {
     let (_authority, registry, machine) = world().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     machine.configure("credentials_helper \"vault\" { args = [\"--quietly\"] }");
@@ -158,7 +158,7 @@ async fn a_credentials_helper_is_asked_for_tokens() {
 }
 
 #[tokio::test]
-async fn a_host_block_says_where_a_registry_is() {
+async fn host_block_overrides_discovery() {
     let (_authority, registry, machine) = world().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     machine.configure(&format!(
@@ -169,7 +169,7 @@ async fn a_host_block_says_where_a_registry_is() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_used_is_told_when_it_would_be() {
+async fn reports_invalid_settings_on_install() {
     let (_authority, registry, mut machine) = world().await;
     machine.configure("provider_installation { oci_mirror { repository_template = \"x\" include = [\"a/*\"] } }");
     let template = machine.told("a/b", "").await;
@@ -192,7 +192,7 @@ async fn what_cannot_be_used_is_told_when_it_would_be() {
 }
 
 #[tokio::test]
-async fn configuration_files_are_read_as_editors_save_them() {
+async fn accepts_bom_utf16_and_json_comments() {
     let (_authority, registry, machine) = world().await;
     let host = registry.host();
     let hcl = format!("\u{feff}credentials \"{host}\" {{\r\n token = \"t\"\r\n}}\r\n");

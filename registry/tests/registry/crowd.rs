@@ -26,13 +26,13 @@ const SIZE: usize = 8 << 20;
 
 fn start(machine: &Machine, address: &str) -> Child {
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", "crowd::sixteen_processes_download_once_and_survive_the_death_of_the_first"]).env_clear();
+    command.args(["--exact", "crowd::concurrent_installs_survive_killed_downloader"]).env_clear();
     command.envs(&machine.variables).env(ADDRESS, address);
     command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
 }
 
 #[tokio::test]
-async fn sixteen_processes_download_once_and_survive_the_death_of_the_first() {
+async fn concurrent_installs_survive_killed_downloader() {
     if let Ok(address) = std::env::var(ADDRESS) {
         return install_in_child(&address).await;
     }
@@ -66,7 +66,7 @@ async fn sixteen_processes_download_once_and_survive_the_death_of_the_first() {
 }
 
 #[tokio::test]
-async fn who_waits_too_long_is_told_for_what() {
+async fn lock_timeout_names_lock_file() {
     let (_authority, registry, mut machine) = world().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());

@@ -15,7 +15,7 @@ async fn published() -> (denobridge_registry_testing::Authority, Registry, Machi
 }
 
 #[tokio::test]
-async fn what_the_user_is_told_when_a_host_fails() {
+async fn reports_host_errors() {
     let (_authority, registry, mut machine, address) = published().await;
     machine.set("TF_REGISTRY_CLIENT_TIMEOUT", "1").set("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
     let says = |status, text: &str| Fault::Instead(Reply { status, ..Reply::bytes(text.as_bytes().to_vec()) });
@@ -90,7 +90,7 @@ async fn what_the_user_is_told_when_a_host_fails() {
 }
 
 #[tokio::test]
-async fn a_host_that_recovers_is_asked_again() {
+async fn retries_transient_errors() {
     let (_authority, registry, machine, address) = published().await;
     for part in ["terraform.json", "versions", "download", "SUMS", ".zip"] {
         registry.server.fault(part, Fault::Times(1, Reply::status(503)));
@@ -101,7 +101,7 @@ async fn a_host_that_recovers_is_asked_again() {
 }
 
 #[tokio::test]
-async fn a_token_goes_to_its_host_and_to_no_other() {
+async fn sends_token_only_to_its_host() {
     let (authority, registry, mut machine, address) = published().await;
     let host = registry.host();
     machine.set(&format!("TF_TOKEN_{host}"), "hunter2");
@@ -117,7 +117,7 @@ async fn a_token_goes_to_its_host_and_to_no_other() {
 }
 
 #[tokio::test]
-async fn what_the_user_is_told_about_tokens() {
+async fn reports_token_errors() {
     let (authority, registry, mut machine, address) = published().await;
     let host = registry.host();
     registry.server.fault("versions", Fault::Instead(Reply::status(401)));
@@ -143,7 +143,7 @@ async fn what_the_user_is_told_about_tokens() {
 }
 
 #[tokio::test]
-async fn a_host_that_redirects_discovery_does_not_give_its_token_away() {
+async fn discovery_redirect_does_not_leak_token() {
     let (authority, registry, mut machine, _) = published().await;
     let to = format!("{}/.well-known/terraform.json", registry.server.url());
     let front = Server::start(&authority, move |_| Reply::status(302).header("Location", &to)).await;
@@ -154,7 +154,7 @@ async fn a_host_that_redirects_discovery_does_not_give_its_token_away() {
 }
 
 #[tokio::test]
-async fn certificates_of_strangers_are_refused_with_the_way_out() {
+async fn rejects_untrusted_certificate_with_hint() {
     let (_authority, registry, mut machine, address) = published().await;
     machine.set("SSL_CERT_FILE", "");
     insta::assert_snapshot!(machine.told(&address, "").await, @"
@@ -169,7 +169,7 @@ async fn certificates_of_strangers_are_refused_with_the_way_out() {
 }
 
 #[tokio::test]
-async fn a_proxy_is_used_for_every_host_except_loopback() {
+async fn proxy_applies_except_to_loopback() {
     let (_authority, registry, mut machine, address) = published().await;
     let proxy = Proxy::start(registry.server.port()).await;
     machine.set("https_proxy", &format!("http://{}", proxy.address()));
@@ -181,7 +181,7 @@ async fn a_proxy_is_used_for_every_host_except_loopback() {
 }
 
 #[tokio::test]
-async fn a_socks_proxy_is_asked_for_names() {
+async fn socks_proxy_resolves_hostnames() {
     for (variable, scheme) in [("ALL_PROXY", "socks5"), ("all_proxy", "socks5h"), ("HTTPS_PROXY", "SOCKS5")] {
         let (_authority, registry, mut machine, address) = published().await;
         let proxy = Proxy::start(registry.server.port()).await;
@@ -195,7 +195,7 @@ async fn a_socks_proxy_is_asked_for_names() {
 }
 
 #[tokio::test]
-async fn an_unusable_proxy_is_reported_without_its_password() {
+async fn proxy_error_omits_password() {
     let (_authority, _registry, mut machine, _) = published().await;
     let mut told = Vec::new();
     for proxy in ["socks9://user:hunter2@127.0.0.1:1", "http://user:hunter2@:x"] {
@@ -212,7 +212,7 @@ async fn an_unusable_proxy_is_reported_without_its_password() {
 }
 
 #[tokio::test]
-async fn archives_that_would_do_harm_are_not_unpacked() {
+async fn rejects_malicious_archives() {
     let (_authority, registry, mut machine, _) = published().await;
     let key = SigningKey::new();
     let package = |name: &str| Package::new(&format!("acme/{name}"), "1.0.0");
@@ -250,7 +250,7 @@ async fn archives_that_would_do_harm_are_not_unpacked() {
     "#);
 }
 
-/// Passes the provider address to the child process of [`a_full_disk_is_told_and_leaves_nothing`].
+/// Passes the provider address to the child process of [`full_disk_leaves_no_partial_install`].
 const SMALL_DISK: &str = "DENOBRIDGE_TEST_SMALL_DISK";
 
 async fn install_on_small_disk(address: &str) {
@@ -267,7 +267,7 @@ async fn install_on_small_disk(address: &str) {
 
 #[tokio::test]
 #[ignore = "needs a mount namespace: `cargo xtask test` runs it separately where one is available"]
-async fn a_full_disk_is_told_and_leaves_nothing() {
+async fn full_disk_leaves_no_partial_install() {
     if let Ok(address) = std::env::var(SMALL_DISK) {
         return install_on_small_disk(&address).await;
     }
@@ -278,7 +278,7 @@ async fn a_full_disk_is_told_and_leaves_nothing() {
     std::fs::create_dir(machine.path("small")).unwrap();
     machine.set("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR", machine.path("small").to_str().unwrap());
     machine.set(SMALL_DISK, &address);
-    let script = format!("{mount} && \"$0\" --ignored --nocapture faults::a_full_disk_is_told_and_leaves_nothing");
+    let script = format!("{mount} && \"$0\" --ignored --nocapture faults::full_disk_leaves_no_partial_install");
     let mut command = tokio::process::Command::new("unshare");
     command.args(["-rm", "sh", "-c", &script]).arg(std::env::current_exe().unwrap());
     command.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).envs(&machine.variables);
@@ -291,7 +291,7 @@ async fn a_full_disk_is_told_and_leaves_nothing() {
 }
 
 #[tokio::test]
-async fn a_host_may_say_itself_that_its_registry_is_elsewhere_and_its_token_follows() {
+async fn token_follows_discovered_registry_url() {
     let (authority, registry, mut machine, _) = published().await;
     let service = json!({ "providers.v1": format!("{}/v1/providers", registry.server.url()) });
     let front = Server::start(&authority, move |_| Reply::json(&service)).await;

@@ -35,7 +35,7 @@ async fn schema(machine: &Machine, [pulumi, bridge, _]: &[PathBuf; 3], address: 
 }
 
 #[tokio::test]
-async fn either_runs_what_the_other_has_installed() {
+async fn shares_cache_in_both_directions() {
     let tools = tools();
     let (_authority, registry, machine) = world().await;
     let package = Package::new("hashicorp/time", "0.14.2").executable_from(&tools[2]);

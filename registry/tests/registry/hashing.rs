@@ -25,7 +25,7 @@ fn hashes(content: &[u8]) -> Vec<PackageHash> {
 }
 
 #[tokio::test]
-async fn hashing_is_skipped_only_without_recorded_hashes() {
+async fn skips_only_without_recorded_hashes() {
     let (_machine, installer, requirement, _) = mirrored();
     let installer = installer.hash_only_to_verify();
     assert!(installer.install(&requirement).await.unwrap().hashes.is_empty());
@@ -34,7 +34,7 @@ async fn hashing_is_skipped_only_without_recorded_hashes() {
 }
 
 #[tokio::test]
-async fn an_unchanged_file_is_hashed_once_even_if_the_provider_cache_is_unwritable() {
+async fn hashes_once_with_unwritable_cache() {
     for (is_writable, records) in [(true, ".pulumi/dynamic_tf_plugins/.checked"), (false, "fallback")] {
         let (machine, installer, requirement, executable) = mirrored();
         if !is_writable {

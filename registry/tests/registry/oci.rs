@@ -41,7 +41,7 @@ async fn mirror(auth: OciAuth, settings: &str) -> (OciRegistry, Machine) {
 }
 
 #[tokio::test]
-async fn each_kind_of_credentials_installs_the_same_package_as_opentofu() {
+async fn all_credential_kinds_match_opentofu() {
     let specific = r#"oci_credentials "HOST" { username = "ada", password = "stale" }
         oci_credentials "HOST/mirror/acme" { username = "ada", password = "other" }"#;
     for (auth, settings, docker) in [
@@ -64,7 +64,7 @@ async fn each_kind_of_credentials_installs_the_same_package_as_opentofu() {
 }
 
 #[tokio::test]
-async fn the_hashes_of_other_platforms_are_recorded_without_downloading_them() {
+async fn records_other_platform_hashes_without_download() {
     let (registry, machine) =
         mirror(OciAuth::Basic, r#"oci_default_credentials { docker_style_config_files = ["a.json"] }"#).await;
     machine.write("a.json", json!({ "auths": { registry.server.host(): { "auth": "YWRhOmh1bnRlcjI=" } } }).to_string());
@@ -74,7 +74,7 @@ async fn the_hashes_of_other_platforms_are_recorded_without_downloading_them() {
 }
 
 #[tokio::test]
-async fn authentication_errors_name_the_credentials_but_not_their_secrets() {
+async fn authentication_errors_omit_secrets() {
     let mut errors = Vec::new();
     for settings in [
         "oci_default_credentials { discover_ambient_credentials = false }",
@@ -115,7 +115,7 @@ async fn invalid_content_is_rejected() {
 }
 
 #[tokio::test]
-async fn a_challenge_from_a_redirect_target_receives_no_credentials() {
+async fn redirect_target_receives_no_credentials() {
     let (registry, machine) = mirror(OciAuth::Open, LOGIN).await;
     let storage = registry.storage.url();
     registry.server.fault("tags/", Fault::Instead(Reply::status(307).header("Location", &storage)));

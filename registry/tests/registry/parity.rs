@@ -28,7 +28,7 @@ fn unusual_archive() -> Package {
 }
 
 #[tokio::test]
-async fn unusual_archives_unpack_to_the_same_files() {
+async fn unusual_archives_unpack_identically() {
     let (_authority, registry, machine) = world().await;
     registry.publish(&unusual_archive(), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
@@ -40,7 +40,7 @@ async fn unusual_archives_unpack_to_the_same_files() {
 }
 
 #[tokio::test]
-async fn a_mirror_may_publish_the_hash_of_the_packed_entries() {
+async fn accepts_mirror_hash_of_packed_entries() {
     let (_authority, mirror, machine) = world().await;
     let package = unusual_archive();
     mirror.publish(&package, &[]);
@@ -62,7 +62,7 @@ async fn a_mirror_may_publish_the_hash_of_the_packed_entries() {
 }
 
 #[tokio::test]
-async fn no_entry_is_written_outside_the_package() {
+async fn entries_cannot_escape_package() {
     let (_authority, registry, machine) = world().await;
     let (key, outside) = (SigningKey::new(), machine.path("outside"));
     fs::create_dir(&outside).unwrap();
@@ -99,7 +99,7 @@ async fn versions_may_omit_components() {
 }
 
 #[tokio::test]
-async fn the_latest_credentials_helper_is_used_beside_an_empty_credentials_file() {
+async fn uses_latest_helper_with_empty_credentials_file() {
     let (_authority, registry, machine) = world().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     machine.configure("credentials_helper \"vault\" {}");

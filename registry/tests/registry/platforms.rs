@@ -36,7 +36,7 @@ fn names(checksums: &Checksums) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_provider_from_the_plugin_cache_gets_the_registrys_hashes() {
+async fn plugin_cache_provider_gets_registry_hashes() {
     let (_authority, registry, mut machine) = world().await;
     let address = format!("{}/acme/random", registry.host());
     registry.publish_all(&[package(&platform(), b"ours"), package(OTHER, b"theirs")], &SigningKey::new());
@@ -53,7 +53,7 @@ async fn a_provider_from_the_plugin_cache_gets_the_registrys_hashes() {
 }
 
 #[tokio::test]
-async fn mirrors_supply_hashes_for_the_platforms_that_they_hold() {
+async fn mirrors_supply_hashes_for_their_platforms() {
     let (_authority, mirror, machine) = world().await;
     machine.configure(FILESYSTEM_MIRROR);
     machine.unpack("mirror", MIRRORED, "1.0.0", &platform(), b"ours");
@@ -73,7 +73,7 @@ async fn mirrors_supply_hashes_for_the_platforms_that_they_hold() {
 }
 
 #[tokio::test]
-async fn hashes_are_enforced_exactly_on_the_platforms_that_they_cover() {
+async fn enforces_hashes_only_on_covered_platforms() {
     let (_authority, _registry, machine) = world().await;
     machine.configure(FILESYSTEM_MIRROR);
     machine.unpack("mirror", MIRRORED, "1.0.0", &platform(), b"ours");
@@ -87,7 +87,7 @@ async fn hashes_are_enforced_exactly_on_the_platforms_that_they_cover() {
 }
 
 #[tokio::test]
-async fn hashes_of_one_unnamed_platform_are_traced_to_their_package() {
+async fn traces_unlabelled_hashes_to_their_platform() {
     let (_authority, registry, machine) = world().await;
     let address = format!("{}/acme/random", registry.host());
     registry.publish_all(&[package(&platform(), b"ours"), package(OTHER, b"theirs")], &SigningKey::new());
@@ -106,7 +106,7 @@ async fn hashes_of_one_unnamed_platform_are_traced_to_their_package() {
 }
 
 #[tokio::test]
-async fn listing_the_recorded_package_under_another_platform_does_not_bypass_verification() {
+async fn mislabelled_platform_does_not_bypass_verification() {
     let (_authority, registry, machine) = world().await;
     let address = format!("{}/acme/random", registry.host());
     let native = &fs::read("/bin/sh").unwrap()[..1024];
@@ -116,7 +116,7 @@ async fn listing_the_recorded_package_under_another_platform_does_not_bypass_ver
 }
 
 #[tokio::test]
-async fn an_archive_replaces_a_folder_that_the_hashes_cannot_verify() {
+async fn archive_replaces_unverifiable_folder() {
     let (_authority, registry, machine) = world().await;
     let address = format!("{}/acme/random", registry.host());
     registry.publish_all(&[package(&platform(), b"ours"), package(OTHER, b"theirs")], &SigningKey::new());

@@ -5,7 +5,7 @@ use denobridge_registry_testing::{Package, SigningKey, platform};
 use super::machine::world;
 
 #[tokio::test]
-async fn a_primary_key_and_a_subkey_may_sign_and_any_of_several_keys() {
+async fn accepts_any_listed_key_or_subkey() {
     let (_authority, registry, machine) = world().await;
     let (one, other) = (SigningKey::new(), SigningKey::with_subkey());
     registry.publish(&Package::new("acme/primary", "1.0.0"), &[&one]);
@@ -24,7 +24,7 @@ async fn a_primary_key_and_a_subkey_may_sign_and_any_of_several_keys() {
 }
 
 #[tokio::test]
-async fn what_is_not_signed_as_it_should_be_is_not_installed() {
+async fn rejects_improperly_signed_packages() {
     let (_authority, registry, machine) = world().await;
     let (key, stranger) = (SigningKey::new(), SigningKey::new());
     registry.publish_signed(&Package::new("acme/stranger", "1.0.0"), Some(&stranger), &[&key]);
@@ -71,7 +71,7 @@ async fn what_is_not_signed_as_it_should_be_is_not_installed() {
 }
 
 #[tokio::test]
-async fn a_list_that_was_changed_after_it_was_signed_is_noticed() {
+async fn detects_modified_checksum_list() {
     let (_authority, registry, machine) = world().await;
     let package = Package::new("acme/random", "1.0.0");
     registry.publish(&package, &[&SigningKey::new()]);
@@ -89,7 +89,7 @@ async fn a_list_that_was_changed_after_it_was_signed_is_noticed() {
 }
 
 #[tokio::test]
-async fn an_expired_key_is_a_warning_unless_that_is_enforced() {
+async fn expired_key_warns_unless_enforced() {
     let (_authority, registry, mut machine) = world().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::expired()]);
     let address = format!("{}/acme/random", registry.host());
@@ -106,7 +106,7 @@ async fn an_expired_key_is_a_warning_unless_that_is_enforced() {
 }
 
 #[tokio::test]
-async fn a_good_key_among_expired_ones_is_enough() {
+async fn accepts_valid_key_among_expired_keys() {
     let (_authority, registry, machine) = world().await;
     let (good, expired) = (SigningKey::new(), SigningKey::expired());
     registry.publish_signed(&Package::new("acme/random", "1.0.0"), Some(&good), &[&expired, &good]);
@@ -115,7 +115,7 @@ async fn a_good_key_among_expired_ones_is_enough() {
 }
 
 #[tokio::test]
-async fn sha1_signatures_are_verified_after_an_opt_in() {
+async fn sha1_requires_opt_in() {
     let (_authority, registry, mut machine) = world().await;
     let (key, package) = (SigningKey::rsa().signing_by_sha1(), Package::new("acme/random", "1.0.0"));
     let address = format!("{}/acme/random", registry.host());

@@ -10,7 +10,7 @@ use super::machine::world;
 use super::reference::{init, locked};
 
 #[tokio::test]
-async fn terraform_records_the_same_hashes_from_a_registry() {
+async fn records_same_registry_hashes() {
     let (_authority, registry, machine) = world().await;
     let package = Package::new("acme/random", "1.4.0").file("docs/b.md", b"b").file("LICENSE", b"a");
     let other = Package::new("acme/random", "1.3.0");
@@ -26,7 +26,7 @@ async fn terraform_records_the_same_hashes_from_a_registry() {
 }
 
 #[tokio::test]
-async fn terraform_uses_the_same_mirror_and_we_use_its_plugin_cache() {
+async fn shares_mirror_and_plugin_cache() {
     let (_authority, registry, mut machine) = world().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[]);
     machine.configure(&format!("provider_installation {{ network_mirror {{ url = \"{}\" }} }}", registry.mirror()));

@@ -66,7 +66,7 @@ impl Setup {
 }
 
 #[tokio::test]
-async fn a_self_signed_certificate_is_accepted_only_if_it_is_trusted() {
+async fn self_signed_certificate_requires_trust() {
     let setup = Setup::new(&Authority::self_signed()).await;
     assert_eq!(setup.accepted().await, [true; 3]);
     fs::write(setup.machine.path("ca.pem"), Authority::self_signed().certificate()).unwrap();
@@ -74,7 +74,7 @@ async fn a_self_signed_certificate_is_accepted_only_if_it_is_trusted() {
 }
 
 #[tokio::test]
-async fn unusable_certificate_paths_are_skipped() {
+async fn skips_unusable_certificate_paths() {
     let mut setup = Setup::new(&Authority::new()).await;
     let machine = &setup.machine;
     fs::create_dir_all(machine.path("certificates/nested")).unwrap();
@@ -95,7 +95,7 @@ async fn unusable_certificate_paths_are_skipped() {
 }
 
 #[tokio::test]
-async fn proxy_variables_that_a_request_does_not_need_are_ignored() {
+async fn ignores_irrelevant_proxy_variables() {
     let mut setup = Setup::new(&Authority::new()).await;
     let proxy = Proxy::start(setup.registry.server.port()).await;
     let unusable = format!("socks://{}", proxy.address());
@@ -131,7 +131,7 @@ async fn netrc_applies_only_to_archives() {
 }
 
 #[tokio::test]
-async fn netrc_does_not_break_a_server_that_expects_a_token_or_no_login() {
+async fn netrc_preserves_token_and_anonymous_access() {
     let mut setup = Setup::new(&Authority::new()).await;
     setup.write_netrc("logins");
     setup.set_path("NETRC", &["logins"]);
@@ -150,7 +150,7 @@ async fn netrc_does_not_break_a_server_that_expects_a_token_or_no_login() {
 }
 
 #[tokio::test]
-async fn netrc_logins_do_not_follow_redirects_to_other_hosts() {
+async fn netrc_login_does_not_follow_redirects() {
     let authority = Authority::new();
     let (setup, storage) = (Setup::new(&authority).await, Setup::new(&authority).await.registry.server);
     setup.write_netrc(".netrc");
@@ -171,7 +171,7 @@ impl ProgressSink for Reports {
 }
 
 #[tokio::test]
-async fn a_slow_download_reports_progress_and_outlasts_the_timeouts() {
+async fn slow_download_reports_progress_without_timeout() {
     let mut setup = Setup::new(&Authority::new()).await;
     setup.machine.set("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "2").set("DENOBRIDGE_PROVIDER_LOCK_TIMEOUT", "2");
     setup.registry.server.fault(".zip", Fault::Trickle(30, Duration::from_millis(100)));
@@ -186,7 +186,7 @@ async fn a_slow_download_reports_progress_and_outlasts_the_timeouts() {
 }
 
 #[tokio::test]
-async fn a_download_that_stalls_times_out() {
+async fn stalled_download_times_out() {
     let mut setup = Setup::new(&Authority::new()).await;
     setup.machine.set("DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT", "1");
     setup.registry.server.fault(".zip", Fault::Trickle(1, Duration::from_secs(60)));

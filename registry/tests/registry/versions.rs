@@ -5,7 +5,7 @@ use denobridge_registry_testing::{Package, SigningKey};
 use super::machine::world;
 
 #[tokio::test]
-async fn the_newest_release_that_fits_is_had_and_an_exact_version_needs_no_network_again() {
+async fn selects_latest_match_and_caches_exact_version() {
     let (_authority, registry, machine) = world().await;
     let key = SigningKey::new();
     for version in ["1.0.0", "1.4.0", "2.0.0", "3.0.0-beta1"] {
@@ -27,7 +27,7 @@ async fn the_newest_release_that_fits_is_had_and_an_exact_version_needs_no_netwo
 }
 
 #[tokio::test]
-async fn without_the_network_the_newest_on_this_machine_is_had_with_a_warning() {
+async fn falls_back_to_latest_installed_offline() {
     let (_authority, registry, machine) = world().await;
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&SigningKey::new()]);
     let address = format!("{}/acme/random", registry.host());
@@ -49,7 +49,7 @@ async fn without_the_network_the_newest_on_this_machine_is_had_with_a_warning() 
 }
 
 #[tokio::test]
-async fn what_is_not_there_is_told_with_what_is() {
+async fn not_found_errors_list_alternatives() {
     let (_authority, registry, machine) = world().await;
     let key = SigningKey::new();
     registry.publish(&Package::new("acme/random", "1.0.0"), &[&key]);

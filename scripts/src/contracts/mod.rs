@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_documents_in_docs_are_up_to_date() {
+    fn generated_documents_are_up_to_date() {
         let folder = denobridge_test_support::project().join("docs/reference");
         for contract in Contract::ALL {
             let (file, text) = (folder.join(contract.file_name()), contract.text());
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn every_reference_leads_somewhere() {
+    fn all_references_resolve() {
         fn check(part: &Value, document: &Value) {
             match part {
                 Value::Object(members) => {

@@ -50,7 +50,7 @@ mod tests {
     }
 
     #[test]
-    fn both_parts_are_told_and_what_is_secret_is_known() {
+    fn sends_both_configs_and_tracks_secrets() {
         let token = Value::object([("token", Value::string("canary-1"))]);
         let marked = Value::string("canary-2").with_marks(Marks::SENSITIVE);
         let config = Value::object([("region", Value::string("eu")), ("key", marked)]);
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_null_and_the_unknown_is_named() {
+    fn sends_null_for_missing_and_unknown() {
         let nothing = for_scripts(&Value::object::<&str>([]));
         assert_eq!(nothing.params, Configuration::default().params);
         let unknown = Value::object([("token", Value::unknown(Type::String))]);
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn digests_differ_when_the_configuration_does() {
+    fn digest_changes_with_configuration() {
         let of = |text: &str| digest(&for_scripts(&provider(Value::string(text), Value::null(Type::Dynamic))));
         assert_eq!(of("a"), of("a"));
         assert_ne!(of("a"), of("b"));

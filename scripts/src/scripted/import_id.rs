@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn everything_that_is_given_is_taken_and_nothing_else() {
+    fn parses_only_specified_fields() {
         let strings = |items: &[&str]| Value::list(Type::String, items.iter().map(Value::string).collect::<Vec<_>>());
         let text = r#"{"ID":"x","Path":"./a.ts","props":{"a":1},"config_file":"/dev/null","transport":"http","more":1,
                        "permissions":{"ALL":true,"allow":["read"]}}"#;
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_or_wrong_is_named() {
+    fn reports_missing_and_invalid_fields() {
         assert_eq!(reason("record.json"), "The import ID is not valid JSON: expected value at line 1 column 1.");
         assert_eq!(reason("[]"), "The import ID must be an object, not an array.");
         assert_eq!(reason(r#"{"path":"a.ts"}"#), "Missing required field \"id\" (the ID of the object).");

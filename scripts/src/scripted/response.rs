@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_types_are_named_with_their_member() {
+    fn type_errors_name_the_field() {
         let message = |error: InvalidResponse| error.to_string();
         assert_eq!(message(Response::read(json!([1])).unwrap_err()), "expected an object, found an array");
         let response = read(json!({"id": 5, "exists": "no", "diagnostics": [{"summary": []}]}));
@@ -237,13 +237,13 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_an_answer_without_members() {
+    fn null_is_empty_response() {
         assert!(read(Json::Null).is_empty());
         assert_eq!(read(json!({"id": null})).text("id"), Ok(None));
     }
 
     #[test]
-    fn a_state_beside_diagnostics_is_split_as_it_should_have_been() {
+    fn repair_splits_state_beside_diagnostics() {
         let warning = json!([{"severity": "warning", "summary": "s"}]);
         let mut create = read(json!({"id": "x", "state": {"a": 1, "sensitive": {"t": 2}}, "diagnostics": warning}));
         create.repair("state", "sensitiveState");
@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn a_result_beside_diagnostics_is_found_where_it_is() {
+    fn repair_finds_result_beside_diagnostics() {
         let warning = json!([{"severity": "warning", "summary": "s"}]);
         let mut bare = read(json!({"a": 1, "sensitive": {"t": 2}, "diagnostics": warning}));
         bare.repair("result", "sensitiveResult");
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_right_is_left_alone() {
+    fn repair_preserves_valid_responses() {
         let given = json!({"state": {"sensitive": 1}, "sensitiveState": {"t": 2}, "diagnostics": []});
         let mut response = read(given.clone());
         response.repair("state", "sensitiveState");

@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_taken_out_and_lines_can_be_read_back() {
+    fn redacted_lines_round_trip() {
         let kept = Kept::default();
         let mut secrets = Secrets::default();
         secrets.add_text("hunter2");

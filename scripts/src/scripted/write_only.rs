@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_is_noticed_and_nothing_of_the_secret_is_kept() {
+    fn detects_change_without_storing_secret() {
         let mut private = PrivateData::default();
         let none = Value::null(Type::Dynamic);
         assert_eq!(compare(&private, &none), Ok(Change::None));
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn the_go_providers_hash_is_compared_with_once() {
+    fn migrates_go_provider_hash() {
         let mut private = PrivateData::default();
         let hash =
             Sha256::digest(br#"{"token":"s3cret-one"}"#).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn json_as_go_writes_it() {
+    fn json_matches_go_encoding() {
         let go = |json: Json| {
             let mut text = String::new();
             write_go(&json, &mut text);

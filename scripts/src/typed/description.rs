@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_null_or_unknown_counts_as_left_out() {
+    fn ignores_null_and_unknown_fields() {
         let read = |answer| serde_json::from_value::<Description>(answer).unwrap();
         let bare = read(json!({ "kind": "function" }));
         let members = [

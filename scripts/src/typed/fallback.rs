@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn variables_need_a_grant() {
+    fn variables_require_grant() {
         let setting = || json!({ "type": "string", "default": "d", "x-env": "A" });
         assert!(fill(setting(), Json::Null, "v", Access::Missing).unwrap_err().contains("\"env=A\""));
         assert_eq!(fill(setting(), Json::Null, "v", Access::Denied), Ok(Json::Null));

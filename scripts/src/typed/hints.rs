@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn hints_name_the_package_settings() {
+    fn uses_package_setting_names() {
         let kind = ScriptErrorKind::Cancelled { grace: std::time::Duration::from_secs(1) };
         let hint = adviser(&[]).advice(&ScriptError { script: String::new(), method: None, kind }).unwrap();
         assert_eq!(
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_granted_is_named_with_the_line_that_grants_it() {
+    fn missing_grant_warning_includes_fix() {
         let warning = adviser(&["read"]).refused().unwrap();
         insta::assert_snapshot!(warning.detail, @r#"
         Package my-infra requests permissions that the provider configuration does not grant:
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_says_whether_granting_would_help() {
+    fn denial_hint_depends_on_request() {
         let asked = adviser(&[]).denied("/p/bucket.ts", "write=/srv/a").unwrap();
         assert!(
             asked.starts_with(

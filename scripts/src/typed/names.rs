@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_in_snake_case() {
+    fn converts_to_snake_case() {
         let cases = [
             ("maxSize", Some("max_size")),
             ("max_size", Some("max_size")),
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn names_in_pascal_and_camel_case() {
+    fn converts_to_pascal_and_camel_case() {
         for name in ["storage_bucket", "storage-bucket", "storageBucket", "StorageBucket"] {
             assert_eq!(pascal_case(name), "StorageBucket", "{name}");
         }

@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_asked_for_and_granted_is_in_force() {
+    fn intersects_requests_and_grants() {
         // Requested, allowed, in force.
         let cases = [
             ("read=/srv write=/srv", "", ""),
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn all_is_all_that_is_asked_for_and_no_more() {
+    fn all_grants_only_requested_permissions() {
         let found = granted(&list("read=/srv env"), &Grant { all: true, allow: list("net") });
         assert_eq!(found, list("read=/srv env"));
         assert_eq!(granted(&[], &Grant { all: true, allow: vec![] }), list(""));

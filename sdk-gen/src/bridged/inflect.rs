@@ -332,7 +332,7 @@ mod tests {
     const ANSWERS: &str = include_str!("../../tests/inflector.txt");
 
     #[test]
-    fn answers_are_those_of_the_go_package() {
+    fn matches_go_inflector() {
         let mut count = 0;
         for line in ANSWERS.lines() {
             let [word, many, one] = line.split('\t').collect::<Vec<_>>()[..] else { panic!("{line}") };

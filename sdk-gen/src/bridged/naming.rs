@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn camel_case_of_properties() {
+    fn converts_properties_to_camel_case() {
         let cases = [
             ("_foo_bar", "_fooBar"),
             ("sha_256", "sha256"),
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plural_that_is_taken_is_not_formed() {
+    fn skips_plural_on_collision() {
         let taken = |names: &[&'static str]| names.iter().copied().collect::<BTreeSet<_>>();
         assert_eq!(property_name("security_group", Some(&taken(&["security_group"]))), "securityGroups");
         let both = taken(&["security_group", "security_groups"]);
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_components() {
+    fn derives_component_names() {
         let cases = [("index", "Index"), ("my-token", "MyToken"), ("3des", "ThreeDes"), ("9", "Nine"), ("_a__b", "AB")];
         for (name, expected) in cases {
             assert_eq!(pascal(name), expected, "{name}");
@@ -162,7 +162,7 @@ mod tests {
 
     /// Results from `golang.org/x/text/cases` with `NoLower`.
     #[test]
-    fn titles_are_those_of_the_go_library() {
+    fn title_case_matches_go() {
         let cases = [
             ("fooBar", "FooBar"),
             ("my-prop", "My-Prop"),
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_those_of_packages_of_the_go_bridge() {
+    fn names_match_go_bridge_packages() {
         let mut seen = [0; 3];
         for line in OF_THE_GO_BRIDGE.lines() {
             match line.split('\t').collect::<Vec<_>>()[..] {

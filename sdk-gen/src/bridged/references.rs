@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_spelled_for_each_language() {
+    fn rewrites_names_per_language() {
         assert_eq!(of("nodejs", "a `foo_bar` b"), "`fooBar`");
         assert_eq!(of("dotnet", "a `foo_bar` b"), "`FooBar`");
         assert_eq!(of("python", "a `foo_bar` b"), "`foo_bar`");
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_name_stays() {
+    fn leaves_non_identifiers_unchanged() {
         for text in ["a `Foo` b", "'foo_bar'", "`a__b`", "`_a`", "foo bar", "x_y"] {
             assert_eq!(references().rewrite(text), text);
         }

@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn links_and_notes() {
+    fn rewrites_links_and_notes() {
         let cases = [
             ("~> **NOTE** x", "> **NOTE** x"),
             (
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn code_blocks_stay_as_they_are() {
+    fn preserves_code_blocks() {
         let text = "-> a\n```hcl\n-> b [x](y)\n```\n-> c";
         assert_eq!(cleaned(text), "> a\n```hcl\n-> b [x](y)\n```\n> c");
         // A fence in the middle of a line closes nothing.
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_ended() {
+    fn terminates_each_line() {
         assert_eq!(lines("a\nb"), "a\nb\n");
         assert_eq!(lines("a\n  "), "a\n");
         assert_eq!(lines(""), "");

@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn tokens_of_the_test_provider() {
+    fn assigns_test_provider_tokens() {
         assert_eq!(resources(&["test_index", "test_my-token"]), ["Index", "MyToken"]);
         assert_eq!(resources(&["test", "test_3des"]), ["Test", "ThreeDes"]);
         // The shared prefix takes precedence over the package name.
@@ -158,19 +158,19 @@ mod tests {
     }
 
     #[test]
-    fn names_that_differ_in_case_only_are_numbered() {
+    fn numbers_case_insensitive_collisions() {
         // In the order of Terraform's names: `test_abC`, `test_a_bc`, `test_ab_c`.
         assert_eq!(resources(&["test_ab_c", "test_abC", "test_a_bc"]), ["ABc", "AbCV2", "AbCV3"]);
     }
 
     #[test]
-    fn a_resource_called_provider_is_renamed() {
+    fn renames_resource_named_provider() {
         assert_eq!(resources(&["test_provider"]), ["TestProvider"]);
         assert_eq!(resources(&["test_provider", "test_test_provider"]), ["ProviderResource", "TestProvider"]);
     }
 
     #[test]
-    fn a_foreign_prefix_is_refused_or_kept() {
+    fn mismatched_prefix_requires_repair() {
         let sources = schema(&[], &["acme_a", "acme_b"]);
         let error = compute(&sources, &options()).unwrap_err();
         assert!(matches!(error, SchemaError::MissingPrefix { .. }), "{error}");
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn filters_hold_for_every_kind() {
+    fn filters_apply_to_all_kinds() {
         let both = schema(&["test_a", "test_b"], &["test_a", "test_c"]);
         let filtered = |includes: &[&str], excludes: &[&str]| {
             let list = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();

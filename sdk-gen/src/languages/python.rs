@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_in_python() {
+    fn converts_names_to_snake_case() {
         let cases = [
             ("resourceName", "resource_name"),
             ("STR", "str"),
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_taken_depends_on_where() {
+    fn reserved_names_depend_on_level() {
         let all = [Level::Provider, Level::Resource, Level::Action, Level::Function, Level::List, Level::Nested];
         let taken = |name| all.into_iter().filter(|level| is_taken(*level, name)).collect::<Vec<_>>();
         assert_eq!(taken("str"), all);

@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_deprecation_cannot_end_its_comment_or_string() {
+    fn escapes_terminators_in_deprecations() {
         for (text, expected) in [
             ("Use `logs/**/*.gz`.", "Use `logs/**&#47;*.gz`."),
             (r#"Use "size""#, r#"Use "size" "#),
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_description_cannot_end_its_comment() {
+    fn escapes_terminators_in_descriptions() {
         assert_eq!(escaped_description("a\rcode();\u{2028}b\0\r\n"), "a\ncode();\nb \n");
         assert_eq!(escaped_description(r"\u002a/ \\u \d"), r"\\u002a/ \\u \d");
         assert_eq!(escaped_description("{{% ref x %}} {{% examples %}}"), "{{ % ref x %}} {{% examples %}}");

@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::difference::differences;
 
 #[test]
-fn the_plugin_before_it_is_a_provider() {
+fn unparameterized_schema_matches_golden() {
     let golden: Value = serde_json::from_str(include_str!("data/unparameterized.json")).unwrap();
     let ours = unparameterized("terraform-provider", "v0.0.0-dev").unwrap().to_value();
     assert_eq!(differences(&golden, &ours), Vec::<String>::new());

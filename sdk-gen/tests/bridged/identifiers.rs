@@ -16,7 +16,7 @@ fn settings(schema: &ProviderSchema) -> Arc<ObjectNames> {
 }
 
 #[test]
-fn invalid_names_are_renamed_and_valid_names_stay() {
+fn renames_only_invalid_names() {
     let names = settings(&provider());
     let found: Vec<_> = names.fields().map(|field| (&*field.pulumi, names.old_name(field))).collect();
     let expected = [
@@ -45,7 +45,7 @@ fn numbering_ignores_attribute_order() {
 }
 
 #[test]
-fn every_kind_of_component_is_detected_and_repaired() {
+fn repairs_all_component_kinds() {
     let (all, empty) = (provider(), ProviderSchema::default);
     let schemas = [
         ProviderSchema { provider: all.provider, ..empty() },
@@ -68,7 +68,7 @@ fn every_kind_of_component_is_detected_and_repaired() {
 }
 
 #[test]
-fn names_that_no_sdk_declares_need_no_repair() {
+fn undeclared_names_need_no_repair() {
     let tuple = Type::tuple([Type::object([("with-dash", Type::String)])]);
     let schema = ProviderSchema { provider: component([("pair", tuple)]), ..provider() };
     let options = BridgedOptions { excludes: ["odd_thing".to_owned(), "parse_input".to_owned()].into(), ..options() };
@@ -78,7 +78,7 @@ fn names_that_no_sdk_declares_need_no_repair() {
 }
 
 #[test]
-fn old_names_resolve_in_paths_but_map_keys_stay() {
+fn resolves_old_names_except_map_keys() {
     let names = settings(&provider());
     for (old, current) in [
         (r#"["x-rules"][0]["3d"]["a.b"]"#, "xRules[0].threeD.aB"),
@@ -90,7 +90,7 @@ fn old_names_resolve_in_paths_but_map_keys_stay() {
 }
 
 #[test]
-fn the_mapping_reports_repaired_names_at_any_depth() {
+fn mapping_includes_nested_repaired_names() {
     let schema = provider();
     let mapping = mapping_with_functions(&schema, &generate_bridged(&schema, &options()).unwrap().names, "1.0.0");
     for fields in ["/config", "/resources/odd_thing/fields", "/dataSources/odd_thing/fields"] {

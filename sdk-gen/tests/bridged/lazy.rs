@@ -77,7 +77,7 @@ fn only_requested_types_are_decoded() {
 }
 
 #[test]
-fn generation_decodes_each_type_once_and_retains_none() {
+fn generation_decodes_once_without_caching() {
     let decoder = Decoder::new(odd_names::provider());
     let package = generate_bridged_lazily(&decoder.catalog(), &options(), None).unwrap();
     for _ in 0..2 {
@@ -87,7 +87,7 @@ fn generation_decodes_each_type_once_and_retains_none() {
 }
 
 #[test]
-fn an_invalid_type_is_skipped_unless_requested() {
+fn skips_invalid_type_unless_requested() {
     let catalog = Decoder::new(resources(&["odd_a", "odd_invalid"], &Type::String)).catalog();
     let package = generate_bridged_lazily(&catalog, &options(), None).unwrap();
     assert_eq!(package.names.try_component("odd:index/invalid:Invalid").unwrap_err().to_string(), "invalid type");
@@ -100,7 +100,7 @@ fn an_invalid_type_is_skipped_unless_requested() {
 }
 
 #[test]
-fn an_unreadable_type_fails_the_schema_and_the_mapping() {
+fn unreadable_type_fails_schema_and_mapping() {
     let catalog = Decoder::new(resources(&["odd_a", "odd_unreadable"], &Type::String)).catalog();
     let package = generate_bridged_lazily(&catalog, &options(), None).unwrap();
     assert_eq!(package.schema.generate().unwrap_err().to_string(), "truncated");
@@ -119,7 +119,7 @@ fn deferred_errors_match_eager_errors() {
 }
 
 #[test]
-fn the_parameter_depends_on_whether_identifiers_were_renamed() {
+fn parameter_reflects_renamed_identifiers() {
     let parameter = |attribute: &str| {
         let catalog = resources(&["odd_a"], &Type::object([(attribute, Type::String)])).into();
         let package = generate_bridged_lazily(&catalog, &options(), Some(b"[]".to_vec())).unwrap();
@@ -131,7 +131,7 @@ fn the_parameter_depends_on_whether_identifiers_were_renamed() {
 }
 
 #[test]
-fn schema_has_the_download_url() {
+fn schema_includes_download_url() {
     let mut refinements = BridgedRefinements::default();
     refinements.plugin_download_url = Some("https://example.com/plugins".to_owned());
     let package = generate_bridged_refined(&odd_names::provider().into(), &options(), refinements, None).unwrap();

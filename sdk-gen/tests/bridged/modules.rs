@@ -52,7 +52,7 @@ impl Shapes {
 }
 
 #[test]
-fn tokens_follow_the_documented_rule() {
+fn tokens_follow_documented_rule() {
     for (name, token) in [
         ("odd_s3_bucket", "odd:s3/bucket:Bucket"),
         ("odd_iam_role_policy", "odd:iam/rolePolicy:RolePolicy"),
@@ -68,7 +68,7 @@ fn tokens_follow_the_documented_rule() {
 }
 
 #[test]
-fn other_components_never_change_a_token() {
+fn tokens_ignore_other_components() {
     let schema = odd_names::services();
     let all = tokens(&with_modules(&schema, &options()).unwrap());
     for name in schema.resources.keys() {
@@ -108,7 +108,7 @@ fn identical_nested_types_are_shared() {
 }
 
 #[test]
-fn each_resource_equals_its_alias() {
+fn resources_match_their_aliases() {
     for provider in recorded::PROVIDERS.map(recorded::schema).into_iter().chain([odd_names::provider()]) {
         let package = with_modules(&provider, &options()).unwrap();
         let (grouped, flat) = (schema_of(&package), schema_of(&generate_bridged(&provider, &options()).unwrap()));
@@ -126,7 +126,7 @@ fn each_resource_equals_its_alias() {
 }
 
 #[test]
-fn functions_keep_their_calling_convention() {
+fn functions_preserve_calling_convention() {
     let functions = &schema_of(&with_modules(&odd_names::services(), &options()).unwrap())["functions"];
     for name in ["exists", "count", "label"] {
         assert_eq!(functions[format!("odd:functions/{name}:{name}")]["outputs"], json!({"$ref": "pulumi.json#/Any"}));

@@ -19,33 +19,33 @@ fn assert_equal(name: &str) {
 }
 
 #[test]
-fn time_is_what_the_go_bridge_makes_of_it() {
+fn time_matches_go_bridge() {
     assert_equal("time");
 }
 
 #[test]
-fn random_is_what_the_go_bridge_makes_of_it() {
+fn random_matches_go_bridge() {
     assert_equal("random");
 }
 
 #[test]
-fn tls_is_what_the_go_bridge_makes_of_it() {
+fn tls_matches_go_bridge() {
     assert_equal("tls");
 }
 
 #[test]
-fn local_is_what_the_go_bridge_makes_of_it() {
+fn local_matches_go_bridge() {
     assert_equal("local");
 }
 
 #[test]
-fn aws_is_what_the_go_bridge_makes_of_it() {
+fn aws_matches_go_bridge() {
     assert_equal("aws");
 }
 
 /// How many differences each repair makes by itself, and all together.
 #[test]
-fn repairs_make_the_differences_that_they_are_for() {
+fn repairs_produce_expected_differences() {
     let mut report = String::new();
     for name in PROVIDERS {
         let expected = expected(name);
@@ -67,7 +67,7 @@ fn repairs_make_the_differences_that_they_are_for() {
 
 /// A repair adds to what the Go bridge says, and changes types; it takes away and renames nothing that programs use.
 #[test]
-fn repairs_take_no_property_away() {
+fn repairs_preserve_all_properties() {
     for name in PROVIDERS {
         let found = differences(&expected(name), &package(name, Repairs::all()).schema.to_value());
         let lost: Vec<_> = found.iter().filter(|difference| difference.ends_with(" is missing")).collect();

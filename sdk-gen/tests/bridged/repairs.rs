@@ -24,7 +24,7 @@ fn property(package: &Package, resource: &str, property: &str) -> Value {
 }
 
 #[test]
-fn tuples_are_arrays() {
+fn tuples_become_arrays() {
     let schema = provider(vec![("test_a", vec![optional("pair", Type::tuple([Type::String, Type::Number]))])]);
     let error = package(&schema, Repairs::none()).unwrap_err();
     assert_eq!(error, SchemaError::Tuple { place: "resource test_a, pair".to_owned() });
@@ -34,7 +34,7 @@ fn tuples_are_arrays() {
 }
 
 #[test]
-fn maps_of_dynamic_values_hold_anything() {
+fn dynamic_maps_have_any_values() {
     let schema = provider(vec![("test_a", vec![optional("tags", Type::map(Type::Dynamic))])]);
     let values = |repairs| property(&package(&schema, repairs).unwrap(), "test:index/a:A", "tags");
     assert_eq!(values(Repairs::none())["additionalProperties"], json!({"type": "string"}));
@@ -43,7 +43,7 @@ fn maps_of_dynamic_values_hold_anything() {
 
 /// `test_foo` with `bar_baz` and `test_foo_bar` with `baz` both have a type `FooBarBaz`.
 #[test]
-fn types_of_one_name_are_told_apart() {
+fn disambiguates_colliding_type_names() {
     let object = |name: &str| Type::object([(name, Type::String)]);
     let schema = provider(vec![
         ("test_foo", vec![optional("bar_baz", object("one"))]),
@@ -63,7 +63,7 @@ fn types_of_one_name_are_told_apart() {
 }
 
 #[test]
-fn kinds_that_the_go_bridge_does_not_offer_are_offered() {
+fn exposes_extra_component_kinds() {
     let component = |attributes| Schema { version: 0, block: Block { attributes, ..Block::default() } };
     let computed = Attribute { computed: true, ..Attribute::new("secret_text", Type::String) };
     let object = optional("rules", Type::list(Type::object([("port", Type::Number)])));
@@ -117,7 +117,7 @@ fn kinds_that_the_go_bridge_does_not_offer_are_offered() {
 }
 
 #[test]
-fn attributes_never_share_a_property() {
+fn attributes_get_distinct_properties() {
     let inner = Type::object(["fooBar", "foo_bar", "pulumi", "pulumi_info", "é"].map(|name| (name, Type::String)));
     let attributes =
         vec![optional("foo__bar", Type::Number), optional("foo_bar", Type::String), optional("inner", inner)];
@@ -145,7 +145,7 @@ fn attributes_never_share_a_property() {
 }
 
 #[test]
-fn numbers_are_ids() {
+fn supports_numeric_ids() {
     let id = Attribute { computed: true, ..Attribute::new("id", Type::Number) };
     let schema = provider(vec![("test_dns_record", vec![id])]);
     let id = |repairs| {

@@ -38,7 +38,7 @@ fn reference(name: &str) -> Value {
 }
 
 #[test]
-fn equal_blocks_attributes_and_types_share_one_table() {
+fn equal_parts_share_one_table() {
     let nested = ["x", "y"].map(|name| Attribute::nested(name, Nesting::Single, leaf("v").attributes));
     for block in [
         parent([("x", leaf("v")), ("y", leaf("v"))]),
@@ -52,7 +52,7 @@ fn equal_blocks_attributes_and_types_share_one_table() {
 }
 
 #[test]
-fn repeated_blocks_have_their_own_references_and_dotnet_names() {
+fn repeated_blocks_get_separate_references() {
     let block = parent([("a_x", leaf("v"))]);
     let package = package([("t_a", parent([("x", block.clone()), ("y", block)]))]);
     assert_eq!(properties(&package, "AX")["aX"]["$ref"], reference("AXAX")["$ref"]);
@@ -61,14 +61,14 @@ fn repeated_blocks_have_their_own_references_and_dotnet_names() {
 }
 
 #[test]
-fn blocks_that_differ_only_in_descriptions_keep_them() {
+fn preserves_differing_block_descriptions() {
     let described = |text: &str| parent([("v", Block { description: text.into(), ..leaf("w") })]);
     let package = package([("t_a", parent([("x", described("One.")), ("y", described("Two."))]))]);
     assert_eq!(["AX", "AY"].map(|name| properties(&package, name)["v"]["description"].clone()), ["One.\n", "Two.\n"]);
 }
 
 #[test]
-fn a_collision_renames_the_ancestors_but_not_equal_siblings() {
+fn collision_renames_only_ancestors() {
     let block = |attribute| parent([("d", parent([("e", leaf(attribute))])), ("same", leaf("v"))]);
     let package = package([("t_a", parent([("b_c", block("one"))])), ("t_a_b", parent([("c", block("two"))]))]);
     assert_eq!(properties(&package, "ABC"), json!({"d": reference("ABCD"), "same": reference("ABCSame")}));
@@ -78,7 +78,7 @@ fn a_collision_renames_the_ancestors_but_not_equal_siblings() {
 }
 
 #[test]
-fn json_syntax_in_names_and_descriptions_is_escaped() {
+fn escapes_json_in_names_and_descriptions() {
     let text = format!("{}\n", reference("Other"));
     let block = parent([("a", Block { description: text.as_str().into(), ..leaf("v") }), ("q\"\\\t", leaf("v"))]);
     let package = package([("t_a", parent([("x", block)]))]);

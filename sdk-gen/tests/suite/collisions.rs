@@ -22,7 +22,7 @@ fn named(name: &str, pulumi: Option<&str>, script: Option<&str>) -> Attribute {
 }
 
 #[test]
-fn two_attributes_with_one_name() {
+fn rejects_colliding_attribute_names() {
     let schema = acme(vec![optional("sha_256", Type::String), optional("sha256", Type::String)], vec![]);
     insta::assert_snapshot!(refusal(&schema), @r#"
     resource acme_thing: "sha256" and "sha_256" both map to the name "sha256" in Pulumi programs
@@ -31,7 +31,7 @@ fn two_attributes_with_one_name() {
 }
 
 #[test]
-fn names_that_differ_in_case_only() {
+fn rejects_case_insensitive_name_collisions() {
     let schema = acme(vec![optional("foo_bar", Type::String), optional("foobar", Type::String)], vec![]);
     insta::assert_snapshot!(refusal(&schema), @r#"
     resource acme_thing: "foo_bar" and "foobar" both map to the name "foobar" in Pulumi programs
@@ -40,7 +40,7 @@ fn names_that_differ_in_case_only() {
 }
 
 #[test]
-fn two_script_names() {
+fn rejects_duplicate_script_names() {
     let schema = acme(vec![named("first", None, Some("same")), named("second", None, Some("same"))], vec![]);
     insta::assert_snapshot!(refusal(&schema), @r#"
     resource acme_thing: "first" and "second" both map to the name "same" in scripts
@@ -49,7 +49,7 @@ fn two_script_names() {
 }
 
 #[test]
-fn an_attribute_and_a_block() {
+fn rejects_attribute_and_block_collision() {
     let schema = acme(vec![optional("rule", Type::String)], vec![block("rule", Nesting::List, vec![])]);
     insta::assert_snapshot!(refusal(&schema), @r#"
     resource acme_thing: "rule" and "rule" both map to the name "rule" in Terraform
@@ -58,7 +58,7 @@ fn an_attribute_and_a_block() {
 }
 
 #[test]
-fn deep_inside() {
+fn rejects_nested_name_collisions() {
     let inner = Type::object([("a_b", Type::String), ("a__b", Type::String)]);
     let schema = acme(vec![], vec![block("rule", Nesting::List, vec![optional("items", Type::list(inner))])]);
     insta::assert_snapshot!(refusal(&schema), @r#"
@@ -68,7 +68,7 @@ fn deep_inside() {
 }
 
 #[test]
-fn a_name_of_its_own_resolves_a_collision() {
+fn explicit_name_resolves_collision() {
     let schema = acme(vec![named("sha_256", Some("digest"), Some("digest")), optional("sha256", Type::String)], vec![]);
     let package = generate(&schema, &acme_options()).unwrap();
     let fields = &package.names.resource("acme:index:Thing").unwrap().fields;
@@ -78,7 +78,7 @@ fn a_name_of_its_own_resolves_a_collision() {
 }
 
 #[test]
-fn reserved_names_asked_for() {
+fn rejects_explicit_reserved_names() {
     insta::assert_snapshot!(refusal(&acme(vec![named("a", Some("urn"), None)], vec![])), @r#"
     resource acme_thing: "a" maps to "urn", which is a reserved name in Pulumi
     hint: choose another name
@@ -91,7 +91,7 @@ fn reserved_names_asked_for() {
 }
 
 #[test]
-fn a_renamed_reserved_name_can_collide_too() {
+fn rejects_collision_with_renamed_reserved_name() {
     let schema = acme(vec![optional("urn", Type::String), optional("urn_value", Type::String)], vec![]);
     insta::assert_snapshot!(refusal(&schema), @r#"
     resource acme_thing: "urn" and "urn_value" both map to the name "urnValue" in Pulumi programs
@@ -100,7 +100,7 @@ fn a_renamed_reserved_name_can_collide_too() {
 }
 
 #[test]
-fn names_that_pulumi_does_not_allow() {
+fn rejects_invalid_pulumi_names() {
     insta::assert_snapshot!(refusal(&acme(vec![optional("_1", Type::String)], vec![])), @r#"
     resource acme_thing: invalid Pulumi name "_1" for "_1": names must contain at least one ASCII letter
     hint: choose another name
@@ -116,7 +116,7 @@ fn names_that_pulumi_does_not_allow() {
 }
 
 #[test]
-fn resources_whose_tokens_differ_in_case_only() {
+fn rejects_case_insensitive_token_collisions() {
     let resources = ["acme_web_server", "acme_webserver"].map(|name| (name.into(), schema(vec![], vec![]))).into();
     let schema = ProviderSchema { resources, ..ProviderSchema::default() };
     insta::assert_snapshot!(refusal(&schema), @r#"
@@ -126,7 +126,7 @@ fn resources_whose_tokens_differ_in_case_only() {
 }
 
 #[test]
-fn invalid_resource_names() {
+fn rejects_invalid_resource_names() {
     let cases = [
         ("acme_3des", r#""3des" for resource "acme_3des": names must start with an ASCII letter"#),
         ("acme_größe", r#""Größe" for resource "acme_größe": only ASCII letters, digits and underscores are allowed"#),
@@ -143,7 +143,7 @@ fn invalid_resource_names() {
 }
 
 #[test]
-fn types_of_two_resources_with_one_token() {
+fn rejects_colliding_type_tokens() {
     let inner = |name: &str| Attribute { optional: true, ..Attribute::nested(name, Nesting::Single, vec![]) };
     let schema = ProviderSchema {
         resources: [
@@ -160,7 +160,7 @@ fn types_of_two_resources_with_one_token() {
 }
 
 #[test]
-fn too_deep() {
+fn rejects_excessive_nesting() {
     let deep = (0..200).fold(computed("leaf", Type::String), |inner, _| Attribute {
         optional: true,
         ..Attribute::nested("level", Nesting::Single, vec![inner])

@@ -114,12 +114,12 @@ fn refusal(schema: &ProviderSchema) -> String {
 }
 
 #[test]
-fn every_kind_has_its_place_in_the_package() {
+fn package_includes_all_kinds() {
     insta::assert_snapshot!(format!("{:#}", package().schema.to_value()));
 }
 
 #[test]
-fn tokens_lead_to_components() {
+fn tokens_resolve_to_components() {
     let names = package().names;
     let kind = |token: &str| names.component(token).unwrap().kind;
     assert_eq!(kind("acme:index:getZone"), ComponentKind::DataSource);
@@ -132,7 +132,7 @@ fn tokens_lead_to_components() {
 }
 
 #[test]
-fn the_table_renames_what_has_a_meaning_in_pulumi() {
+fn renames_reserved_pulumi_inputs() {
     let names = package().names;
     let pulumi = |token: &str, terraform: &str| {
         names.component(token).unwrap().fields.by_terraform(terraform).unwrap().pulumi.to_string()
@@ -143,7 +143,7 @@ fn the_table_renames_what_has_a_meaning_in_pulumi() {
 }
 
 #[test]
-fn what_comes_back_has_a_table_too() {
+fn return_types_have_name_tables() {
     let names = package().names;
     let returns = |token: &str| names.component(token).unwrap().returns.clone();
     assert_eq!(returns("acme:index:getZone"), Returns::Fields);
@@ -152,7 +152,7 @@ fn what_comes_back_has_a_table_too() {
 }
 
 #[test]
-fn arguments_go_by_position_where_languages_can_say_so() {
+fn uses_positional_arguments_when_supported() {
     let schema = package().schema.to_value();
     let positions = |name: &str| schema["functions"][format!("acme:index:{name}")]["multiArgumentInputs"].clone();
     assert_eq!(positions("joinId"), json!(["firstPart", "secondPart", "otherParts"]));
@@ -161,7 +161,7 @@ fn arguments_go_by_position_where_languages_can_say_so() {
 }
 
 #[test]
-fn a_data_source_and_a_function_with_one_name() {
+fn rejects_data_source_and_function_collision() {
     let mut provider = every_kind();
     provider.functions.insert("get_zone".into(), signature(vec![], Type::String));
     insta::assert_snapshot!(refusal(&provider), @r#"
@@ -171,7 +171,7 @@ fn a_data_source_and_a_function_with_one_name() {
 }
 
 #[test]
-fn an_action_and_a_resource_with_one_name() {
+fn rejects_action_and_resource_collision() {
     let mut provider = every_kind();
     provider.resources.insert("acme_restart_action".into(), schema(vec![], vec![]));
     insta::assert_snapshot!(refusal(&provider), @r#"
@@ -181,7 +181,7 @@ fn an_action_and_a_resource_with_one_name() {
 }
 
 #[test]
-fn two_parameters_with_one_name() {
+fn rejects_duplicate_parameter_names() {
     let mut provider = every_kind();
     let twice = signature(vec![parameter("a_b", Type::String), parameter("ab", Type::String)], Type::String);
     provider.functions.insert("twice".into(), twice);

@@ -56,7 +56,7 @@ fn dotnet_member(name: &str, property: &Value) -> String {
 }
 
 #[test]
-fn no_member_is_called_like_its_class_in_dotnet() {
+fn dotnet_members_differ_from_class_names() {
     for package in golden_packages() {
         let schema = package.schema.to_value();
         for (class, other, properties) in classes(&schema) {
@@ -72,7 +72,7 @@ fn no_member_is_called_like_its_class_in_dotnet() {
 
 /// Java's generator writes every class into a file of its name, so two that differ in case only are one on many machines.
 #[test]
-fn no_two_classes_of_java_differ_in_case_only() {
+fn java_classes_are_unique_ignoring_case() {
     for package in golden_packages() {
         let schema = package.schema.to_value();
         for part in [&["resources", "functions"][..], &["types"]] {
@@ -85,7 +85,7 @@ fn no_two_classes_of_java_differ_in_case_only() {
 }
 
 #[test]
-fn a_member_called_like_its_class_keeps_its_name_elsewhere() {
+fn renames_dotnet_member_matching_class() {
     let package = generate(&acme(vec![optional("thing", Type::String)], vec![]), &acme_options()).unwrap();
     let properties = &package.schema.to_value()["resources"]["acme:index:Thing"];
     assert_eq!(properties["properties"]["thing"]["language"]["csharp"]["name"], "ThingValue");
@@ -97,7 +97,7 @@ fn a_member_called_like_its_class_keeps_its_name_elsewhere() {
 }
 
 #[test]
-fn properties_that_resources_have_already_are_renamed_both_ways() {
+fn renames_reserved_resource_properties() {
     let names = ["constructor", "get", "get_provider", "id", "urn"].map(|name| optional(name, Type::String));
     let package = generate(&acme(names.into(), vec![]), &acme_options()).unwrap();
     let fields = &package.names.resource("acme:index:Thing").unwrap().fields;
@@ -106,7 +106,7 @@ fn properties_that_resources_have_already_are_renamed_both_ways() {
 }
 
 #[test]
-fn names_that_sdks_for_python_use_are_renamed_where_they_are_used() {
+fn renames_python_reserved_names() {
     let names =
         ["str", "opts", "dict", "isinstance", "super", "resource_name", "exists", "items", "values", "warnings"];
     let everything: Vec<_> = names.iter().map(|name| optional(name, Type::String)).collect();
@@ -136,7 +136,7 @@ fn names_that_sdks_for_python_use_are_renamed_where_they_are_used() {
 
 /// Python could not use the rest; see the rule.
 #[test]
-fn what_is_one_of_several_is_told_where_python_can_use_it() {
+fn widens_unions_unsupported_by_python() {
     let one_of = |name: &str, union_of: &[Type]| {
         let annotations = Annotations { union_of: union_of.to_vec(), ..Annotations::default() };
         Attribute { annotations: Some(annotations.into()), ..optional(name, Type::Dynamic) }
@@ -194,7 +194,7 @@ fn components(resources: &[&str], functions: &[&str]) -> ProviderSchema {
 }
 
 #[test]
-fn components_that_sdks_have_already_are_renamed() {
+fn renames_reserved_component_names() {
     let functions = ["import", "provider", "delete", "list", "parse"];
     let schema = components(&["provider", "config", "pulumi", "class"], &functions);
     let package = generate(&schema, &acme_options()).unwrap();
@@ -206,7 +206,7 @@ fn components_that_sdks_have_already_are_renamed() {
 }
 
 #[test]
-fn components_called_like_a_class_of_another_are_refused() {
+fn rejects_helper_class_collisions() {
     let refusal = |schema| generate(&schema, &acme_options()).unwrap_err().to_string();
     insta::assert_snapshot!(refusal(components(&["bucket", "bucket_args"], &[])), @r#"
     the resource acme_bucket and the resource acme_bucket_args both map to the class "BucketArgs" in generated SDKs
@@ -219,7 +219,7 @@ fn components_called_like_a_class_of_another_are_refused() {
 }
 
 #[test]
-fn packages_that_a_language_cannot_call_by_their_name() {
+fn overrides_reserved_package_names() {
     let language = |name| golden::named(name).unwrap().schema.to_value()["language"].clone();
     assert_eq!(language("urn")["csharp"]["namespaces"]["urn"], "UrnPackage");
     assert_eq!(language("import")["go"]["importBasePath"], "example.com/pulumi-import/sdk/go/importpackage");

@@ -26,7 +26,7 @@ fn scripted_names() -> Arc<PackageNames> {
 }
 
 #[test]
-fn the_scripted_resource() {
+fn maps_generic_resource_names() {
     let names = scripted_names();
     let script = names.resource("denobridge:index:Script").unwrap();
     assert_eq!(&*script.type_name, "denobridge_resource");
@@ -59,7 +59,7 @@ fn the_scripted_resource() {
 }
 
 #[test]
-fn where_the_id_comes_from() {
+fn detects_resource_id_source() {
     let id = |attribute: Attribute| {
         let (fields, id) = thing(schema(vec![attribute], vec![]));
         let field = fields.by_terraform("id").unwrap();
@@ -76,7 +76,7 @@ fn where_the_id_comes_from() {
 }
 
 #[test]
-fn reserved_names_depend_on_the_level() {
+fn reserved_names_depend_on_level() {
     let attributes = || ["urn", "pulumi", "version", "id"].map(|name| optional(name, Type::String)).to_vec();
     let nested = Attribute { optional: true, ..Attribute::nested("inner", Nesting::Single, attributes()) };
     let mut provider = acme([attributes(), vec![nested]].concat(), vec![]);
@@ -96,7 +96,7 @@ fn reserved_names_depend_on_the_level() {
 }
 
 #[test]
-fn blocks_of_every_nesting() {
+fn maps_all_block_nesting_modes() {
     let nestings = [Nesting::Single, Nesting::Group, Nesting::List, Nesting::Set, Nesting::Map];
     for nesting in nestings {
         let attributes = vec![optional("some_name", Type::String), optional("any_thing", Type::Dynamic)];
@@ -153,7 +153,7 @@ fn pairs() -> Vec<(Path, &'static str)> {
 }
 
 #[test]
-fn paths_both_ways() {
+fn translates_paths_in_both_directions() {
     let names = nested();
     for (terraform, pulumi) in pairs() {
         let translated = names.to_pulumi(&terraform);
@@ -165,7 +165,7 @@ fn paths_both_ways() {
 }
 
 #[test]
-fn a_terraform_path_ends_where_pulumi_has_no_form_for_it() {
+fn truncates_untranslatable_terraform_paths() {
     let names = nested();
     let rule = Path::root().attribute("my_rule").index(0);
     let element = rule.clone().attribute("all_ports").then(PathStep::Element(Box::new(Value::bool(true))));
@@ -179,7 +179,7 @@ fn a_terraform_path_ends_where_pulumi_has_no_form_for_it() {
 }
 
 #[test]
-fn pulumi_paths_that_lead_nowhere() {
+fn rejects_unresolvable_pulumi_paths() {
     let names = nested();
     let refusal = |path: &str| names.to_terraform(&path.parse().unwrap()).unwrap_err().to_string();
     insta::assert_snapshot!(refusal("my_rule"), @r#"unknown property "my_rule" at the top level"#);
@@ -202,7 +202,7 @@ fn nested_types(names: &[String]) -> Type {
 proptest! {
     /// Whatever the names, either the schema is refused or every name comes back from every language.
     #[test]
-    fn every_name_comes_back(names in attribute_names()) {
+    fn arbitrary_names_round_trip(names in attribute_names()) {
         let mut attributes: Vec<_> = names.iter().map(|name| optional(name, Type::String)).collect();
         attributes.push(optional("zz_types", nested_types(&names)));
         let Ok(package) = generate(&acme(attributes, vec![]), &acme_options()) else { return Ok(()) };
@@ -221,7 +221,7 @@ proptest! {
 
     /// The notation loses nothing, unless the engine's grammar has no form for a key.
     #[test]
-    fn notation_comes_back(steps in prop::collection::vec(prop_oneof![
+    fn path_notation_round_trips(steps in prop::collection::vec(prop_oneof![
         any::<u16>().prop_map(|index| PropertyStep::Index(index.into())),
         any::<String>().prop_map(|name| PropertyStep::Name(name.into())),
         "[a.\\[\\]\"\\\\ ]{0,5}".prop_map(|name| PropertyStep::Name(name.into())),
@@ -237,13 +237,13 @@ proptest! {
 
     /// No text makes the parser panic.
     #[test]
-    fn any_text_is_parsed_or_refused(text in any::<String>()) {
+    fn path_parser_never_panics(text in any::<String>()) {
         let _ = text.parse::<PropertyPath>();
     }
 }
 
 #[test]
-fn patterns_contain_what_is_below_them() {
+fn patterns_match_descendant_paths() {
     let contains = |pattern: &str, path: &str| {
         pattern.parse::<PropertyPath>().unwrap().contains(&path.parse::<PropertyPath>().unwrap())
     };

@@ -18,19 +18,19 @@ fn pretty(schema: &serde_json::Value) -> String {
 }
 
 #[test]
-fn scripted_provider() {
+fn generates_generic_provider_schema() {
     let package = generate(&scripted(), &scripted_options()).unwrap();
     insta::assert_snapshot!(pretty(&package.schema.to_value()));
 }
 
 #[test]
-fn a_package_is_the_same_text_every_time() {
+fn generation_is_deterministic() {
     let first = generate(&scripted(), &scripted_options()).unwrap().schema;
     assert_eq!(first, generate(&scripted(), &scripted_options()).unwrap().schema);
 }
 
 #[test]
-fn defaults_that_every_language_can_say_are_said_of_inputs() {
+fn inputs_declare_portable_defaults() {
     let with = |name: &str, ty: Type, default: Value, more: Annotations| {
         let given = Attribute { computed: true, ..optional(name, ty) };
         annotated(given, Annotations { default: Some(default), ..more })
@@ -63,7 +63,7 @@ fn defaults_that_every_language_can_say_are_said_of_inputs() {
 }
 
 #[test]
-fn primitive_results_are_in_objects_where_that_is_asked_for() {
+fn wraps_primitive_results_when_enabled() {
     let signature = |returns| FunctionSignature {
         parameters: vec![],
         variadic: None,
@@ -85,7 +85,7 @@ fn primitive_results_are_in_objects_where_that_is_asked_for() {
 }
 
 #[test]
-fn nested_blocks_and_types() {
+fn generates_nested_blocks_and_types() {
     let mut rule = block(
         "rule",
         Nesting::List,
@@ -122,7 +122,7 @@ fn nested_blocks_and_types() {
 }
 
 #[test]
-fn annotations_and_provider_configuration() {
+fn generates_annotations_and_provider_config() {
     let mut schema = acme(
         vec![
             annotated(
@@ -166,7 +166,7 @@ fn annotations_and_provider_configuration() {
 }
 
 #[test]
-fn descriptions_cannot_break_the_schema() {
+fn escapes_shortcodes_in_descriptions() {
     let text = "See {{% ref #/resources/x %}}, {{%/ref %}} and {{% example %}}.\n";
     let schema = acme(vec![Attribute { description: Description::from(text), ..optional("a", Type::String) }], vec![]);
     let package = generate(&schema, &acme_options()).unwrap();
@@ -177,7 +177,7 @@ fn descriptions_cannot_break_the_schema() {
 }
 
 #[test]
-fn enum_values_must_fit_the_attribute() {
+fn rejects_mismatched_enum_values() {
     let with_values = |values| {
         let attribute =
             annotated(optional("level", Type::Number), Annotations { enum_values: values, ..Annotations::default() });
@@ -189,7 +189,7 @@ fn enum_values_must_fit_the_attribute() {
 }
 
 #[test]
-fn options_are_checked() {
+fn rejects_invalid_options() {
     let refused = |change: fn(&mut denobridge_sdk_gen::PackageOptions)| {
         let mut options = scripted_options();
         change(&mut options);
@@ -206,7 +206,7 @@ fn options_are_checked() {
 }
 
 #[test]
-fn kinds_can_be_left_out() {
+fn omits_excluded_kinds() {
     let mut options = scripted_options();
     options.without = [ComponentKind::Resource].into();
     let package = generate(&scripted(), &options).unwrap();

@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn deno_is_asked_once_for_all_scripts() {
+    async fn runs_deno_once_for_all_scripts() {
         let (place, deno) = bench(&[
             ("infra/deno.json", r#"{"imports": {"shared/": "../shared/"}}"#),
             ("infra/one.ts", "import 'shared/both.ts';"),
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_missing_is_told_with_the_script_that_leads_there() {
+    async fn missing_module_error_names_script() {
         let (place, deno) = bench(&[
             ("infra/good.ts", "import './shared.ts';"),
             ("infra/bad.ts", "import './shared.ts'; import './between.ts';"),

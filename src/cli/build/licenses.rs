@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn license_files_are_distinguished_from_code_and_data() {
+    fn recognizes_license_file_names() {
         for name in ["LICENSE", "Licence.md", "LICENSE-APACHE-2.0", "NOTICE.txt"] {
             assert!(is_license(name), "{name}");
         }

@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn a_release_locks_only_its_dependencies_in_the_oldest_format() {
+    fn prunes_and_converts_to_oldest_format() {
         let package = lock(&json!({
             "version": "5",
             "specifiers": { "npm:@a/api@1": "1.0.0", "npm:test@1": "1.0.0", "jsr:@a/b@1": "1.0.0", "jsr:@a/c@1": "1.0.0" },

@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_address_without_a_host_is_mirrored_for_both_registries() {
+    fn hostless_address_uses_both_registries() {
         let folders = |given| Address::parse(given, "infra").map(|address| address.folders(Path::new("m")));
         let both = ["m/registry.terraform.io/local/infra", "m/registry.opentofu.org/local/infra"];
         assert_eq!(folders(Some("local/infra")).unwrap(), both.map(PathBuf::from));
@@ -108,7 +108,7 @@ mod tests {
 
     /// Compressing a program takes most of the time of a build.
     #[test]
-    fn a_mirror_has_the_zips_of_the_release() {
+    fn copies_release_zip_archives() {
         let place = tempfile::tempdir().unwrap();
         let path = |name: &str| place.path().join(name);
         std::fs::write(path("program"), "program").unwrap();

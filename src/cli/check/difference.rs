@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn order_is_recognised_when_the_items_differ_too() {
+    fn detects_reordering_of_changed_items() {
         let planned = json!([{ "port": 443, "protocol": "TCP" }, { "port": 53 }]);
         let actual = json!([{ "port": 53, "id": 7 }, { "port": 443, "protocol": "tcp" }]);
         let expected = [
@@ -134,13 +134,13 @@ mod tests {
     }
 
     #[test]
-    fn different_items_are_not_mistaken_for_a_different_order() {
+    fn different_items_are_not_reordering() {
         assert_eq!(causes(&json!([1, 1, 2]), &json!([1, 2, 2])), [("a[1]".to_owned(), Cause::Unexplained)]);
         assert_eq!(causes(&json!([1, 1]), &json!([1])), [("a".to_owned(), Cause::Unexplained)]);
     }
 
     #[test]
-    fn keys_and_parts_of_sensitive_values_stay_hidden() {
+    fn hides_sensitive_keys_and_values() {
         let secret = |text| input::value(&json!({ "canary": [text] })).unwrap().with_marks(Marks::SENSITIVE);
         let [found] = differences(&secret("A"), &secret("a")).try_into().unwrap();
         assert_eq!(found.cause, Cause::Equality("case-insensitive"));

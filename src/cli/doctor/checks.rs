@@ -168,12 +168,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nothing_is_there() {
+    async fn reports_missing_tools() {
         insta::assert_snapshot!(Fake::new().report().await);
     }
 
     #[tokio::test]
-    async fn everything_is_as_it_should_be() {
+    async fn reports_healthy_installation() {
         let fake = Fake::new();
         fake.program(
             "deno",
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_deno_that_was_downloaded_counts_and_one_that_is_named_must_fit() {
+    async fn accepts_downloaded_deno_and_validates_override() {
         let mut fake = Fake::new();
         fake.program("deno", "echo deno 1.46.3");
         fake.program("node", "echo v22");
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn everything_is_old_or_broken() {
+    async fn reports_outdated_and_broken_tools() {
         let fake = Fake::new();
         fake.program("deno", "[ $1 = --version ] && echo deno 2.0.0 || echo '{\"denoDir\": \"/proc/none\"}'");
         fake.program("terraform", "echo Terraform v1.5.7");

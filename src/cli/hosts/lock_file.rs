@@ -107,7 +107,7 @@ mod tests {
                         \"~> 0.4\"\n  hashes = [\n    \"zh:old\",\n  ]\n}\n\nprovider \"a.example/b/c\" { version = \"1.0.0\" }\n";
 
     #[test]
-    fn only_the_checksums_change() {
+    fn set_hashes_preserves_other_content() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join(".terraform.lock.hcl");
         for text in [TEXT.to_owned(), TEXT.replace('\n', "\r\n")] {

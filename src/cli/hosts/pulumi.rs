@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_home_folder_comes_from_pulumi_home_then_the_user_database_then_home() {
+    fn home_folder_precedence() {
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name);
         let mut machine = Machine { account_home: None, ..Machine::at(folder.path()) };

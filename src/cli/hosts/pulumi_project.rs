@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn requirements_come_from_the_project_file_sdks_and_local_stacks() {
+    fn collects_project_sdk_and_stack_requirements() {
         let folder = tempfile::tempdir().unwrap();
         let provider = r#"{"type": "pulumi:providers:a", "inputs": {"__internal": {"name": "terraform-bridge", "version": "0.0.6"}}}"#;
         for (file, text) in [

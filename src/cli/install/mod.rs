@@ -89,12 +89,12 @@ mod tests {
     }
 
     #[test]
-    fn the_current_version_is_listed_as_a_release() {
+    fn releases_include_current_version() {
         assert!(RELEASES.contains(&VERSION), "add {VERSION} to RELEASES, so that later versions serve its stacks");
     }
 
     #[test]
-    fn a_later_version_serves_earlier_pulumi_plugin_versions_but_not_later_ones() {
+    fn serves_only_earlier_pulumi_plugin_versions() {
         let folder = tempfile::tempdir().unwrap();
         let (machine, plugins) = (Machine::at(folder.path()), folder.path().join(".pulumi/plugins"));
         std::fs::create_dir_all(plugins.join("resource-denobridge-v70.0.0")).unwrap();
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn a_provider_installation_block_that_hides_the_mirror_is_reported() {
+    fn reports_hidden_mirror() {
         let folder = tempfile::tempdir().unwrap();
         let mut machine = Machine::at(folder.path());
         machine.variables.insert("TF_CLI_CONFIG_FILE".to_owned(), "cli.tfrc".into());
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_home_folder_is_an_error() {
+    fn fails_without_home_folder() {
         let folder = tempfile::tempdir().unwrap();
         let machine = Machine { variables: [].into(), account_home: None, ..Machine::at(folder.path()) };
         let error = install(&arguments(Tool::Pulumi), &machine).unwrap_err();

@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_creation_lists_what_comes() {
+    fn create_lists_added_attributes() {
         let null = Value::null(Type::Dynamic);
         let props = Value::object([("path", Value::string("/x")), ("none", Value::null(Type::String))]);
         let after = state(Value::unknown(Type::String), props);
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn an_update_lists_only_what_changes() {
+    fn update_lists_only_changed_attributes() {
         let id = || Value::string("1");
         let props = |content: &str, tags: Vec<Value>| {
             state(id(), Value::object([("content", Value::string(content)), ("tags", Value::tuple(tags))]))
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn sensitive_values_change_unseen() {
+    fn hides_changed_sensitive_values() {
         let secret = |text: &str| state(Value::null(Type::String), Value::string(text).with_marks(Marks::SENSITIVE));
         assert_eq!(lines(&secret("hunter2"), &secret("hunter3")), ["~ props = (sensitive) -> (sensitive)"]);
         assert!(lines(&secret("hunter2"), &secret("hunter2")).is_empty());

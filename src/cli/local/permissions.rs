@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_names_are_refused() {
+    fn rejects_unknown_names() {
         assert!(parsed("wrte").unwrap_err().contains("\"wrte\" is not a Deno permission; expected one of: read"));
         assert!(parsed("all").unwrap_err().contains("--allow-all"));
         assert!(parsed("read,/tmp").is_err(), "read has no values here");

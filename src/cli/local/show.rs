@@ -118,7 +118,7 @@ mod tests {
     use denobridge_core::cty::{Marks, Type};
 
     #[test]
-    fn values_are_json_with_words_for_what_json_lacks() {
+    fn formats_values_as_json_with_placeholders() {
         let object = Value::object([
             ("list", Value::tuple([Value::number(1), Value::bool(true), Value::null(Type::String)])),
             ("open", Value::unknown(Type::String)),
@@ -132,13 +132,13 @@ mod tests {
     }
 
     #[test]
-    fn long_texts_are_cut() {
+    fn truncates_long_strings() {
         let shown = value(&Value::string("x".repeat(1000)));
         assert!(shown.ends_with("… (842 more characters)"), "{shown}");
     }
 
     #[test]
-    fn json_is_spread_only_where_it_must_be() {
+    fn wraps_only_long_json() {
         assert_eq!(json(r#"{"a":1,"b":[true,null]}"#), r#"{"a": 1, "b": [true, null]}"#);
         let long = "x".repeat(60);
         let shown = json(&format!(r#"{{"inner":{{"a":"{long}","b":"{long}"}},"short":{{"c":[1]}}}}"#));
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn long_json_is_cut() {
+    fn truncates_long_json() {
         let many = serde_json::to_string(&(0..100).collect::<Vec<_>>()).unwrap();
         let shown = json(&many);
         assert_eq!((shown.lines().next(), shown.lines().last()), (Some("["), Some("… (62 more lines)")));

@@ -35,7 +35,7 @@ fn run_deno(folder: &Path, words: &[&str]) {
 }
 
 #[test]
-fn every_starter_is_formatted_and_passes_its_test() {
+fn starters_are_formatted_and_pass_tests() {
     let parent = folder(&[]);
     let folder = parent.path().join("not yet created");
     for kind in ["resource", "datasource", "ephemeral", "action", "function"] {
@@ -48,7 +48,7 @@ fn every_starter_is_formatted_and_passes_its_test() {
 }
 
 #[test]
-fn nothing_is_written_if_a_file_exists() {
+fn writes_nothing_if_file_exists() {
     for (kind, existing, other) in [("resource", "a_test.ts", "a.ts"), ("package", "a/note.ts", "a/README.md")] {
         let folder = folder(&[(existing, "mine")]);
         assert!(matches!(new(folder.path(), &[kind, "a"]), Err(NewError::Exists(_))));
@@ -68,7 +68,7 @@ fn invalid_names_are_rejected() {
 }
 
 #[test]
-fn an_outdated_copy_is_updated_only_on_request() {
+fn updates_outdated_library_only_on_request() {
     let folder = folder(&[("denobridge-sdk/src/zod.ts", "older")]);
     let module = || fs::read_to_string(folder.path().join("denobridge-sdk/src/zod.ts")).unwrap();
     assert!(new(folder.path(), &["action", "one"]).unwrap().contains("hint: run `denobridge new sdk"));
@@ -80,7 +80,7 @@ fn an_outdated_copy_is_updated_only_on_request() {
 }
 
 #[test]
-fn an_existing_import_map_keeps_its_entries_and_comments() {
+fn preserves_import_map_entries_and_comments() {
     let config = r#"{ /* Mine. */ "imports": { "own": "./own.ts", "sdk": "jsr:@denobridge/script-sdk@^0.1" } }"#;
     let script = "import 'own'; import 'sdk'; import 'sdk/testing'; import 'jsr:@denobridge/script-sdk';";
     let folder = folder(&[("deno.jsonc", config), ("own.ts", ""), ("my pkg/a.ts", script)]);
@@ -90,7 +90,7 @@ fn an_existing_import_map_keeps_its_entries_and_comments() {
 }
 
 #[test]
-fn an_invalid_import_map_is_left_unchanged() {
+fn leaves_invalid_import_map_unchanged() {
     for config in ["{", "[]", r#"{ "imports": 1 }"#] {
         let folder = folder(&[("deno.json", config)]);
         assert!(matches!(new(folder.path(), &["sdk"]), Err(NewError::ImportMap { .. })), "{config}");
@@ -99,7 +99,7 @@ fn an_invalid_import_map_is_left_unchanged() {
 }
 
 #[test]
-fn scripts_see_the_type_of_the_provider_config() {
+fn scripts_see_provider_config_type() {
     let manifest = json!({ "config": { "required": ["apiUrl", "token"], "properties": {
         "apiUrl": { "type": "string", "description": "Matches */v1." },
         "region": { "enum": ["eu", "us"], "default": "eu" },

@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_end_of_a_command_is_told_as_a_shell_does() {
+    async fn exit_code_follows_shell_conventions() {
         assert_eq!(run_shell("exit 3").await.unwrap(), Ended::With(3));
         assert_eq!(run_shell("kill -TERM $$").await.unwrap().code(), 143);
         assert!(run(Command::new("no-such-program"), None, &mut Signals::new().unwrap(), || {}).await.is_err());

@@ -178,7 +178,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_makes_a_success_a_failure_and_leaves_failures_as_they_are() {
+    fn denial_overrides_only_successful_exit() {
         for (ended, refused, expected) in [
             (Ended::With(0), false, 0),
             (Ended::With(0), true, 1),

@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn the_folder_is_the_one_that_the_tool_is_told() {
+    fn reads_directory_from_tool_flags() {
         let of = |line: &str| directory_of(&words(line)).map(str::to_owned);
         assert_eq!(of("terraform -chdir=a/b plan").as_deref(), Some("a/b"));
         assert_eq!(of("/usr/bin/tofu -version -chdir=x").as_deref(), Some("x"));
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn where_there_is_no_file_it_is_said_what_to_do() {
+    fn missing_file_errors_include_hint() {
         let folder = tempfile::tempdir().unwrap();
         let root = folder.path().join("root");
         std::fs::create_dir(&root).unwrap();

@@ -63,7 +63,7 @@ fn package(root: &str) -> String {
 }
 
 #[test]
-fn undo_restores_every_file_after_repeated_switches_and_upgrades() {
+fn undo_restores_files_after_repeated_switches() {
     for tool in [Tool::Terraform, Tool::Pulumi] {
         let home = Home::new();
         home.write(&format!("{}/terraform-provider-denobridge", package("terraform.d/plugins")), "vendored");
@@ -80,7 +80,7 @@ fn undo_restores_every_file_after_repeated_switches_and_upgrades() {
 }
 
 #[test]
-fn an_interruption_between_the_renames_can_be_completed_or_undone() {
+fn recovers_from_interruption_between_renames() {
     for (tool, installed) in [(Tool::Terraform, package(".terraform/providers")), (Tool::Pulumi, GO_BRIDGE.to_owned())]
     {
         for completes in [true, false] {
@@ -98,7 +98,7 @@ fn an_interruption_between_the_renames_can_be_completed_or_undone() {
 }
 
 #[test]
-fn an_override_is_rejected_before_anything_changes() {
+fn rejects_override_before_any_change() {
     let overrides = |source: &str| format!("provider_installation {{\ndev_overrides {{\n\"{source}\" = \"go\"\n}}\n}}");
     let plugins = "plugins:\n  providers:\n    - { name: terraform-provider, path: go }";
     for (tool, name, value, setting) in [
@@ -127,7 +127,7 @@ fn an_override_is_rejected_before_anything_changes() {
 }
 
 #[test]
-fn a_lock_entry_from_the_other_registry_applies_only_if_the_configuration_specifies_it() {
+fn other_registry_entry_requires_explicit_source() {
     let home = Home::new();
     assert!(home.run(Tool::Opentofu, false).unwrap_err().starts_with("found no denobridge provider for tofu"));
     home.write("main.tf", &format!("source = \"{ADDRESS}\""));
@@ -135,7 +135,7 @@ fn a_lock_entry_from_the_other_registry_applies_only_if_the_configuration_specif
 }
 
 #[test]
-fn undo_in_a_clone_of_a_switched_project_names_what_blocks_the_go_provider() {
+fn undo_in_clone_reports_blockers() {
     let home = Home::new();
     home.run(Tool::Terraform, false).unwrap();
     for folder in [".terraform", "terraform.d"] {
@@ -159,7 +159,7 @@ fn undo_fails_without_a_backup() {
 }
 
 #[test]
-fn an_unfinished_pulumi_download_is_replaced() {
+fn replaces_unfinished_pulumi_download() {
     let home = Home::new();
     home.write(&format!("{GO_BRIDGE}.partial"), "");
     assert!(home.run(Tool::Pulumi, false).unwrap().contains("runs this denobridge"));

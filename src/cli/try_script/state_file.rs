@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn a_state_comes_back_as_it_was_and_leaves_no_other_file() {
+    fn round_trips_without_leftover_files() {
         let folder = tempfile::tempdir().unwrap();
         let file = StateFile::new(folder.path().join("state.json"));
         assert_eq!(file.read().unwrap(), None);
@@ -160,7 +160,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn only_the_owner_can_read_it() {
+    fn has_owner_only_permissions() {
         use std::os::unix::fs::PermissionsExt;
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("state.json");
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_cannot_be_written_is_known_before() {
+    fn detects_unwritable_path_early() {
         let folder = tempfile::tempdir().unwrap();
         let error = StateFile::new(folder.path().join("absent/state.json")).check_writable().unwrap_err();
         assert!(error.ends_with("no changes were made") && error.contains("absent/state.json"), "{error}");
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn other_files_are_refused_by_name() {
+    fn rejects_other_file_formats() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("terraform.tfstate");
         fs::write(&path, "{\"version\": 4}").unwrap();

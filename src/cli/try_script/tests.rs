@@ -95,7 +95,7 @@ fn plan_of(shown: &str) -> &str {
 }
 
 #[tokio::test]
-async fn the_whole_life_of_a_script() {
+async fn runs_full_lifecycle() {
     let desk = Desk::new();
     let versions =
         [desk.props("a", "one"), desk.props("a", "two"), desk.props("b", "two")].map(|props| props.to_string());
@@ -108,7 +108,7 @@ async fn the_whole_life_of_a_script() {
 }
 
 #[tokio::test]
-async fn a_read_that_differs_is_found() {
+async fn detects_drift_on_read() {
     let desk = Desk::new();
     let mut props = desk.props("a", "one");
     props["mischief"] = json!("drift");
@@ -119,7 +119,7 @@ async fn a_read_that_differs_is_found() {
 }
 
 #[tokio::test]
-async fn a_creation_that_fails_halfway_is_cleaned_up() {
+async fn cleans_up_partial_create() {
     let desk = Desk::new();
     let mut props = desk.props("a", "one");
     props["mischief"] = json!("half");
@@ -130,7 +130,7 @@ async fn a_creation_that_fails_halfway_is_cleaned_up() {
 }
 
 #[tokio::test]
-async fn a_throw_and_a_missing_permission_are_told() {
+async fn reports_exception_and_missing_permission() {
     let desk = Desk::new();
     let mut props = desk.props("a", "one");
     let (good, shown) = desk.run(&["--allow", "read", "--props", &props.to_string()]).await;
@@ -143,7 +143,7 @@ async fn a_throw_and_a_missing_permission_are_told() {
 }
 
 #[tokio::test]
-async fn a_state_file_step_by_step() {
+async fn runs_steps_with_state_file() {
     let desk = Desk::new();
     let (one, two) = (desk.props("a", "one"), desk.props("a", "two"));
     let file = desk.path("a");
@@ -174,7 +174,7 @@ async fn a_state_file_step_by_step() {
 }
 
 #[tokio::test]
-async fn an_import_is_followed_by_no_change() {
+async fn plan_is_empty_after_import() {
     let desk = Desk::new();
     let file = desk.path("a");
     std::fs::write(&file, "one").unwrap();
@@ -188,7 +188,7 @@ async fn an_import_is_followed_by_no_change() {
 }
 
 #[tokio::test]
-async fn an_object_that_failed_halfway_stays_in_the_state_and_is_replaced() {
+async fn stores_and_replaces_partially_created_object() {
     let desk = Desk::new();
     let mut props = desk.props("a", "one");
     props["mischief"] = json!("half");
@@ -199,7 +199,7 @@ async fn an_object_that_failed_halfway_stays_in_the_state_and_is_replaced() {
 }
 
 #[tokio::test]
-async fn an_interruption_ends_the_running_call_and_keeps_the_state() {
+async fn interrupt_cancels_call_and_keeps_state() {
     let desk = Desk::new();
     let (good, _) = desk.step(&desk.props("a", "one"), &[]).await;
     assert!(good);
@@ -222,7 +222,7 @@ async fn an_interruption_ends_the_running_call_and_keeps_the_state() {
 }
 
 #[tokio::test]
-async fn secrets_are_never_shown() {
+async fn redacts_secrets() {
     let desk = Desk::new();
     let props = desk.props("a", "one").to_string();
     let secret = r#"{"pin":"canary-8471"}"#;
@@ -233,7 +233,7 @@ async fn secrets_are_never_shown() {
 }
 
 #[tokio::test]
-async fn wrong_arguments_are_told_before_anything_is_run() {
+async fn rejects_invalid_arguments_before_running() {
     let desk = Desk::new();
     let cases: [(&[&str], &str); 4] = [
         (&["--props", "{"], "--props: invalid JSON"),

@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_wrapped_provider_is_laid_out_as_in_a_mirror() {
+    async fn uses_mirror_layout() {
         let folder = tempfile::tempdir().unwrap();
         provider(folder.path());
         let arguments = arguments(folder.path());
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_cannot_be_is_said() {
+    async fn rejects_invalid_arguments() {
         let folder = tempfile::tempdir().unwrap();
         provider(folder.path());
         let all = arguments(folder.path());

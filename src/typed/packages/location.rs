@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_absolute_form_is_stored_relative_to_the_project_with_a_warning() {
+    fn stores_absolute_paths_as_relative_with_warning() {
         let folder = tempfile::tempdir().unwrap();
         let home = folder.path().to_str().unwrap();
         std::fs::create_dir_all(folder.path().join("project/infra")).unwrap();

@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_what_plugins_write() {
+    fn parses_valid_lines() {
         let unix = Handshake::parse("1|6|unix|/tmp/plugin1|grpc|\n").unwrap();
         let expected = Handshake { protocol: 6, address: Address::Unix("/tmp/plugin1".into()), certificate: None };
         assert_eq!(unix, expected);
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn says_what_is_wrong_with_a_line() {
+    fn rejects_invalid_lines() {
         for (line, reason) in [
             ("usage: terraform-provider-x", "expected a handshake line, found \"usage: terraform-provider-x\""),
             ("2|6|unix|/x|grpc|", "unsupported handshake version \"2\", expected 1"),

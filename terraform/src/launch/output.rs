@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn settling_waits_for_slow_output() {
+    async fn drain_waits_for_slow_output() {
         let output = Arc::new(output().1);
         let (mut provider, pipe) = tokio::io::duplex(64);
         output.follow(BufReader::new(pipe));
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_entry_goes_to_the_log_with_its_level_and_fields() {
+    fn forwards_log_level_and_fields() {
         let (seen, output) = output();
         output.line(r#"{"@level":"warn","@message":"slow","@module":"sdk","@timestamp":"2026","n":1}"#);
         assert_eq!(*seen.0.lock(), [r#"Warn x slow [("@module", "sdk"), ("n", "1")]"#]);
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_log_does_not_want_is_not_written_to_it_and_errors_are_kept() {
+    fn skips_disabled_levels_and_stores_errors() {
         /// A sink that panics on entries below the warning level.
         struct Warnings;
 
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn of_plain_text_the_end_is_kept_and_of_a_panic_the_beginning() {
+    fn stores_output_tail_or_panic_head() {
         let (_, output) = output();
         for number in 0..100 {
             output.line(&format!("line {number}"));

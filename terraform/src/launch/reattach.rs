@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_what_debug_mode_prints() {
+    fn parses_debug_mode_output() {
         let read = parse_reattach(&entry("grpc", 6, "unix")).unwrap();
         let expected = Reattach { protocol: 6, address: Address::Unix("/tmp/s".into()) };
         assert_eq!(read, BTreeMap::from([("registry.terraform.io/x/y".to_owned(), expected)]));
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn says_which_entry_is_wrong_and_why() {
+    fn errors_name_invalid_entry() {
         for (text, reason) in [
             (
                 entry("netrpc", 5, "unix"),

@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn a_provider_writes_what_is_wanted_and_errors_always() {
+    fn passes_lowest_enabled_level() {
         use LogLevel::{Debug, Error, Info, Trace, Warn};
         for (least, level) in [
             (Some(Trace), "TRACE"),
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_user_has_set_is_left_alone() {
+    fn preserves_user_variables() {
         let warn = Some(LogLevel::Warn);
         assert_eq!(told("terraform-provider-time.exe", warn, &["TF_LOG_SDK"]), ["TF_LOG_PROVIDER_TIME=WARN"]);
         assert_eq!(told("terraform-provider-time", warn, &["TF_LOG_PROVIDER_TIME"]), ["TF_LOG_SDK=WARN"]);

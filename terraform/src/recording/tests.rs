@@ -153,7 +153,7 @@ fn tape(lines: &[Json]) -> Arc<Tape> {
 }
 
 #[tokio::test]
-async fn no_secret_is_in_a_recording_wherever_it_stood() {
+async fn redacts_all_secrets() {
     let lines = recorded().await;
     let text: String = lines.iter().map(Json::to_string).collect();
     for secret in ["canary", "Y2FuYXJ5", "4711"] {
@@ -166,7 +166,7 @@ async fn no_secret_is_in_a_recording_wherever_it_stood() {
 }
 
 #[tokio::test]
-async fn a_recording_answers_as_the_provider_did() {
+async fn replay_returns_recorded_responses() {
     let lines = recorded().await;
     let tape = tape(&lines);
     let provider = replay::provider("the vault", Arc::clone(&tape), None);
@@ -191,7 +191,7 @@ async fn a_recording_answers_as_the_provider_did() {
 }
 
 #[tokio::test]
-async fn what_terraform_asked_is_asked_again_through_our_door() {
+async fn host_replays_requests_through_server() {
     let tape = tape(&recorded().await);
     let host = Host::new(Arc::clone(&tape), replay::provider("the vault", Arc::clone(&tape), None));
     for call in tape.calls() {
@@ -216,7 +216,7 @@ async fn what_terraform_asked_is_asked_again_through_our_door() {
 }
 
 #[tokio::test]
-async fn what_was_never_asked_has_no_answer() {
+async fn unrecorded_request_fails() {
     let tape = tape(&recorded().await);
     let provider = replay::provider("the vault", Arc::clone(&tape), None);
     let state = entry(Value::string("a1"), "other", Value::string("c"));
@@ -233,7 +233,7 @@ async fn what_was_never_asked_has_no_answer() {
 
 /// Redaction preserves the type annotations of dynamic values in stored state.
 #[test]
-fn stored_state_stays_one_without_its_secrets() {
+fn redaction_preserves_stored_state_structure() {
     let mut schema = schema();
     let entry = schema.resources.get_mut("vault_entry").unwrap();
     entry.block.attributes.push(Attribute { sensitive: true, ..Attribute::new("more", Type::Dynamic) });
@@ -271,7 +271,7 @@ fn stored_state_stays_one_without_its_secrets() {
 }
 
 #[test]
-fn marked_parts_of_stored_state_are_replaced_at_any_length() {
+fn redacts_short_marked_state_values() {
     let state = json!({"name": "7", "tags": {"note": "7"}}).to_string();
     let raw_state = Some(pb::RawState { json: state.into_bytes().into(), ..pb::RawState::default() });
     let request = pb::upgrade_resource_state::Request { raw_state, ..Default::default() };

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reattach_has_what_terraform_reads() {
+    fn formats_reattach_config() {
         let text = reattach("registry.terraform.io/x/tiny", 6, &Address::Unix("/tmp/p/socket".into()), 42);
         assert_eq!(
             text,
@@ -84,7 +84,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn the_line_can_be_pasted_into_a_shell() {
+    fn instructions_are_shell_quoted() {
         let text = instructions(r#"{"it's":1}"#);
         assert!(text.contains(r#"TF_REATTACH_PROVIDERS="{\"it's\":1}""#), "{text}");
     }

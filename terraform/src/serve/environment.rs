@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_what_terraform_sets() {
+    fn parses_terraform_variables() {
         let read = read(&[
             ("PLUGIN_PROTOCOL_VERSIONS", "6,5"),
             ("PLUGIN_MIN_PORT", "10000"),
@@ -85,18 +85,18 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_variable_counts_as_absent() {
+    fn ignores_empty_variables() {
         assert_eq!(read(&[("PLUGIN_CLIENT_CERT", ""), ("PLUGIN_MIN_PORT", "")]).unwrap(), HostEnvironment::default());
     }
 
     #[test]
-    fn refuses_an_empty_range_of_ports() {
+    fn rejects_empty_port_range() {
         let error = read(&[("PLUGIN_MIN_PORT", "2"), ("PLUGIN_MAX_PORT", "1")]).unwrap_err();
         assert_eq!(error.to_string(), "invalid port range: PLUGIN_MIN_PORT=2, PLUGIN_MAX_PORT=1");
     }
 
     #[test]
-    fn only_the_right_cookie_counts() {
+    fn validates_magic_cookie() {
         assert!(has_cookie(|_| Some(MAGIC_COOKIE.1.to_owned())));
         assert!(!has_cookie(|_| Some("d602".to_owned())));
         assert!(!has_cookie(|_| None));

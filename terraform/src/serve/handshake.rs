@@ -31,7 +31,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn negotiation_prefers_the_highest_common_version() {
+    fn negotiates_highest_common_version() {
         assert_eq!(negotiate(&[5, 6], &[6]), 6);
         assert_eq!(negotiate(&[6, 5], &[5, 6]), 6);
         assert_eq!(negotiate(&[5], &[5, 6]), 5);
@@ -40,7 +40,7 @@ mod tests {
     }
 
     #[test]
-    fn the_line_has_six_fields_unless_multiplexing_is_asked_for() {
+    fn adds_multiplexing_field_only_on_request() {
         let address = Address::Unix("/tmp/x/socket".into());
         assert_eq!(line(6, &address, Some(&[0, 1, 2, 3]), false), "1|6|unix|/tmp/x/socket|grpc|AAECAw");
         assert_eq!(line(6, &address, None, false), "1|6|unix|/tmp/x/socket|grpc|");

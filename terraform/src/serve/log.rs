@@ -116,7 +116,7 @@ mod tests {
 
     /// F62: configurable log level.
     #[test]
-    fn f62_the_most_specific_variable_wins() {
+    fn most_specific_variable_wins() {
         assert_eq!(log_with(&[]).least, None);
         assert_eq!(log_with(&[("TF_LOG", "info")]).least, Some(LogLevel::Info));
         assert_eq!(log_with(&[("TF_LOG", "JSON")]).least, Some(LogLevel::Trace));
@@ -126,13 +126,13 @@ mod tests {
     }
 
     #[test]
-    fn levels_below_the_least_are_dropped() {
+    fn filters_below_minimum_level() {
         let log = log_with(&[("TF_LOG", "WARN")]);
         assert!(log.enabled(LogLevel::Error) && log.enabled(LogLevel::Warn) && !log.enabled(LogLevel::Info));
     }
 
     #[test]
-    fn a_line_has_the_layout_that_hosts_parse() {
+    fn formats_hclog_lines() {
         let now = UNIX_EPOCH + Duration::from_micros(1_767_366_245_000_042);
         let line = line(LogLevel::Warn, "pool", "two\nlines", &[("script", "a.ts"), ("@level", "forged")], now);
         assert_eq!(
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_never_grows_beyond_what_hosts_parse() {
+    fn truncates_oversized_lines() {
         let long = "\u{e9}\"".repeat(40_000);
         let line = line(LogLevel::Info, "pool", &long, &[("more", &long)], UNIX_EPOCH);
         assert!(line.len() <= MAX_LINE_BYTES, "{}", line.len());
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_follow_the_calendar() {
+    fn timestamps_handle_leap_years() {
         let date = |days: u64| timestamp(UNIX_EPOCH + Duration::from_secs(days * 86_400));
         assert_eq!(date(0), "1970-01-01T00:00:00.000000Z");
         assert_eq!(date(11_016), "2000-02-29T00:00:00.000000Z");

@@ -206,7 +206,7 @@ mod unix {
         }
 
         #[tokio::test]
-        async fn only_the_user_may_open_the_socket_and_it_goes_with_the_listener() {
+        async fn socket_is_private_and_removed_on_drop() {
             let place = tempfile::tempdir().unwrap();
             let environment =
                 HostEnvironment { socket_directory: Some(place.path().to_owned()), ..HostEnvironment::default() };
@@ -220,7 +220,7 @@ mod unix {
         }
 
         #[tokio::test]
-        async fn a_directory_with_a_long_name_is_passed_over() {
+        async fn skips_overlong_socket_directory() {
             let place = tempfile::tempdir().unwrap();
             let long = place.path().join("x".repeat(100));
             std::fs::create_dir(&long).unwrap();
@@ -232,7 +232,7 @@ mod unix {
         }
 
         #[tokio::test]
-        async fn a_group_gets_the_socket_and_the_way_to_it() {
+        async fn grants_group_access_to_socket() {
             let place = tempfile::tempdir().unwrap();
             let own = std::os::unix::fs::MetadataExt::gid(&std::fs::metadata(place.path()).unwrap());
             let listener = open_in(place.path(), Some(&own.to_string())).unwrap();
@@ -242,7 +242,7 @@ mod unix {
         }
 
         #[tokio::test]
-        async fn an_unknown_group_is_named() {
+        async fn rejects_unknown_group() {
             let environment =
                 HostEnvironment { socket_group: Some("no such group".to_owned()), ..HostEnvironment::default() };
             let error = open(&environment).err().unwrap();
@@ -256,7 +256,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn takes_another_port_of_the_range_when_one_is_taken() {
+    async fn skips_ports_in_use() {
         let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let port = taken.local_addr().unwrap().port();
         let error = bind_in_range(port, port).await.unwrap_err();

@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn says_which_variable_is_broken() {
+    fn invalid_certificate_error_names_variable() {
         let error = automatic("not a certificate").err().unwrap();
         assert!(error.to_string().starts_with("PLUGIN_CLIENT_CERT is not a valid PEM certificate"), "{error}");
     }

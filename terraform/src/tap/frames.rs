@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn frames_come_out_as_they_went_in_however_they_are_cut() {
+    fn reassembles_split_frames() {
         let first = framed(b"one", b"").unwrap();
         let second = framed(b"two", b" and more").unwrap();
         let all = [first.as_ref(), &second].concat();
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_frame_or_too_large_is_refused_before_it_is_there() {
+    fn rejects_invalid_or_oversized_headers() {
         for (prefix, code) in
             [([2, 0, 0, 0, 1], tonic::Code::Internal), ([0, 0xff, 0xff, 0xff, 0xff], tonic::Code::ResourceExhausted)]
         {
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_compressed_is_read_from_a_copy_if_that_is_possible() {
+    fn decompresses_only_valid_gzip() {
         let frame = compressed(b"a message");
         assert_eq!(frame.message(&encoded("gzip")).unwrap(), b"a message".as_slice());
         let refused = frame.message(&encoded("zstd")).unwrap_err();
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_large_once_it_is_not_compressed_is_refused() {
+    fn rejects_oversized_decompressed_message() {
         let frame = compressed(&vec![0; MAX_MESSAGE_BYTES + 1]);
         assert!(frame.bytes.len() < MAX_MESSAGE_BYTES / 100);
         assert_eq!(frame.message(&encoded("gzip")).unwrap_err().code(), tonic::Code::ResourceExhausted);

@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn every_flag_reaches_its_field_of_protocol_5() {
+    fn preserves_all_flags() {
         let content = pb6::schema::Block { attributes: vec![full_attribute()], ..Default::default() };
         let root = pb6::schema::Block {
             block_types: vec![nested("b", content)],
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn what_needs_protocol_6_is_named_with_its_path() {
+    fn reports_unsupported_features_with_paths() {
         let object = pb6::schema::Attribute {
             name: "rules".to_owned(),
             nested_type: Some(pb6::schema::Object::default()),

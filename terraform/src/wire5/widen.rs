@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_narrowed_comes_back_the_same() {
+    fn round_trips_through_protocol_5() {
         let attribute = pb6::schema::Attribute {
             name: "a".to_owned(),
             r#type: "\"string\"".into(),

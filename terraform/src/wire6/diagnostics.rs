@@ -43,14 +43,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_about_the_whole_resource_has_no_path() {
+    fn resource_diagnostic_has_no_path() {
         let wire = to_wire(Diagnostic::warning("summary", "detail").into());
         assert_eq!(wire[0].severity(), pb::diagnostic::Severity::Warning);
         assert_eq!(wire[0].attribute, None);
     }
 
     #[test]
-    fn a_path_ends_before_a_set_element() {
+    fn truncates_path_at_set_element() {
         let element = PathStep::Element(Box::new(Value::string("x")));
         let into_set = Path::root().attribute("rules").index(2).key("k").then(element).attribute("port");
         let steps: Vec<_> = path(&into_set).steps.into_iter().filter_map(|step| step.selector).collect();

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn terraform_ends_the_sentence_of_an_error() {
+    fn strips_final_period_from_errors() {
         let text = |text: &str| {
             let error = FunctionError { text: text.to_owned(), argument: Some(1) };
             failed(error).error.map(|error| (error.text, error.function_argument))

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_encodings_come_in_and_nothing_means_null() {
+    fn decodes_msgpack_json_and_empty_values() {
         let msgpack = Bytes::from_static(b"\xa1a");
         let json = Bytes::from_static(b"\"a\"");
         let wire = |msgpack: &Bytes, json: &Bytes| {
@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_of_another_type_is_an_error_and_is_not_sent() {
+    fn rejects_mismatched_value_type() {
         let mut diagnostics = Diagnostics::new();
         let sent = to_wire(&Value::string("s3cret").into(), &Type::Bool, "planned state", &mut diagnostics);
         assert_eq!(sent, None);

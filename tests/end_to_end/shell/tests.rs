@@ -14,7 +14,7 @@ pub fn trials() -> Vec<Trial> {
         Trial::test(format!("harness/{name}"), move || test().map_err(|error| format!("{error:#}").into()))
     };
     vec![
-        trial("failures_in_subshells_fail_the_case", failures_in_subshells_fail_the_case),
+        trial("subshell_failure_fails_case", subshell_failure_fails_case),
         trial("timeout_shows_output_and_processes", timeout_shows_output_and_processes),
         trial("leftover_processes_are_killed", leftover_processes_are_killed),
         trial("only_listed_variables_are_inherited", only_listed_variables_are_inherited),
@@ -28,13 +28,13 @@ fn run(script: &str, timeout: Duration) -> Result<Output> {
     shell::run(&mut command, sandbox.path(), timeout)
 }
 
-fn failure(script: &str, timeout: Duration) -> Result<String> {
+fn run_failure(script: &str, timeout: Duration) -> Result<String> {
     Ok(run(script, timeout).err().with_context(|| format!("`{script}` passed"))?.to_string())
 }
 
-fn failures_in_subshells_fail_the_case() -> Result<()> {
+fn subshell_failure_fails_case() -> Result<()> {
     for script in ["(same a b)", "refused true | cat", "echo $(nowhere x missing)", "misspelt_helper"] {
-        let error = failure(&format!("{script}; true"), shell::timeout()?)?;
+        let error = run_failure(&format!("{script}; true"), shell::timeout()?)?;
         ensure!(error.contains("failed an assertion"), "{script}: {error}");
     }
     Ok(())
@@ -45,7 +45,7 @@ fn timeout_shows_output_and_processes() -> Result<()> {
     let mut error = String::new();
     // On a busy machine, a short timeout can expire before the script reaches `sleep`.
     for seconds in [1, 5, 30] {
-        error = failure(script, Duration::from_secs(seconds))?;
+        error = run_failure(script, Duration::from_secs(seconds))?;
         if error.contains("sleep 901") {
             break;
         }

@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_linked_dependencies_with_their_licence_texts() {
+    fn lists_linked_dependency_licences() {
         let document = third_party_licences(&Project::locate()).unwrap();
         for expected in ["\ntokio v", "Copyright (c) Tokio Contributors", "\nwin32job v", "GNU LESSER GENERAL PUBLIC"] {
             assert!(document.contains(expected), "{expected}");

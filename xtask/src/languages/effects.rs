@@ -181,14 +181,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_random_key_is_left_out_and_nothing_else() {
+    fn strips_only_random_key() {
         let line = r#"{"owner":"admin","key":"key-of-people-0b9c-12","more":"e-2"}"#;
         assert_eq!(without_key(line), r#"{"owner":"admin","key":"key-of-people-","more":"e-2"}"#);
         assert_eq!(without_key("locked deployment"), "locked deployment");
     }
 
     #[test]
-    fn a_disk_is_its_files_and_a_journal_in_no_order() {
+    fn snapshot_ignores_journal_order() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::create_dir_all(folder.path().join("buckets")).unwrap();
         std::fs::write(folder.path().join("buckets/a.json"), "{}\n").unwrap();

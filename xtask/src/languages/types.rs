@@ -218,7 +218,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_of_go_has_the_line_that_it_is_about() {
+    fn go_error_includes_source_line() {
         let text = "package types\n\tDays: pulumi.String(\"soon\"),\n";
         let said = with_line("vet: types/days.go:2:9: cannot use it", Path::new("/x/days.go"), text);
         assert_eq!(said, "vet: types/days.go:2:9: cannot use it (Days: pulumi.String(\"soon\"),)");

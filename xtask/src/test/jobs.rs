@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_job_runs_and_failures_include_their_output() {
+    fn runs_all_jobs_and_captures_failures() {
         let jobs = ["1", "2", "0"].map(|code| {
             let mut command = Command::new("sh");
             command.args(["-c", "echo out-$0; echo err-$0 >&2; exit $0", code]);

@@ -124,13 +124,13 @@ mod tests {
     }
 
     #[test]
-    fn an_exception_is_for_one_package() {
+    fn exception_applies_to_one_package() {
         assert!(offences_of("special", "CC0-1.0", None).is_empty());
         assert_eq!(offences_of("other", "CC0-1.0", None), ["other 1.0.0 has the licence CC0-1.0"]);
     }
 
     #[test]
-    fn bans_and_origins_are_checked() {
+    fn checks_bans_and_sources() {
         assert_eq!(offences_of("openssl-sys", "MIT", None), ["openssl-sys 1.0.0 is banned"]);
         assert!(offences_of("a", "MIT", Some("registry+https://registry.example/index")).is_empty());
         let from_git = offences_of("a", "MIT", Some("git+https://git.example/a#0123"));

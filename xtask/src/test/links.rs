@@ -104,19 +104,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn links_in_code_are_none() {
+    fn ignores_links_in_code() {
         let text = "[a](b.md) and `[c](d.md)` and ![e](f.png \"title\")\n```\n[g](h)\n```\n[i](#j)\n";
         assert_eq!(links(text), ["b.md", "f.png", "#j"]);
     }
 
     #[test]
-    fn headings_and_anchors_can_be_named() {
+    fn collects_headings_and_anchors() {
         let text = "# One two\n## `code_x`: it's (this)\n<a id=\"nested--a\"></a>\n```\n# not one\n```\n";
         assert_eq!(anchors(text), ["code_x-its-this", "nested--a", "one-two"].map(str::to_owned).into());
     }
 
     #[test]
-    fn a_link_needs_its_file_and_its_heading() {
+    fn requires_existing_file_and_heading() {
         let folder = tempfile::tempdir().unwrap();
         let page = folder.path().join("page.md");
         std::fs::write(folder.path().join("other.md"), "# Title\n").unwrap();

@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn unlisted_files_are_linted_and_stale_entries_are_rejected() {
+    fn lints_unlisted_files_and_rejects_stale_entries() {
         let folder = tempfile::tempdir().unwrap();
         let project = Project::at(folder.path());
         for name in ["old.py", "new.py", "new.sh", "new.go", "notes.txt"] {

@@ -190,7 +190,7 @@ mod tests {
     use super::required_version;
 
     #[test]
-    fn a_requirement_is_read_in_both_forms() {
+    fn parses_block_and_inline_requirements() {
         let go_mod = "module m\nrequire a.example/one v1.2.3\nrequire (\n\ta.example/two v0.1.0 // indirect\n)\n\
                       replace a.example/one => a.example/fork v9.9.9\n";
         assert_eq!(required_version(go_mod, "a.example/one"), Some("v1.2.3"));

@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_is_kept_until_its_recipe_changes() {
+    fn caches_program_until_recipe_changes() {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::open(&Project::at(folder.path())).unwrap();
         assert!(store.kept(&recipe("a")).is_none());
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_installation_invalidates_the_environment() {
+    fn failed_installation_invalidates_environment() {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::open(&Project::at(folder.path())).unwrap();
         let recipe = store.environment_recipe("env", "env".into(), "pins");

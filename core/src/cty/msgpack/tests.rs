@@ -25,7 +25,7 @@ fn refused(bytes: &str, ty: &Type) -> String {
 }
 
 #[test]
-fn numbers_take_their_shortest_exact_form() {
+fn encodes_numbers_in_shortest_exact_format() {
     check(&number("1"), &Type::Number, "01");
     check(&number("-33"), &Type::Number, "d0df");
     check(&number("1.5"), &Type::Number, "cb3ff8000000000000");
@@ -38,7 +38,7 @@ fn numbers_take_their_shortest_exact_form() {
 /// go-cty sends exact doubles as doubles and compares them by their shortest decimal. A string would preserve the
 /// digits, but the apply-time plan must equal Terraform's copy, which has the double.
 #[test]
-fn a_double_that_is_printed_shorter_is_what_is_printed() {
+fn doubles_decode_to_shortest_decimal() {
     for (exact, bytes, printed) in [
         ("10000000000000.4375", "cb42a2309ce54000e0", "10000000000000.438"),
         ("0.000000000931322574615478515625", "cb3e10000000000000", "0.0000000009313225746154785"),
@@ -49,7 +49,7 @@ fn a_double_that_is_printed_shorter_is_what_is_printed() {
 }
 
 #[test]
-fn numbers_are_read_in_every_form() {
+fn decodes_all_number_formats() {
     for (bytes, expected) in [
         ("cc80", "128"),
         ("cd0100", "256"),
@@ -69,7 +69,7 @@ fn numbers_are_read_in_every_form() {
 }
 
 #[test]
-fn text_is_normalised() {
+fn normalizes_strings() {
     check(&Value::string("hé"), &Type::String, "a368c3a9");
     let decomposed = encode(&Value::string("he\u{301}"), &Type::String).unwrap();
     assert_eq!(hex(&decomposed), "a368c3a9");
@@ -77,7 +77,7 @@ fn text_is_normalised() {
 }
 
 #[test]
-fn unknowns_carry_refinements() {
+fn round_trips_refinements() {
     let not_null = Refinement::not_null();
     check(&Value::unknown(Type::String), &Type::String, "d40000");
     check(&Value::unknown_refined(Type::String, not_null.clone()), &Type::String, "c7030c8101c2");
@@ -92,7 +92,7 @@ fn unknowns_carry_refinements() {
 }
 
 #[test]
-fn refinements_that_cannot_hold_are_refused() {
+fn rejects_invalid_refinements() {
     for (bytes, ty) in [
         // Null and not null; at least 3 and at most 1; a prefix of a number; a negative length.
         ("c7050c8201c301c2", Type::String),
@@ -106,7 +106,7 @@ fn refinements_that_cannot_hold_are_refused() {
 }
 
 #[test]
-fn dynamic_values_bring_their_type() {
+fn dynamic_values_include_type() {
     check(&Value::string("a"), &Type::Dynamic, "92c40822737472696e6722a161");
     check(&Value::null(Type::String), &Type::Dynamic, "92c40822737472696e6722c0");
     check(&Value::unknown(Type::String), &Type::Dynamic, "92c40822737472696e6722d40000");
@@ -115,7 +115,7 @@ fn dynamic_values_bring_their_type() {
 }
 
 #[test]
-fn dynamic_elements_settle_the_element_type_when_they_agree() {
+fn infers_type_of_uniform_dynamic_elements() {
     let dynamics = Type::list(Type::Dynamic);
     let agreeing = decode(&unhex("93c092c40822737472696e6722a161d40000"), &dynamics).unwrap();
     let expected = [Value::null(Type::String), Value::string("a"), Value::unknown(Type::String)];
@@ -125,7 +125,7 @@ fn dynamic_elements_settle_the_element_type_when_they_agree() {
 }
 
 #[test]
-fn sets_are_sorted_without_duplicates() {
+fn sorts_and_deduplicates_sets() {
     let strings = Type::set(Type::String);
     let set = Value::set(Type::String, ["b", "a", "a"].map(Value::string));
     check(&set, &strings, "92a161a162");
@@ -133,7 +133,7 @@ fn sets_are_sorted_without_duplicates() {
 }
 
 #[test]
-fn objects_have_all_their_attributes_and_no_others() {
+fn rejects_missing_and_extra_attributes() {
     let ty = Type::object([("b", Type::Bool), ("a", Type::String)]);
     let value = Value::object([("b", Value::bool(true)), ("a", Value::null(Type::String))]);
     check(&value, &ty, "82a161c0a162c3");
@@ -146,7 +146,7 @@ fn objects_have_all_their_attributes_and_no_others() {
 }
 
 #[test]
-fn values_never_have_optional_attributes_in_their_type() {
+fn decoded_types_drop_optional_attributes() {
     let constraint = type_json::decode(br#"["list",["object",{"a":"string","b":"string"},["b"]]]"#).unwrap();
     let plain = constraint.without_optional();
     assert_ne!(constraint, plain);
@@ -158,7 +158,7 @@ fn values_never_have_optional_attributes_in_their_type() {
 }
 
 #[test]
-fn values_of_another_type_are_not_encoded() {
+fn encode_rejects_type_mismatches() {
     let failure = |value: Value, ty: Type| encode(&value, &ty).unwrap_err().to_string();
     assert_eq!(failure(Value::bool(true), Type::String), "string required, but received bool");
     assert_eq!(failure(Value::unknown(Type::Bool), Type::String), "string required, but received bool");
@@ -171,7 +171,7 @@ fn values_of_another_type_are_not_encoded() {
 }
 
 #[test]
-fn claims_beyond_the_data_are_refused_before_allocation() {
+fn rejects_out_of_bounds_lengths() {
     for (bytes, ty) in [
         ("ddffffffff", Type::list(Type::String)),
         ("dfffffffff", Type::map(Type::String)),
@@ -187,7 +187,7 @@ fn claims_beyond_the_data_are_refused_before_allocation() {
 }
 
 #[test]
-fn deep_nesting_is_an_error() {
+fn rejects_deep_nesting() {
     let mut wrapped = Vec::new();
     for _ in 0..100_000 {
         wrapped.extend_from_slice(b"\x92\xc4\x09\"dynamic\"");
@@ -206,7 +206,7 @@ fn deep_nesting_is_an_error() {
 }
 
 #[test]
-fn long_prefixes_are_shortened() {
+fn truncates_long_prefixes() {
     let prefix = Refinement { string_prefix: Some("é".repeat(200).into()), ..Refinement::default() };
     let bytes = encode(&Value::unknown_refined(Type::String, prefix), &Type::String).unwrap();
     let value = decode(&bytes, &Type::String).unwrap();
@@ -215,7 +215,7 @@ fn long_prefixes_are_shortened() {
 }
 
 #[test]
-fn each_byte_of_invalid_utf8_is_replaced() {
+fn replaces_each_invalid_utf8_byte() {
     assert_eq!(super::decode(b"\xa4a\xe2\x82b", &Type::String), Ok(Value::string("a\u{fffd}\u{fffd}b")));
     let map = Value::map(Type::Bool, [("\u{fffd}", Value::bool(true))]);
     assert_eq!(super::decode(b"\x81\xa1\xff\xc3", &map.ty()), Ok(map));

@@ -19,7 +19,7 @@ fn state(name: Value, list: &[&str]) -> Value {
 }
 
 #[test]
-fn the_action_follows_from_the_states() {
+fn derives_action_from_states() {
     let (null, a) = (Value::null(schema().implied_type()), state(text("a"), &[]));
     let cases = [
         (&null, &null, Action::NoOp),
@@ -35,7 +35,7 @@ fn the_action_follows_from_the_states() {
 }
 
 #[test]
-fn r7_paths_count_where_something_changes_or_cannot_be_compared() {
+fn replaces_on_changed_or_unknown_paths() {
     let name = Path::root().attribute("name");
     let key = Path::root().attribute("key");
     let second = Path::root().attribute("list").index(1);
@@ -53,7 +53,7 @@ fn r7_paths_count_where_something_changes_or_cannot_be_compared() {
 }
 
 #[test]
-fn r7_paths_must_exist() {
+fn rejects_missing_replacement_paths() {
     let prior = state(text("a"), &["x"]);
     let path = Path::root().attribute("list").index(1);
     let decision = decide_action(&schema(), &prior, &prior, &[path]);
@@ -64,7 +64,7 @@ fn r7_paths_must_exist() {
 }
 
 #[test]
-fn a_path_is_listed_once() {
+fn deduplicates_replacement_paths() {
     let name = Path::root().attribute("name");
     let decision =
         decide_action(&schema(), &state(text("a"), &[]), &state(text("b"), &[]), &[name.clone(), name.clone()]);

@@ -18,7 +18,7 @@ fn check_value(planned: &Value, actual: &Value) -> Vec<String> {
 }
 
 #[test]
-fn r11_existence() {
+fn rejects_changed_existence() {
     let schema = block(plain_and_computed(), Vec::new());
     let (null, some) = (Value::null(schema.implied_type()), item(none(), none()));
     assert_eq!(check(&schema, &null, &some), ["R11 root object was absent, but now present"]);
@@ -27,7 +27,7 @@ fn r11_existence() {
 }
 
 #[test]
-fn r11_values() {
+fn rejects_changed_values() {
     let list = |items: Vec<Value>| Value::list(Type::String, items);
     let set = |items: Vec<Value>| Value::set(Type::String, items);
     let map = |key| Value::map(Type::String, [(key, text("v"))]);
@@ -70,7 +70,7 @@ fn r11_values() {
 }
 
 #[test]
-fn r11_refinements() {
+fn enforces_refinements() {
     let prefix = |prefix: &str| Refinement { string_prefix: Some(prefix.into()), ..Refinement::not_null() };
     let between = Refinement {
         number_min: Some((Number::from(1), true)),
@@ -99,7 +99,7 @@ fn r11_refinements() {
 }
 
 #[test]
-fn r11_sensitive_values_are_never_shown() {
+fn violations_hide_sensitive_values() {
     let vague = ["R11 x: inconsistent values for sensitive attribute"];
     let schema = block(vec![attribute("x", Type::String, "os")], Vec::new());
     assert_eq!(check(&schema, &one(&text("hunter2")), &one(&text("b"))), vague);
@@ -112,7 +112,7 @@ fn r11_sensitive_values_are_never_shown() {
 }
 
 #[test]
-fn r11_blocks() {
+fn checks_nested_blocks() {
     let schema = |nesting| block(Vec::new(), vec![nested_block("x", nesting, plain_and_computed())]);
     for nesting in [Nesting::List, Nesting::Set, Nesting::Map] {
         let planned = one(&items(nesting, [item(text("a"), unknown())]));
@@ -136,7 +136,7 @@ fn r11_blocks() {
 }
 
 #[test]
-fn r11_computed_blocks_are_not_null_after_apply() {
+fn rejects_null_computed_blocks() {
     let mut blocks = nested_block("x", Nesting::List, plain_and_computed());
     blocks.block.computed = true;
     let schema = block(Vec::new(), vec![blocks]);
@@ -147,7 +147,7 @@ fn r11_computed_blocks_are_not_null_after_apply() {
 }
 
 #[test]
-fn r9_final_plan() {
+fn checks_final_plan_consistency() {
     let schema = block(plain_and_computed(), Vec::new());
     let first = item(text("a"), unknown());
     let last = |first_action, last_action, last: &Value| {

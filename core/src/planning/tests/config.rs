@@ -6,7 +6,7 @@ fn problems(schema: &Block, value: &Value) -> Vec<String> {
 }
 
 #[test]
-fn absent_attributes_become_null_and_values_are_converted() {
+fn nulls_missing_attributes_and_converts_values() {
     let schema = block(
         vec![
             attribute("name", Type::String, "r"),
@@ -38,7 +38,7 @@ fn absent_attributes_become_null_and_values_are_converted() {
 }
 
 #[test]
-fn everything_that_is_wrong_is_reported_with_its_place() {
+fn reports_all_errors_with_paths() {
     let mut many = nested_block("nic", Nesting::List, vec![attribute("port", Type::Number, "r")]);
     many.min_items = 1;
     many.max_items = 2;
@@ -76,7 +76,7 @@ fn everything_that_is_wrong_is_reported_with_its_place() {
 }
 
 #[test]
-fn required_null_is_missing_and_wrong_shapes_are_named() {
+fn rejects_required_nulls_and_invalid_shapes() {
     let schema = block(vec![attribute("path", Type::String, "r")], Vec::new());
     assert_eq!(problems(&schema, &object([("path", none())])).len(), 1);
     assert_eq!(problems(&schema, &text("x")), ["expected an object, found a string"]);
@@ -86,7 +86,7 @@ fn required_null_is_missing_and_wrong_shapes_are_named() {
 }
 
 #[test]
-fn unknown_values_and_marks_pass() {
+fn preserves_unknown_values_and_marks() {
     let schema = block(
         vec![attribute("path", Type::String, "r"), nested("n", Nesting::List, "o", plain_and_computed())],
         Vec::new(),

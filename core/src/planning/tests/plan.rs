@@ -11,7 +11,7 @@ fn one(value: &Value) -> Value {
 }
 
 #[test]
-fn r2_existence() {
+fn existence_must_match_config() {
     let schema = block(plain_and_computed(), Vec::new());
     let null = Value::null(schema.implied_type());
     let some = item(text("a"), none());
@@ -22,7 +22,7 @@ fn r2_existence() {
 }
 
 #[test]
-fn r3_attributes() {
+fn attributes_must_match_config() {
     let (a, b, c) = (&text("a"), &text("b"), &text("c"));
     let (null, open) = (&none(), &unknown());
     let refined = &Value::unknown_refined(Type::String, crate::cty::Refinement::not_null());
@@ -59,7 +59,7 @@ fn r3_attributes() {
 }
 
 #[test]
-fn r3_marked_values_are_never_shown() {
+fn violations_hide_marked_values() {
     let schema = block(vec![attribute("x", Type::String, "o")], Vec::new());
     let config = one(&text("hunter2").with_marks(Marks::SECRET));
     let found = check(&schema, &one(&none()), &config, &one(&text("other")));
@@ -67,7 +67,7 @@ fn r3_marked_values_are_never_shown() {
 }
 
 #[test]
-fn r4_nested_attributes() {
+fn checks_nested_attributes() {
     let one_item = |nesting, name| one(&items(nesting, [item(text(name), none())]));
     let two_items = |nesting| one(&items(nesting, [item(text("a"), none()), item(text("b"), none())]));
     for (nesting, place) in [(Nesting::List, "x[0]"), (Nesting::Map, "x[\"a\"]"), (Nesting::Single, "x")] {
@@ -89,7 +89,7 @@ fn r4_nested_attributes() {
 }
 
 #[test]
-fn r4_sets_by_possible_length() {
+fn checks_set_length_bounds() {
     let schema = block(vec![nested("x", Nesting::Set, "o", plain_and_computed())], Vec::new());
     let set = |items: Vec<Value>| one(&Value::set(item_type(), items));
     let config = set(vec![item(text("a"), none()), item(text("b"), none())]);
@@ -101,7 +101,7 @@ fn r4_sets_by_possible_length() {
 }
 
 #[test]
-fn r4_map_keys() {
+fn map_keys_must_match_config() {
     let schema = block(vec![nested("x", Nesting::Map, "o", plain_and_computed())], Vec::new());
     let map = |key| one(&Value::map(item_type(), [(key, item(none(), none()))]));
     assert_eq!(
@@ -114,7 +114,7 @@ fn r4_map_keys() {
 }
 
 #[test]
-fn r5_blocks() {
+fn checks_nested_blocks() {
     for (nesting, name) in [(Nesting::List, "list"), (Nesting::Set, "set"), (Nesting::Map, "map")] {
         let schema = block(Vec::new(), vec![nested_block("x", nesting, plain_and_computed())]);
         let ty = nesting.wrap(item_type());
@@ -154,7 +154,7 @@ fn r5_blocks() {
 }
 
 #[test]
-fn r5_computed_blocks_are_free_when_left_out() {
+fn omitted_computed_blocks_accept_any_plan() {
     let mut blocks = nested_block("x", Nesting::List, plain_and_computed());
     blocks.block.computed = true;
     let schema = block(Vec::new(), vec![blocks]);
@@ -166,7 +166,7 @@ fn r5_computed_blocks_are_free_when_left_out() {
 }
 
 #[test]
-fn sensitive_parts_of_blocks_are_never_shown() {
+fn violations_hide_sensitive_block_attributes() {
     let schema = block(Vec::new(), vec![nested_block("x", Nesting::List, vec![attribute("pin", Type::String, "os")])]);
     let ty = Type::object([("pin", Type::String)]);
     let planned = one(&Value::list(ty.clone(), [object([("pin", text("hunter2"))])]));

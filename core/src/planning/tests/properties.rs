@@ -168,7 +168,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(256))]
 
     #[test]
-    fn the_proposed_state_is_a_valid_plan((schema, prior, config) in change()) {
+    fn proposed_state_is_valid_plan((schema, prior, config) in change()) {
         let proposed = proposed_new_state(&schema, &prior, &config);
         prop_assert_eq!(object_conforms(&schema, &proposed), vec![]);
         let planned = write_only_nulled(&schema, &proposed);
@@ -177,7 +177,7 @@ proptest! {
     }
 
     #[test]
-    fn a_plan_agrees_with_itself((schema, prior, config) in change()) {
+    fn plan_is_consistent_with_itself((schema, prior, config) in change()) {
         let planned = proposed_new_state(&schema, &prior, &config);
         prop_assert_eq!(final_plan(&schema, (Action::Update, &planned), (Action::Update, &planned)), vec![]);
         let applied = crate::planning::unknowns_as_null(&planned);
@@ -185,7 +185,7 @@ proptest! {
     }
 
     #[test]
-    fn proposing_again_changes_nothing((schema, prior, config) in change()) {
+    fn proposed_state_is_idempotent((schema, prior, config) in change()) {
         let once = proposed_new_state(&schema, &prior, &config);
         // An element of a set may find another prior element once the first round has filled in computed parts, so
         // only schemas without sets of objects settle at once.

@@ -6,7 +6,7 @@ fn in_one(name: &str, value: Value) -> Value {
 }
 
 #[test]
-fn existence() {
+fn handles_null_prior_and_config() {
     let schema = block(plain_and_computed(), vec![nested_block("list", Nesting::List, plain_and_computed())]);
     let null = Value::null(schema.implied_type());
     assert_eq!(proposed_new_state(&schema, &null, &null), null);
@@ -17,7 +17,7 @@ fn existence() {
 }
 
 #[test]
-fn attributes_come_from_config_unless_computed_and_unset() {
+fn unset_computed_attributes_use_prior() {
     let schema = block(plain_and_computed(), Vec::new());
     let cases = [
         (item(text("old"), text("1")), item(text("new"), none()), item(text("new"), text("1"))),
@@ -31,7 +31,7 @@ fn attributes_come_from_config_unless_computed_and_unset() {
 }
 
 #[test]
-fn collections_are_merged_element_by_element() {
+fn merges_collections_by_element() {
     for nesting in [Nesting::List, Nesting::Set, Nesting::Map] {
         let as_blocks = block(Vec::new(), vec![nested_block("x", nesting, plain_and_computed())]);
         let as_attribute = block(vec![nested("x", nesting, "o", plain_and_computed())], Vec::new());
@@ -49,7 +49,7 @@ fn collections_are_merged_element_by_element() {
 }
 
 #[test]
-fn lists_go_by_position_and_sets_by_likeness() {
+fn matches_lists_by_index_sets_by_content() {
     let prior = [item(text("a"), text("1")), item(text("b"), text("2"))];
     let config = [item(text("b"), none()), item(text("a"), none())];
     let schema = |nesting| block(vec![nested("x", nesting, "o", plain_and_computed())], Vec::new());
@@ -63,7 +63,7 @@ fn lists_go_by_position_and_sets_by_likeness() {
 }
 
 #[test]
-fn a_changed_set_element_finds_no_prior() {
+fn changed_set_element_ignores_prior() {
     let schema = block(vec![nested("x", Nesting::Set, "o", plain_and_computed())], Vec::new());
     let prior = in_one("x", items(Nesting::Set, [item(text("a"), text("1"))]));
     for config in [item(text("b"), none()), item(text("a"), text("9"))] {
@@ -73,7 +73,7 @@ fn a_changed_set_element_finds_no_prior() {
 }
 
 #[test]
-fn a_prior_set_element_is_used_once() {
+fn uses_prior_set_element_once() {
     let schema = block(vec![nested("x", Nesting::Set, "o", plain_and_computed())], Vec::new());
     let prior = in_one("x", items(Nesting::Set, [item(text("a"), text("1"))]));
     // Both configured elements could have become the prior one.
@@ -84,7 +84,7 @@ fn a_prior_set_element_is_used_once() {
 }
 
 #[test]
-fn sets_inside_set_elements_must_be_equal() {
+fn nested_sets_must_match_exactly() {
     let inner = vec![attribute("tags", Type::set(Type::String), "oc"), attribute("name", Type::String, "o")];
     let schema = block(vec![nested("x", Nesting::Set, "o", inner.clone())], Vec::new());
     let ty = Type::object([("name", Type::String), ("tags", Type::set(Type::String))]);
@@ -95,7 +95,7 @@ fn sets_inside_set_elements_must_be_equal() {
 }
 
 #[test]
-fn an_optional_computed_nested_attribute_is_kept_only_if_it_is_all_computed() {
+fn preserves_only_fully_computed_nested_attributes() {
     let with = |inner: &str| {
         block(vec![nested("x", Nesting::Single, "oc", vec![attribute("name", Type::String, inner)])], vec![])
     };
@@ -106,7 +106,7 @@ fn an_optional_computed_nested_attribute_is_kept_only_if_it_is_all_computed() {
 }
 
 #[test]
-fn unknown_and_null_collections_stay() {
+fn preserves_unknown_and_null_collections() {
     let schema = block(
         vec![nested("attr", Nesting::List, "o", plain_and_computed())],
         vec![
@@ -125,7 +125,7 @@ fn unknown_and_null_collections_stay() {
 }
 
 #[test]
-fn blocks_with_dynamic_attributes_are_tuples_and_objects() {
+fn dynamic_blocks_use_tuples_and_objects() {
     let content = vec![attribute("any", Type::Dynamic, "o"), attribute("id", Type::String, "oc")];
     let schema = block(
         Vec::new(),
@@ -142,7 +142,7 @@ fn blocks_with_dynamic_attributes_are_tuples_and_objects() {
 }
 
 #[test]
-fn marks_of_the_configuration_stay() {
+fn preserves_config_marks() {
     let schema = block(plain_and_computed(), Vec::new());
     let secret = text("s").with_marks(crate::cty::Marks::SECRET);
     let proposed = proposed_new_state(&schema, &item(text("s"), text("1")), &item(secret.clone(), none()));
@@ -150,7 +150,7 @@ fn marks_of_the_configuration_stay() {
 }
 
 #[test]
-fn computed_blocks_left_out_become_null() {
+fn omitted_computed_blocks_become_null() {
     let mut computed = nested_block("list", Nesting::List, plain_and_computed());
     computed.block.computed = true;
     let plain = nested_block("other", Nesting::List, plain_and_computed());
@@ -163,7 +163,7 @@ fn computed_blocks_left_out_become_null() {
 }
 
 #[test]
-fn values_of_other_shapes_are_survived() {
+fn mismatched_values_do_not_panic() {
     let schema = block(plain_and_computed(), vec![nested_block("x", Nesting::Set, plain_and_computed())]);
     let odd =
         [text("t"), Value::tuple([]), Value::object::<&str>([]), Value::unknown(Type::Dynamic), in_one("x", text("y"))];

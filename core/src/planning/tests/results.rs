@@ -13,7 +13,7 @@ fn value(name: Value, key: Value) -> Value {
 }
 
 #[test]
-fn r1_conformance() {
+fn checks_type_conformance() {
     let cases = [
         (value(text("a"), none()), vec![]),
         (Value::null(Type::Dynamic), vec![]),
@@ -32,7 +32,7 @@ fn r1_conformance() {
 }
 
 #[test]
-fn r1_nested_blocks() {
+fn checks_nested_block_types() {
     let with = |nesting, attributes| block(Vec::new(), vec![nested_block("x", nesting, attributes)]);
     let good = object([("x", items(Nesting::List, [item(none(), none())]))]);
     assert_eq!(shown(&object_conforms(&with(Nesting::List, plain_and_computed()), &good)), [""; 0]);
@@ -45,7 +45,7 @@ fn r1_nested_blocks() {
 }
 
 #[test]
-fn r6_write_only() {
+fn write_only_values_must_be_null() {
     assert_eq!(shown(&write_only_null(&schema(), &value(text("a"), none()))), [""; 0]);
     let broken = value(text("a"), text("hunter2"));
     let found = shown(&write_only_null(&schema(), &broken));
@@ -65,7 +65,7 @@ fn r6_write_only() {
 }
 
 #[test]
-fn a_configured_null_of_some_type_stays_of_it() {
+fn write_only_null_preserves_type() {
     let any = block(vec![attribute("any", Type::Dynamic, "ow")], Vec::new());
     for (configured, stored) in [
         (none(), none()),
@@ -78,7 +78,7 @@ fn a_configured_null_of_some_type_stays_of_it() {
 }
 
 #[test]
-fn r10_known_after_apply() {
+fn rejects_unknowns_after_apply() {
     let open = value(unknown(), none());
     let found = known_after_apply(Action::Update, &open);
     assert_eq!((found.len(), found[0].path.to_string()), (1, "name".to_owned()));
@@ -97,7 +97,7 @@ fn r10_known_after_apply() {
 }
 
 #[test]
-fn r13_r14_stored_state() {
+fn validates_refreshed_and_upgraded_state() {
     let null = Value::null(schema().implied_type());
     let broken = value(unknown(), text("s"));
     for check in [read_result, upgraded_state] {
@@ -108,7 +108,7 @@ fn r13_r14_stored_state() {
 }
 
 #[test]
-fn r13_import() {
+fn validates_import_results() {
     let found = |name: &str| ImportedResource { type_name: name.into(), ..Default::default() };
     let there = value(text("a"), none());
     let check = |found: &[ImportedResource], state: &Value, by_identity| {
@@ -123,7 +123,7 @@ fn r13_import() {
 }
 
 #[test]
-fn r15_data_and_ephemeral() {
+fn validates_data_and_ephemeral_results() {
     assert_eq!(shown(&data_result(&schema(), &value(text("a"), none()))), [""; 0]);
     assert_eq!(
         shown(&data_result(&schema(), &Value::null(schema().implied_type()))),
@@ -140,7 +140,7 @@ fn r15_data_and_ephemeral() {
 }
 
 #[test]
-fn r16_identity() {
+fn validates_identity_results() {
     let attribute = IdentityAttribute {
         name: "id".into(),
         ty: Type::String,
@@ -160,14 +160,14 @@ fn r16_identity() {
 }
 
 #[test]
-fn r17_deferral() {
+fn rejects_unrequested_deferral() {
     assert!(deferral(false, None).is_empty());
     assert!(deferral(true, Some(Deferred::Unknown)).is_empty());
     assert_eq!(shown(&deferral(false, Some(Deferred::AbsentPrerequisite))).len(), 1);
 }
 
 #[test]
-fn a_violation_as_a_diagnostic_names_resource_path_and_rule() {
+fn diagnostic_includes_resource_path_and_rule() {
     let found = known_after_apply(Action::Create, &value(unknown(), none()));
     let diagnostic = found[0].to_diagnostic("denobridge_resource.x");
     assert_eq!(diagnostic.summary, "Provider returned invalid result object after apply");

@@ -45,7 +45,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::with_cases(96) })]
 
     #[test]
-    fn prior_elements_are_paired_as_by_a_linear_search((schema, sides) in elements()) {
+    fn prior_pairing_matches_linear_search((schema, sides) in elements()) {
         let [config, prior] = sides.each_ref().map(|side| side.iter().collect::<Vec<_>>());
         let content = Content::Block(&schema);
         let mut candidates = prior_candidates(content, &config, &prior);
@@ -58,7 +58,7 @@ proptest! {
     }
 
     #[test]
-    fn every_compatible_element_is_a_candidate((schema, sides) in elements()) {
+    fn candidates_include_all_compatible_elements((schema, sides) in elements()) {
         let [planned, actual] = sides.each_ref().map(|side| side.iter().collect::<Vec<_>>());
         let as_blocks = applied_candidates(Some(&schema), &planned, &actual);
         let as_values = applied_candidates(None, &planned, &actual);
@@ -76,7 +76,7 @@ proptest! {
 }
 
 #[test]
-fn each_element_is_compared_a_constant_number_of_times() {
+fn comparison_count_grows_linearly() {
     const COUNT: usize = 100;
     type Item = fn(usize) -> Value;
     let shapes: [(&str, Item); 5] = [
@@ -111,7 +111,7 @@ fn each_element_is_compared_a_constant_number_of_times() {
 }
 
 #[test]
-fn a_repeated_replacement_path_is_evaluated_once() {
+fn evaluates_repeated_replacement_path_once() {
     let object = Value::object([("name", Value::string("a"))]);
     let paths = vec![crate::cty::Path::root().attribute("missing"); 3];
     let decision = crate::planning::decide_action(&Block::default(), &object, &object, &paths);

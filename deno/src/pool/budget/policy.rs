@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cycle_restarts_only_the_scripts_above_the_limit() {
+    fn cycle_restarts_only_excess_scripts() {
         for scripts in [25, 30, 50] {
             let count = scripts as usize;
             let starts = starts(24, (0..scripts).cycle().take(count * 10));

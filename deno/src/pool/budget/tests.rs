@@ -35,14 +35,14 @@ fn pools_share_one_budget_by_default() {
 }
 
 #[test]
-fn an_invalid_limit_is_reported_and_ignored() {
+fn reports_and_ignores_invalid_limit() {
     let log = Recorded::default();
     assert_eq!(["", "0", "7", "-1"].map(|setting| parse_limit(setting, &log)), [DEFAULT_LIMIT, 0, 7, DEFAULT_LIMIT]);
     assert_eq!(log.at(LogLevel::Warning).len(), 1);
 }
 
 #[tokio::test]
-async fn the_least_recently_used_process_is_shut_down() {
+async fn evicts_least_recently_used_process() {
     let bench = bench(&Budget::new(2));
     let [hot, cold, new] = variants(&bench.script(""));
     let (hot_pid, cold_pid) = (pid(&bench, &hot).await, pid(&bench, &cold).await);
@@ -56,7 +56,7 @@ async fn the_least_recently_used_process_is_shut_down() {
 }
 
 #[tokio::test]
-async fn other_pools_http_scripts_and_fresh_processes_count() {
+async fn counts_all_process_kinds() {
     let budget = Budget::new(1);
     let (stdio, http) = (bench(&budget), bench(&budget));
     let spec = stdio.script("");
@@ -71,7 +71,7 @@ async fn other_pools_http_scripts_and_fresh_processes_count() {
 }
 
 #[tokio::test]
-async fn calls_that_wait_for_each_other_exceed_the_limit_until_they_finish() {
+async fn interdependent_calls_temporarily_exceed_limit() {
     let bench = bench(&Budget::new(2));
     let specs: [_; 3] = variants(&meeting(&bench));
     let calls = specs.iter().chain(&specs).map(|spec| call(&bench, spec, "meet", json!({ "count": 6 })));
@@ -81,7 +81,7 @@ async fn calls_that_wait_for_each_other_exceed_the_limit_until_they_finish() {
 }
 
 #[tokio::test]
-async fn a_pinned_script_keeps_its_process_and_blocks_no_other() {
+async fn pinned_script_is_exempt_from_limit() {
     let bench = bench(&Budget::new(1));
     let [pinned, one, two] = variants(&bench.script(""));
     let pin = bench.pool.pin(&pinned);
@@ -95,7 +95,7 @@ async fn a_pinned_script_keeps_its_process_and_blocks_no_other() {
 }
 
 #[tokio::test]
-async fn cancelled_calls_and_failed_starts_leave_nothing_reserved() {
+async fn cancellations_and_failed_starts_release_reservations() {
     let budget = Budget::new(1);
     let bench = bench(&budget);
     let [holder, spec] = variants(&bench.raw_script("throw new Error(\"no\");"));
@@ -116,7 +116,7 @@ async fn cancelled_calls_and_failed_starts_leave_nothing_reserved() {
 }
 
 #[tokio::test]
-async fn the_cpu_is_saturated_by_one_working_process_per_core() {
+async fn one_busy_process_per_core_saturates_cpu() {
     let budget = Budget::new(usize::MAX);
     let bench = bench(&budget);
     let entry = bench.pool.entry(&bench.spec()).unwrap();

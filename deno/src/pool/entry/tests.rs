@@ -6,7 +6,7 @@ use crate::tests::Bench;
 use futures::future::join_all;
 
 #[tokio::test]
-async fn no_process_is_added_while_the_script_only_waits_for_a_core() {
+async fn cpu_bound_script_gets_no_extra_process() {
     let bench = Bench::new(Limits::default());
     let budget = Budget::new(usize::MAX);
     let shared = PoolShared { budget: Arc::clone(&budget), ..bench.pool.shared.clone() };

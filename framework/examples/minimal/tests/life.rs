@@ -37,7 +37,7 @@ fn changed(step: Step<Option<Converged>>) -> (Action, ResourceState) {
 }
 
 #[tokio::test]
-async fn a_note_lives_and_dies() {
+async fn manages_note_lifecycle() {
     let directory = directory("life");
     let host = host(&directory).await;
     let note_host = host.resource("minimal_note", "one").unwrap();
@@ -75,7 +75,7 @@ async fn a_note_lives_and_dies() {
 }
 
 #[tokio::test]
-async fn what_fails_says_where_and_why() {
+async fn errors_include_path_and_cause() {
     let directory = directory("failures");
     let host = host(&directory).await;
     let note_host = host.resource("minimal_note", "one").unwrap();

@@ -47,7 +47,7 @@ fn has(answers: &Answers, expected: &[(&str, &str)]) {
 /// F4, F14 to F21: every procedure does its work, but for the one that takes over objects of other resources, which only
 /// tables do.
 #[tokio::test]
-async fn f4_every_procedure_of_the_example_does_its_work() {
+async fn serves_component_rpcs() {
     let folder = tempfile::tempdir().unwrap();
     let database = library(folder.path());
     // For a row to be there still when rows are listed.
@@ -93,7 +93,7 @@ async fn f4_every_procedure_of_the_example_does_its_work() {
 
 /// F4: the same for a resource that takes over objects and has states of an older version.
 #[tokio::test]
-async fn f4_every_procedure_about_tables_does_its_work() {
+async fn serves_table_move_and_upgrade_rpcs() {
     let folder = tempfile::tempdir().unwrap();
     drop(library(folder.path()));
     let plugin = Plugin::start(PROGRAM).await;
@@ -143,7 +143,7 @@ fn settled(mut answers: Json) -> Json {
 
 /// F4, F60: the same test with Terraform's Go libraries and AutoMTLS. Set `UPDATE_EXPECT` to update the snapshot.
 #[tokio::test]
-async fn f4_every_procedure_of_the_example_answers_a_go_host() {
+async fn go_host_responses_match_snapshot() {
     let folder = tempfile::tempdir().unwrap();
     drop(library(folder.path()));
     let build = Path::new(env!("CARGO_TARGET_TMPDIR")).join("go-host-of-sqlite");

@@ -10,7 +10,7 @@ async fn apply(fake: Fake, name: &str, prior: Option<ResourceState>) -> (Step<Op
 }
 
 #[tokio::test]
-async fn a_creation_is_planned_again_and_applied() {
+async fn replans_create_before_apply() {
     let (step, asked) = apply(Fake::default(), "a", None).await;
     let created = step.value.unwrap();
     assert_eq!(created.value, thing("a", Value::string("1")));
@@ -21,14 +21,14 @@ async fn a_creation_is_planned_again_and_applied() {
 }
 
 #[tokio::test]
-async fn nothing_is_asked_where_nothing_is_to_do() {
+async fn no_op_sends_no_apply_request() {
     let (step, asked) = apply(Fake::default(), "a", Some(state("a", "1"))).await;
     assert_eq!(step.value, Some(state("a", "1")));
     assert_eq!(asked.len(), 2, "only the plan: {asked:?}");
 }
 
 #[tokio::test]
-async fn a_replacement_deletes_and_then_creates() {
+async fn replacement_deletes_before_creating() {
     let (step, asked) = apply(replacing(), "b", Some(state("a", "9"))).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
     assert_eq!(step.value.unwrap().value, thing("b", Value::string("1")));
@@ -37,7 +37,7 @@ async fn a_replacement_deletes_and_then_creates() {
 }
 
 #[tokio::test]
-async fn r9_a_plan_that_changes_its_mind_is_refused() {
+async fn rejects_inconsistent_final_plan() {
     let first = std::sync::atomic::AtomicBool::new(true);
     let fake = Fake {
         plan: Box::new(move |_, response| {
@@ -52,7 +52,7 @@ async fn r9_a_plan_that_changes_its_mind_is_refused() {
 }
 
 #[tokio::test]
-async fn r12_a_failed_creation_that_left_something_is_tainted() {
+async fn partial_create_is_tainted() {
     let fake = Fake {
         apply: Box::new(|_, response| ApplyResourceChangeResponse { diagnostics: error("half done"), ..response }),
         ..Fake::default()
@@ -65,7 +65,7 @@ async fn r12_a_failed_creation_that_left_something_is_tainted() {
 }
 
 #[tokio::test]
-async fn r12_a_failed_update_keeps_what_it_says_or_what_was() {
+async fn failed_update_keeps_returned_or_prior_state() {
     for (answer, expected) in [(Some("half"), "half"), (None, "a")] {
         let fake = Fake {
             apply: Box::new(move |_, response| ApplyResourceChangeResponse {
@@ -82,7 +82,7 @@ async fn r12_a_failed_update_keeps_what_it_says_or_what_was() {
 }
 
 #[tokio::test]
-async fn r12_a_failed_deletion_keeps_the_object() {
+async fn failed_delete_keeps_state() {
     let fake = Fake {
         apply: Box::new(|request, response| ApplyResourceChangeResponse {
             new_state: request.prior_state.clone(),
@@ -97,7 +97,7 @@ async fn r12_a_failed_deletion_keeps_the_object() {
 }
 
 #[tokio::test]
-async fn r10_r11_wrong_results_are_errors_and_what_is_known_is_kept() {
+async fn invalid_results_fail_and_keep_known_values() {
     let cases = [
         (thing("z", Value::string("1")), Rule::AppliedAsPlanned, Some(thing("z", Value::string("1")))),
         (thing("a", Value::unknown(Type::String)), Rule::KnownAfterApply, Some(thing("a", Value::null(Type::String)))),
@@ -124,7 +124,7 @@ async fn r10_r11_wrong_results_are_errors_and_what_is_known_is_kept() {
 }
 
 #[tokio::test]
-async fn a_configuration_must_be_known_to_be_applied() {
+async fn rejects_unknown_config() {
     let (step, asked) = with(Fake::default(), async |resource| {
         let open = config("a").with_attribute("name", Value::unknown(Type::String));
         let plan = resource.plan(&open, None).await.value.unwrap();

@@ -7,7 +7,7 @@ use super::*;
 use crate::server::tests::fixtures::{self, CANARY};
 
 #[tokio::test]
-async fn a_data_source_is_read() {
+async fn reads_data_source() {
     let host = host_of(Twisted::default()).await;
     let lookup = host.data_source("test_lookup", "x").unwrap();
     let config = lookup.config(&written("x")).unwrap();
@@ -21,7 +21,7 @@ async fn a_data_source_is_read() {
 }
 
 #[tokio::test]
-async fn r15_r17_what_a_data_source_returns() {
+async fn rejects_invalid_data_source_responses() {
     let cases: [(Change<ReadDataSourceResponse>, Rule); 4] = [
         (|r| ReadDataSourceResponse { state: DynamicValue::Absent, ..r }, Rule::DataSource),
         (|r| ReadDataSourceResponse { state: fixtures::object("x", Value::unknown(Type::String)).into(), ..r }, {
@@ -40,7 +40,7 @@ async fn r15_r17_what_a_data_source_returns() {
 }
 
 #[tokio::test]
-async fn r18_a_validation_repeats_itself() {
+async fn validation_must_be_deterministic() {
     let fickle = |number| if number == 0 { Diagnostics::new() } else { error("not today") };
     let host = host_of(Twisted { validate: fickle, ..Twisted::default() }).await;
     let lookup = host.data_source("test_lookup", "x").unwrap();
@@ -59,7 +59,7 @@ async fn r18_a_validation_repeats_itself() {
 }
 
 #[tokio::test]
-async fn an_ephemeral_resource_is_opened_renewed_and_closed() {
+async fn opens_renews_and_closes_ephemeral_resource() {
     let host = host_of(Twisted::default()).await;
     let token = host.ephemeral_resource("test_token", "x").unwrap();
     let config = token.config(&written("later fail")).unwrap();
@@ -80,7 +80,7 @@ async fn an_ephemeral_resource_is_opened_renewed_and_closed() {
 }
 
 #[tokio::test]
-async fn an_action_is_planned_and_tells_how_far_it_is() {
+async fn plans_action_and_reports_progress() {
     #[derive(Default)]
     struct Watcher(Mutex<Vec<String>>);
     impl denobridge_core::call::ProgressSink for Watcher {
@@ -101,7 +101,7 @@ async fn an_action_is_planned_and_tells_how_far_it_is() {
 }
 
 #[tokio::test]
-async fn r17_r19_what_an_action_answers() {
+async fn rejects_invalid_action_responses() {
     let cases: [(Change<Vec<InvokeActionEvent>>, &str); 2] = [
         (|events| events[..1].to_vec(), "ended without a completion event"),
         (|events| [&events[..], &events[..1]].concat(), "after its completion event"),
@@ -121,7 +121,7 @@ async fn r17_r19_what_an_action_answers() {
 }
 
 #[tokio::test]
-async fn a_list_resource_finds_objects_to_import() {
+async fn lists_importable_objects() {
     let host = host_of(Twisted::default()).await;
     let things = host.list_resource("test_object", "x").unwrap();
     let config = things.config(&Value::object([("does", Value::string("x"))])).unwrap();
@@ -137,7 +137,7 @@ async fn a_list_resource_finds_objects_to_import() {
 }
 
 #[tokio::test]
-async fn r16_r19_what_a_list_resource_finds() {
+async fn rejects_invalid_list_results() {
     let cases: [(Change<Vec<ListResourceEvent>>, Rule); 4] = [
         (|events| [&events[..], &events[..]].concat(), Rule::Protocol),
         (|events| vec![ListResourceEvent { identity: DynamicValue::Absent, ..events[0].clone() }], Rule::Protocol),
@@ -162,7 +162,7 @@ async fn r16_r19_what_a_list_resource_finds() {
 }
 
 #[tokio::test]
-async fn a_function_is_called_as_core_calls_it() {
+async fn calls_function_like_terraform() {
     let host = host_of(Twisted::default()).await;
     let repeat = host.function("repeat").unwrap();
     assert_eq!(repeat.signature().parameters.len(), 2);
@@ -184,7 +184,7 @@ async fn a_function_is_called_as_core_calls_it() {
 }
 
 #[tokio::test]
-async fn r1_r19_what_a_function_returns() {
+async fn rejects_invalid_function_results() {
     type Answer = fn(usize, CallFunctionResponse) -> CallFunctionResponse;
     let cases: [(Answer, Rule); 4] = [
         (|_, _| CallFunctionResponse::default(), Rule::Protocol),
@@ -208,7 +208,7 @@ async fn r1_r19_what_a_function_returns() {
 }
 
 #[tokio::test]
-async fn a_state_store_keeps_states() {
+async fn state_store_round_trips_states() {
     let host = host_of(Twisted::default()).await;
     let store = host.state_store("test_store").unwrap();
     let config = store.config(&written("x")).unwrap();
@@ -228,7 +228,7 @@ async fn a_state_store_keeps_states() {
 }
 
 #[tokio::test]
-async fn r19_what_a_state_store_answers() {
+async fn rejects_invalid_state_store_responses() {
     type Chunks = Vec<Result<StateChunk, Diagnostics>>;
     let cases: [(Change<Chunks>, &str); 5] = [
         (|chunks| chunks[..2].to_vec(), "expected 10 bytes of state, received 8"),
@@ -288,7 +288,7 @@ async fn r19_what_a_state_store_answers() {
 }
 
 #[tokio::test]
-async fn f54_names_are_those_of_the_schema() {
+async fn metadata_must_match_schema() {
     let host = host_of(Twisted::default()).await;
     assert_eq!(host.metadata().await.expect_some().data_sources, ["test_lookup".into()]);
     let cases: [Change<GetMetadataResponse>; 2] = [
@@ -302,7 +302,7 @@ async fn f54_names_are_those_of_the_schema() {
 }
 
 #[tokio::test]
-async fn a_module_may_say_more_about_itself() {
+async fn sends_provider_meta() {
     let host = host_of(Twisted::default()).await;
     let meta = Value::object([("team", Value::string("core"))]);
     let lookup = |host: &Host| {

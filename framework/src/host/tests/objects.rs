@@ -46,7 +46,7 @@ fn identity(id: &str) -> Value {
 }
 
 #[tokio::test]
-async fn an_object_is_found_by_its_identity() {
+async fn imports_by_identity() {
     let host = host_of(Twisted::default()).await;
     let object = host.resource("test_object", "x").unwrap();
     let found = object.import_by_identity(&identity("7")).await.expect_some();
@@ -64,7 +64,7 @@ async fn an_object_is_found_by_its_identity() {
 }
 
 #[tokio::test]
-async fn r13_r16_what_an_import_by_identity_finds() {
+async fn rejects_missing_or_mismatched_import_identity() {
     let none: Change<ImportResourceStateResponse> = |mut response| {
         response.imported_resources[0].identity = None;
         response
@@ -84,7 +84,7 @@ async fn r13_r16_what_an_import_by_identity_finds() {
 }
 
 #[tokio::test]
-async fn r16_an_object_keeps_its_identity() {
+async fn rejects_identity_changes() {
     let read_resource: Change<ReadResourceResponse> =
         |response| ReadResourceResponse { new_identity: Some(identity("8").into()), ..response };
     let host = host_of(Twisted { read_resource, ..Twisted::default() }).await;
@@ -109,7 +109,7 @@ fn old_thing() -> MovedFrom {
 }
 
 #[tokio::test]
-async fn r14_an_object_of_another_type_is_taken_over() {
+async fn moves_state_from_another_type() {
     let host = host_of(Twisted::default()).await;
     let object = host.resource("test_object", "x").unwrap();
     let moved = object.move_from(&old_thing()).await.expect_some();
@@ -135,7 +135,7 @@ async fn r14_an_object_of_another_type_is_taken_over() {
 }
 
 #[tokio::test]
-async fn a_configuration_is_generated_and_must_be_one() {
+async fn validates_generated_config() {
     let generating = || fixtures::builder().resource("test_writer", Box::new(Writer)).build().unwrap();
     let host = host_of(Twisted { inner: Arc::new(generating()), ..Twisted::default() }).await;
     let writer = host.resource("test_writer", "x").unwrap();
@@ -169,7 +169,7 @@ async fn a_configuration_is_generated_and_must_be_one() {
 }
 
 #[tokio::test]
-async fn one_apply_is_enough() {
+async fn converges_in_one_apply() {
     let host = host_of(Twisted::default()).await;
     let object = host.resource("test_object", "x").unwrap();
     let created = object.converge(&written("x"), None).await.expect_some();
@@ -200,6 +200,6 @@ async fn one_apply_is_enough() {
 }
 
 #[tokio::test]
-async fn a_provider_is_stopped() {
+async fn stops_provider() {
     host_of(Twisted::default()).await.stop().await.expect_ok();
 }

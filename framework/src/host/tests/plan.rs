@@ -1,7 +1,7 @@
 use super::*;
 
 #[tokio::test]
-async fn a_creation_is_validated_and_planned() {
+async fn validates_and_plans_create() {
     let (step, asked) = with(Fake::default(), async |resource| resource.plan(&config("a"), None).await).await;
     let plan = step.value.unwrap();
     assert_eq!((plan.action, plan.after), (Action::Create, thing("a", Value::unknown(Type::String))));
@@ -9,7 +9,7 @@ async fn a_creation_is_validated_and_planned() {
 }
 
 #[tokio::test]
-async fn nothing_and_an_update() {
+async fn detects_no_op_and_update() {
     let (actions, _) = with(Fake::default(), async |resource| {
         let mut actions = Vec::new();
         for name in ["a", "b"] {
@@ -22,7 +22,7 @@ async fn nothing_and_an_update() {
 }
 
 #[tokio::test]
-async fn r8_a_replacement_is_planned_twice() {
+async fn replacement_is_planned_twice() {
     let (step, asked) =
         with(replacing(), async |resource| resource.plan(&config("b"), Some(&state("a", "1"))).await).await;
     let plan = step.value.unwrap();
@@ -33,7 +33,7 @@ async fn r8_a_replacement_is_planned_twice() {
 }
 
 #[tokio::test]
-async fn a_tainted_object_is_replaced() {
+async fn replaces_tainted_object() {
     let tainted = ResourceState { tainted: true, ..state("a", "1") };
     let (step, asked) = with(Fake::default(), async |resource| resource.plan(&config("a"), Some(&tainted)).await).await;
     assert_eq!(step.value.unwrap().action, Action::Replace);
@@ -41,7 +41,7 @@ async fn a_tainted_object_is_replaced() {
 }
 
 #[tokio::test]
-async fn an_invalid_plan_is_refused_by_its_rule() {
+async fn invalid_plan_reports_violated_rule() {
     type Broken = fn(PlanResourceChangeResponse) -> PlanResourceChangeResponse;
     let cases: [(Broken, Rule); 6] = [
         (
@@ -75,7 +75,7 @@ async fn an_invalid_plan_is_refused_by_its_rule() {
 
 /// A report shows the violation, its path and the exchanges, without secrets.
 #[tokio::test]
-async fn a_report_says_what_a_person_needs() {
+async fn report_shows_violation_without_secrets() {
     let fake = Fake {
         plan: Box::new(|_, response| PlanResourceChangeResponse {
             planned_state: thing("z", Value::null(Type::String)).with_attribute("pin", Value::string("1234")).into(),
@@ -103,7 +103,7 @@ PlanResourceChange fake_thing
 }
 
 #[tokio::test]
-async fn expectations_fail_when_the_step_went_otherwise() {
+async fn assertions_panic_on_unexpected_outcome() {
     let (plans, _) = with(replacing(), async |resource| {
         [resource.plan(&config("b"), None).await, resource.plan(&config("b"), None).await]
     })
@@ -128,7 +128,7 @@ async fn expectations_fail_when_the_step_went_otherwise() {
 }
 
 #[tokio::test]
-async fn the_old_sdk_is_tolerated() {
+async fn tolerates_legacy_type_system() {
     let fake = Fake {
         plan: Box::new(|_, response| PlanResourceChangeResponse {
             planned_state: thing("z", Value::null(Type::String)).into(),
@@ -142,7 +142,7 @@ async fn the_old_sdk_is_tolerated() {
 }
 
 #[tokio::test]
-async fn destroy_plans_are_asked_for_only_by_who_wants_them() {
+async fn destroy_plan_requires_capability() {
     for plan_destroy in [false, true] {
         let fake = Fake { plan_destroy, ..Fake::default() };
         let (step, asked) = with(fake, async |resource| resource.plan_destroy(&state("a", "1")).await).await;
@@ -152,7 +152,7 @@ async fn destroy_plans_are_asked_for_only_by_who_wants_them() {
 }
 
 #[tokio::test]
-async fn a_provider_without_an_answer_is_an_error() {
+async fn missing_response_is_an_error() {
     struct Dead;
     #[async_trait]
     impl Provider for Dead {}

@@ -1,7 +1,7 @@
 use super::*;
 
 #[tokio::test]
-async fn r13_read() {
+async fn validates_read_results() {
     type Answer = fn() -> Value;
     let cases: [(Answer, Option<&str>, Vec<Rule>); 4] = [
         (|| thing("drifted", Value::string("1")), Some("drifted"), vec![]),
@@ -22,7 +22,7 @@ async fn r13_read() {
 }
 
 #[tokio::test]
-async fn r13_import_is_read_at_once() {
+async fn import_reads_object_immediately() {
     let imported = |value: Value| ImportResourceStateResponse {
         imported_resources: vec![ImportedResource {
             type_name: "fake_thing".into(),
@@ -49,7 +49,7 @@ async fn r13_import_is_read_at_once() {
 }
 
 #[tokio::test]
-async fn a_state_is_stored_and_loaded_through_an_upgrade() {
+async fn round_trips_through_upgrade() {
     let original = ResourceState { tainted: true, ..state("a", "1") };
     let ((stored, loaded), asked) = with(Fake::default(), async |resource| {
         let stored = resource.store(&original).unwrap();
@@ -68,7 +68,7 @@ async fn a_state_is_stored_and_loaded_through_an_upgrade() {
 }
 
 #[tokio::test]
-async fn r14_states_of_other_types_and_newer_versions_are_refused() {
+async fn rejects_other_types_and_newer_versions() {
     let (errors, asked) = with(Fake::default(), async |resource| {
         let stored = resource.store(&state("a", "1")).unwrap();
         let newer = StoredState { schema_version: 3, ..stored.clone() };
@@ -87,7 +87,7 @@ async fn r14_states_of_other_types_and_newer_versions_are_refused() {
 }
 
 #[tokio::test]
-async fn configurations_are_checked_before_anything_is_asked() {
+async fn checks_config_before_any_request() {
     let (errors, _) = with(Fake::default(), async |resource| {
         let written = Value::object([("id", Value::string("mine")), ("nmae", Value::string("a"))]);
         resource.config(&written).unwrap_err()

@@ -24,7 +24,7 @@ fn all(attributes: &[Attribute]) -> String {
 }
 
 #[test]
-fn f28_attribute_factories_have_their_types() {
+fn attribute_factories_set_types() {
     let inner = || [string("x").required(), number("y")];
     let goldens = [
         (string("a"), r#"a o "string""#),
@@ -56,7 +56,7 @@ fn shown_block(nested: &NestedBlock) -> String {
 }
 
 #[test]
-fn f28_block_factories_have_their_nestings() {
+fn block_factories_set_nesting() {
     let inner = || [string("x").required()];
     let goldens = [
         (single_block("b", inner()), r#"b Single 0..0 (x r "string")[]"#),
@@ -73,7 +73,7 @@ fn f28_block_factories_have_their_nestings() {
 }
 
 #[test]
-fn f28_schema_factories_have_a_root_and_a_version() {
+fn schema_factories_set_root_and_version() {
     let attributes = || [string("x").required()];
     for definition in [resource(attributes()), data_source(attributes()), provider(attributes())] {
         let golden = Schema {

@@ -44,14 +44,14 @@ fn told(schema: &ProviderSchema) -> Vec<String> {
 }
 
 #[test]
-fn f65_a_schema_that_says_everything_gets_no_advice() {
+fn documented_schema_has_no_findings() {
     assert_eq!(told(&described()), Vec::<String>::new());
     // A provider without settings has nothing to describe.
     assert_eq!(told(&ProviderSchema::default()), Vec::<String>::new());
 }
 
 #[test]
-fn f65_missing_descriptions_are_told_with_their_paths() {
+fn reports_missing_descriptions_with_paths() {
     let bare = resource([nested_list("rules", [string("port").describe(" ")])])
         .block(list_block("disk", [string("path")]))
         .describe("A thing.")
@@ -84,7 +84,7 @@ fn f65_missing_descriptions_are_told_with_their_paths() {
 }
 
 #[test]
-fn f65_every_kind_of_component_is_looked_at() {
+fn covers_every_component_kind() {
     let bare = || [("demo_thing".into(), resource([]).version(1).build())].into();
     let schema = ProviderSchema {
         resources: bare(),
@@ -100,7 +100,7 @@ fn f65_every_kind_of_component_is_looked_at() {
 }
 
 #[test]
-fn f65_names_and_versions_are_looked_at() {
+fn checks_names_and_versions() {
     let named = |name: &str| {
         let schema = resource([string(name).describe("A part.")]).describe("A thing.").build();
         ProviderSchema { resources: [("demolition_thing".into(), schema)].into(), ..ProviderSchema::default() }

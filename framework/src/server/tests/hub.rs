@@ -18,7 +18,7 @@ fn lookup() -> Arc<dyn ErasedDataSource> {
 }
 
 #[test]
-fn f8_registering_again_is_nothing_and_another_replaces_or_is_refused() {
+fn handles_duplicate_registrations() {
     for (hub, expected) in [
         (Hub::new(), Ok(Registered::Replaced)),
         (Hub::strict(), Err(HubError::Taken { kind: ComponentKind::DataSource, name: "a".into() })),
@@ -31,7 +31,7 @@ fn f8_registering_again_is_nothing_and_another_replaces_or_is_refused() {
 }
 
 #[tokio::test]
-async fn f8_a_replaced_component_comes_with_a_warning() {
+async fn warns_about_replaced_component() {
     let hub = Arc::new(Hub::new());
     hub.register("test_a", lookup()).unwrap();
     hub.register("test_a", lookup()).unwrap();
@@ -42,7 +42,7 @@ async fn f8_a_replaced_component_comes_with_a_warning() {
 }
 
 #[test]
-fn f9_components_are_found_by_kind_and_name() {
+fn finds_components_by_kind_and_name() {
     let hub = Hub::new();
     hub.register("a", lookup()).unwrap();
     hub.register("f", function(signature(), repeat)).unwrap();
@@ -54,7 +54,7 @@ fn f9_components_are_found_by_kind_and_name() {
 }
 
 #[test]
-fn f10_private_hubs_do_not_see_each_other_and_the_process_has_one() {
+fn private_hubs_are_isolated() {
     let (one, other) = (Hub::new(), Hub::new());
     one.register("a", lookup()).unwrap();
     assert!(other.list(None).is_empty());
@@ -102,7 +102,7 @@ fn error_of(builder: ProviderBuilder) -> BuildError {
 }
 
 #[tokio::test]
-async fn f11_capabilities_add_to_the_configuration_and_clashes_name_both_owners() {
+async fn merges_capability_settings_and_reports_conflicts() {
     let schema = with_metrics().build().unwrap().get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await;
     let schema = schema.unwrap().schema;
     let names: Vec<&str> = schema.provider.block.attributes.iter().map(|attribute| &*attribute.name).collect();
@@ -119,7 +119,7 @@ async fn f11_capabilities_add_to_the_configuration_and_clashes_name_both_owners(
 }
 
 #[tokio::test]
-async fn f12_f17_components_need_their_capability() {
+async fn components_require_their_capability() {
     let unknown = error_of(with_metrics().component_of("nothing", "f", function(signature(), repeat)));
     assert!(
         matches!(&unknown, BuildError::UnknownCapability { capability, .. } if capability == "nothing"),
@@ -156,7 +156,7 @@ fn schema_type() -> Type {
 }
 
 #[tokio::test]
-async fn f25_components_come_until_the_schema_is_served() {
+async fn registration_closes_after_serving_schema() {
     let hub = Arc::new(Hub::new());
     let provider = ProviderBuilder::new("test").hub(Arc::clone(&hub)).build().unwrap();
     hub.register("test_lookup", lookup()).unwrap();
@@ -183,7 +183,7 @@ impl ErasedDataSource for Broken {
 }
 
 #[tokio::test]
-async fn f52_f54_one_broken_component_is_a_warning_and_the_others_are_served() {
+async fn skips_invalid_component_with_warning() {
     let hub = Arc::new(Hub::new());
     let broken = |number| Component::DataSource(Arc::new(Broken(number)));
     let list: Box<dyn crate::erased::ErasedListResource> = Box::new(Things);
@@ -208,7 +208,7 @@ async fn f52_f54_one_broken_component_is_a_warning_and_the_others_are_served() {
 }
 
 #[tokio::test]
-async fn f54_names_and_capabilities_agree_for_every_kind() {
+async fn metadata_matches_schema_for_every_kind() {
     let provider = provider();
     let metadata = provider.get_metadata(&Call::new(), GetMetadataRequest {}).await.unwrap();
     let response = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
@@ -225,7 +225,7 @@ async fn f54_names_and_capabilities_agree_for_every_kind() {
 }
 
 #[test]
-fn f52_what_the_builder_was_given_must_be_without_fault() {
+fn invalid_builder_component_fails_build() {
     let error = error_of(ProviderBuilder::new("test").data_source("test_x", Box::new(Broken(0))));
     assert!(error.to_string().contains("panicked while declaring its schema"), "{error}");
     let error = error_of(ProviderBuilder::new("test").data_source("test_x", Box::new(Broken(1))));

@@ -32,7 +32,7 @@ fn id(value: &DynamicValue) -> Option<String> {
 }
 
 #[tokio::test]
-async fn f15_a_data_source_reads_and_breaks_no_rule() {
+async fn data_source_read_validates_result() {
     let none = ClientCapabilities::default();
     assert_eq!(id(&read_data("x", none, DynamicValue::Absent).await.state).as_deref(), Some("1"));
     for faulty in ["unknown", "null"] {
@@ -43,7 +43,7 @@ async fn f15_a_data_source_reads_and_breaks_no_rule() {
 }
 
 #[tokio::test]
-async fn f46_provider_meta_reaches_the_component() {
+async fn provider_meta_reaches_component() {
     let meta = Value::object([("team", Value::string("a-team"))]);
     for (meta, expected) in [(meta.into(), "a-team"), (DynamicValue::Absent, "none")] {
         let response = read_data("meta", ClientCapabilities::default(), meta).await;
@@ -52,7 +52,7 @@ async fn f46_provider_meta_reaches_the_component() {
 }
 
 #[tokio::test]
-async fn f49_an_answer_is_put_off_only_where_the_host_can_wait() {
+async fn deferral_requires_client_support() {
     let response = read_data("defer", WAITING, DynamicValue::Absent).await;
     assert_eq!(response.deferred, Some(Deferred::AbsentPrerequisite));
     assert!(!response.diagnostics.has_errors());
@@ -78,14 +78,14 @@ fn number(number: i32) -> DynamicValue {
 }
 
 #[tokio::test]
-async fn f55_functions_work_unconfigured_with_sync_and_async_bodies() {
+async fn sync_and_async_functions_work_unconfigured() {
     for name in ["repeat", "repeat_later"] {
         assert_eq!(call(name, vec![text("ab"), number(2), text("rest")]).await, Ok(Value::string("abab")));
     }
 }
 
 #[tokio::test]
-async fn f16_wrong_arguments_are_named_by_their_index() {
+async fn argument_errors_include_index() {
     let null = || DynamicValue::from(Value::null(Type::String));
     for (arguments, argument) in [
         (vec![text("a")], None),
@@ -102,7 +102,7 @@ async fn f16_wrong_arguments_are_named_by_their_index() {
 }
 
 #[tokio::test]
-async fn f16_an_unknown_argument_gives_an_unknown_result() {
+async fn unknown_argument_returns_unknown_result() {
     let unknown = DynamicValue::from(Value::unknown(Type::String));
     assert!(!call("repeat", vec![unknown, number(1)]).await.unwrap().is_known());
 }
@@ -117,7 +117,7 @@ async fn open(does: &str) -> OpenEphemeralResourceResponse {
 }
 
 #[tokio::test]
-async fn f18_an_ephemeral_resource_is_opened_renewed_and_closed() {
+async fn opens_renews_and_closes_ephemeral_resource() {
     let opened = open("x").await;
     assert_eq!(id(&opened.result).as_deref(), Some("1"));
     assert!(opened.renew_at.is_some());
@@ -131,7 +131,7 @@ async fn f18_an_ephemeral_resource_is_opened_renewed_and_closed() {
 }
 
 #[tokio::test]
-async fn f18_the_result_is_held_to_the_configuration() {
+async fn ephemeral_result_must_match_config() {
     let opened = open("other").await;
     assert!(opened.result.is_null());
     assert_eq!(summaries(&opened.diagnostics), ["Failed to open test_token"]);
@@ -144,7 +144,7 @@ async fn list(does: &str, limit: i64, include_resource_object: bool) -> Vec<List
 }
 
 #[tokio::test]
-async fn f19_a_list_resource_streams_no_more_than_asked_for() {
+async fn list_respects_limit() {
     let events = list("x", 3, false).await;
     let names: Vec<&str> = events.iter().map(|event| event.display_name.as_str()).collect();
     assert_eq!(names, ["thing 0", "thing 1", "thing 2"]);
@@ -155,7 +155,7 @@ async fn f19_a_list_resource_streams_no_more_than_asked_for() {
 }
 
 #[tokio::test]
-async fn f19_messages_about_the_search_come_last_and_identities_are_checked() {
+async fn list_appends_diagnostics_and_checks_identities() {
     let events = list("fail", 10, false).await;
     assert_eq!(events.len(), 6);
     assert_eq!(summaries(&events[5].diagnostics), ["Failed to list test_object"]);
@@ -169,7 +169,7 @@ async fn invoke(does: &str) -> Vec<InvokeActionEvent> {
 }
 
 #[tokio::test]
-async fn f20_an_action_is_planned_and_tells_how_far_it_is() {
+async fn plans_action_and_reports_progress() {
     for (does, client_capabilities, deferred, fails) in [
         ("x", WAITING, None, false),
         ("defer", WAITING, Some(Deferred::ProviderConfigUnknown), false),
@@ -214,7 +214,7 @@ async fn read_state(provider: &impl Provider) -> Vec<StateChunk> {
 }
 
 #[tokio::test]
-async fn f21_a_state_crosses_in_chunks_of_the_agreed_size() {
+async fn state_uses_negotiated_chunk_size() {
     let (provider, response) = store("x", 3).await;
     assert_eq!(response.chunk_size, 3);
     assert!(read_state(&provider).await.is_empty(), "there is no state yet");
@@ -224,7 +224,7 @@ async fn f21_a_state_crosses_in_chunks_of_the_agreed_size() {
 }
 
 #[tokio::test]
-async fn f21_part_of_a_state_never_replaces_the_whole() {
+async fn incomplete_write_keeps_stored_state() {
     let (provider, _) = store("x", 100).await;
     write(&provider, vec![chunk("whole", 0, 5)]).await;
     for broken in [
@@ -240,7 +240,7 @@ async fn f21_part_of_a_state_never_replaces_the_whole() {
 }
 
 #[tokio::test]
-async fn f21_states_are_locked_listed_and_deleted() {
+async fn locks_lists_and_deletes_states() {
     let (provider, _) = store("x", 0).await;
     let (type_name, state_id) = (std::sync::Arc::<str>::from("test_store"), "s".to_owned());
     write(&provider, vec![chunk("a", 0, 1)]).await;

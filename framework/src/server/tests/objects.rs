@@ -21,7 +21,7 @@ fn null() -> DynamicValue {
 }
 
 #[tokio::test]
-async fn f49_a_new_object_gets_its_identity_when_it_is_made() {
+async fn create_returns_identity() {
     let request = PlanResourceChangeRequest {
         type_name: "test_object".into(),
         prior_state: null(),
@@ -52,7 +52,7 @@ async fn read(does: &str, current_identity: Option<DynamicValue>) -> ReadResourc
 }
 
 #[tokio::test]
-async fn f49_the_identity_of_an_object_does_not_change() {
+async fn rejects_identity_changes() {
     assert_eq!(read("x", None).await.new_identity, known("1"));
     let response = read("rename", known("1")).await;
     assert!(details(&response.diagnostics).contains("changed the identity"), "{:?}", response.diagnostics);
@@ -67,7 +67,7 @@ async fn import(type_name: &str, id: &str, identity: Option<DynamicValue>) -> Im
 }
 
 #[tokio::test]
-async fn f49_objects_are_imported_by_id_and_by_identity() {
+async fn imports_by_id_and_identity() {
     for (id, identity) in [("7", None), ("", known("7"))] {
         let response = import("test_object", id, identity).await;
         assert!(response.diagnostics.is_empty(), "{:?}", response.diagnostics);
@@ -84,7 +84,7 @@ fn raw(json: &'static str) -> RawState {
 }
 
 #[tokio::test]
-async fn f49_a_state_goes_through_every_version() {
+async fn upgrades_state_through_every_version() {
     for (version, json) in [(0, r#"{"was":"it"}"#), (1, r#"{"v1":"it"}"#), (2, r#"{"does":"it"}"#)] {
         let request = UpgradeResourceStateRequest { type_name: "test_object".into(), version, raw_state: raw(json) };
         let response = provider().upgrade_resource_state(&Call::new(), request).await.unwrap();
@@ -95,7 +95,7 @@ async fn f49_a_state_goes_through_every_version() {
 }
 
 #[tokio::test]
-async fn f49_identities_are_upgraded() {
+async fn upgrades_identities() {
     for (version, json, fails) in [
         (0, r#"{"name":"7"}"#, false),
         (1, r#"{"id":"7"}"#, false),
@@ -114,7 +114,7 @@ async fn f49_identities_are_upgraded() {
 }
 
 #[tokio::test]
-async fn f49_objects_of_another_type_are_taken_over() {
+async fn moves_state_from_another_type() {
     let schema = provider().get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
     assert!(schema.server_capabilities.move_resource_state);
     for (source_type_name, address, summary) in [
@@ -139,7 +139,7 @@ async fn f49_objects_of_another_type_are_taken_over() {
 }
 
 #[tokio::test]
-async fn f49_a_configuration_is_written_without_what_only_the_provider_sets() {
+async fn generated_config_omits_computed_attributes() {
     let state = object("x", Value::string("1")).into();
     let request = GenerateResourceConfigRequest { type_name: "test_object".into(), state };
     let response = provider().generate_resource_config(&Call::new(), request).await.unwrap();
@@ -149,7 +149,7 @@ async fn f49_a_configuration_is_written_without_what_only_the_provider_sets() {
 }
 
 #[tokio::test]
-async fn f49_a_resource_puts_off_its_plan_where_the_host_can_wait() {
+async fn defers_plan_when_client_allows() {
     for (deferral_allowed, expected) in [(true, Some(Deferred::ResourceConfigUnknown)), (false, None)] {
         let request = PlanResourceChangeRequest {
             type_name: "test_plain".into(),

@@ -113,7 +113,7 @@ async fn in_streams(
 }
 
 #[tokio::test]
-async fn f51_a_panic_anywhere_is_a_diagnostic_and_the_provider_lives_on() {
+async fn provider_survives_panic_in_every_rpc() {
     let provider = provider();
     for (procedure, said) in everywhere(&provider, "panic", true).await {
         let text = details(&said);
@@ -131,7 +131,7 @@ async fn f51_a_panic_anywhere_is_a_diagnostic_and_the_provider_lives_on() {
 }
 
 #[tokio::test]
-async fn f43_f58_a_failure_says_which_operation_it_was_and_shows_no_secret() {
+async fn failures_name_operation_and_redact_secrets() {
     for (procedure, said) in everywhere(&provider(), "fail", true).await {
         let text = details(&said);
         assert!(said.has_errors(), "{procedure}");
@@ -156,7 +156,7 @@ async fn f43_f58_a_failure_says_which_operation_it_was_and_shows_no_secret() {
 }
 
 #[tokio::test]
-async fn f53_what_is_not_there_is_said_to_be_not_found() {
+async fn unknown_components_report_not_found() {
     for (procedure, said) in everywhere(&provider(), "x", false).await {
         assert!(said.iter().any(|diagnostic| diagnostic.summary.ends_with(" not found")), "{procedure}: {said:?}");
     }
@@ -192,7 +192,7 @@ async fn validations(word: &str) -> Vec<Diagnostics> {
 }
 
 #[tokio::test]
-async fn f51_every_kind_is_validated_and_may_panic_at_it() {
+async fn validates_every_kind_and_catches_panics() {
     for said in validations("x").await {
         assert!(said.is_empty(), "{said:?}");
     }

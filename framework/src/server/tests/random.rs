@@ -351,7 +351,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn f30_f32_the_validator_and_core_agree_on_random_configurations(seed in 1..u64::MAX) {
+    fn validator_agrees_with_core(seed in 1..u64::MAX) {
         let mut dice = Dice::new(seed);
         let block = dice.block(2, Place::default());
         let config = dice.config(&block);
@@ -369,7 +369,7 @@ proptest! {
     }
 
     #[test]
-    fn f47_random_schemas_keep_the_rules(seed in 1..u64::MAX) {
+    fn lifecycle_satisfies_terraform_rules(seed in 1..u64::MAX) {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         runtime.block_on(life(Dice::new(seed)));
     }

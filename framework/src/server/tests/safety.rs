@@ -81,13 +81,13 @@ async fn most_at_once(ids: impl Iterator<Item = usize>) -> usize {
 }
 
 #[tokio::test]
-async fn f6_f41_objects_do_not_wait_for_each_other_but_each_has_one_operation_at_a_time() {
+async fn serializes_operations_per_object() {
     assert_eq!(most_at_once(0..1000).await, 1000);
     assert_eq!(most_at_once([7, 7, 7].into_iter()).await, 1);
 }
 
 #[tokio::test]
-async fn f6_the_schema_of_500_types_is_made_once() {
+async fn builds_large_schema_once() {
     let builder = (0..500).fold(ProviderBuilder::new("test"), |builder, number| {
         builder.resource(format!("test_type_{number}"), Box::new(Object { identity: true }))
     });
@@ -99,7 +99,7 @@ async fn f6_the_schema_of_500_types_is_made_once() {
 }
 
 #[tokio::test]
-async fn f42_what_becomes_of_an_object_is_recorded() {
+async fn records_lifecycle_transitions() {
     let records = Arc::new(Lifecycle::default());
     let provider = ProviderBuilder::new("test")
         .resource("test_object", Box::new(Counting(Arc::default())))
@@ -165,7 +165,7 @@ impl LogSink for Transitions {
 }
 
 #[tokio::test]
-async fn f57_stopping_ends_a_running_action_which_still_completes() {
+async fn stopped_action_still_completes() {
     let provider = Arc::new(provider());
     let request =
         InvokeActionRequest { type_name: "test_reboot".into(), config: config("slow").into(), ..Default::default() };
@@ -205,7 +205,7 @@ impl ErasedDataSource for Blocking {
 }
 
 #[tokio::test(flavor = "current_thread")]
-async fn f7_code_that_blocks_does_not_hold_up_other_requests() {
+async fn blocking_code_does_not_delay_other_requests() {
     let (release, released) = mpsc::channel();
     let lookup = Blocking(Arc::new(Mutex::new(released)));
     let provider = ProviderBuilder::new("test").data_source("test_lookup", Box::new(lookup)).build().unwrap();
@@ -227,7 +227,7 @@ async fn f7_code_that_blocks_does_not_hold_up_other_requests() {
 }
 
 #[tokio::test]
-async fn f49_while_the_provider_puts_off_nothing_is_asked() {
+async fn deferred_provider_skips_handlers() {
     let region = attribute("region", |a| a.optional = true);
     let schema = Schema { version: 0, block: Block { attributes: vec![region], ..Block::default() } };
     let provider = builder()
@@ -259,7 +259,7 @@ async fn f49_while_the_provider_puts_off_nothing_is_asked() {
 }
 
 #[tokio::test]
-async fn f58_secrets_of_the_provider_stay_secret_in_every_answer() {
+async fn redacts_provider_secrets_in_responses() {
     let token = attribute("token", |a| (a.optional, a.sensitive) = (true, true));
     let schema = Schema { version: 0, block: Block { attributes: vec![token], ..Block::default() } };
     let provider = builder().config_schema(schema).build().unwrap();

@@ -113,7 +113,7 @@ fn cost<'a>(value: &'a Value, attribute: &str) -> &'a Value {
 }
 
 #[tokio::test]
-async fn a_double_keeps_the_digits_of_the_configuration() {
+async fn f64_preserves_configured_digits() {
     let host = host().await;
     let price = host.resource("test_price", "one").unwrap();
     let mut before = None;
@@ -131,7 +131,7 @@ async fn a_double_keeps_the_digits_of_the_configuration() {
 }
 
 #[tokio::test]
-async fn an_upgrade_keeps_the_digits_of_what_stays() {
+async fn upgrade_preserves_unchanged_digits() {
     let host = host().await;
     let price = host.resource("test_price", "one").unwrap();
     for exact in numbers() {
@@ -148,7 +148,7 @@ async fn an_upgrade_keeps_the_digits_of_what_stays() {
 }
 
 #[tokio::test]
-async fn an_ephemeral_result_keeps_the_digits_of_its_configuration() {
+async fn ephemeral_result_preserves_configured_digits() {
     let host = host().await;
     let quote = host.ephemeral_resource("test_quote", "one").unwrap();
     for exact in numbers() {

@@ -49,7 +49,7 @@ async fn called(name: &str, arguments: &[Value]) -> Result<Value, (Option<i64>, 
 }
 
 #[test]
-fn f16_the_signature_of_a_rust_function_is_that_of_the_provider_s() {
+fn derives_signature_from_rust_function() {
     use crate::typed::Function;
     assert_eq!(join::NAME, "join_words");
     let signature = join::signature();
@@ -67,7 +67,7 @@ fn f16_the_signature_of_a_rust_function_is_that_of_the_provider_s() {
 }
 
 #[tokio::test]
-async fn f55_rust_functions_are_called_with_their_types() {
+async fn converts_arguments_and_results() {
     let text = Value::string;
     let joined = called("join_words", &[text("-"), text("a"), Value::null(Type::String), text("b")]).await;
     assert_eq!(joined, Ok(text("a-b")));

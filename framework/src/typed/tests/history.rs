@@ -102,7 +102,7 @@ fn disk(id: &str, sizes: &[i64]) -> Value {
 }
 
 #[tokio::test]
-async fn f49_a_typed_resource_is_imported_by_identity() {
+async fn imports_by_identity() {
     let host = host().await;
     let disks = host.resource("test_disk", "one").unwrap();
     let schema = disks.identity_schema().unwrap();
@@ -116,7 +116,7 @@ async fn f49_a_typed_resource_is_imported_by_identity() {
 }
 
 #[tokio::test]
-async fn f46_the_identity_is_in_the_context() {
+async fn context_includes_identity() {
     let host = host().await;
     let disks = host.resource("test_disk", "one").unwrap();
     let config =
@@ -128,7 +128,7 @@ async fn f46_the_identity_is_in_the_context() {
 }
 
 #[tokio::test]
-async fn f49_typed_states_come_through_a_chain_of_versions() {
+async fn chains_state_upgrades() {
     let host = host().await;
     let disks = host.resource("test_disk", "one").unwrap();
     let config =
@@ -149,7 +149,7 @@ async fn f49_typed_states_come_through_a_chain_of_versions() {
 }
 
 #[tokio::test]
-async fn f49_objects_of_another_resource_become_typed_ones() {
+async fn moves_state_from_another_type() {
     let host = host().await;
     let disks = host.resource("test_disk", "one").unwrap();
     let source = MovedFrom {
@@ -165,7 +165,7 @@ async fn f49_objects_of_another_resource_become_typed_ones() {
 }
 
 #[tokio::test]
-async fn f49_a_typed_identity_of_an_older_version_keeps_what_has_the_same_name() {
+async fn default_identity_upgrade_matches_by_name() {
     let host = host().await;
     let disks = host.resource("test_disk", "one").unwrap();
     let mut stored = StoredState {
@@ -255,7 +255,7 @@ fn label(text: &str, colour: Option<&str>) -> ResourceState {
 }
 
 #[tokio::test]
-async fn f49_a_typed_resource_writes_configurations_by_its_own_rules() {
+async fn uses_custom_config_generation() {
     let host = labels().await;
     let labels = host.resource("test_label", "one").unwrap();
     let written = |config: &Value| (config.attribute("colour").cloned(), config.attribute("id").cloned());
@@ -274,7 +274,7 @@ async fn f49_a_typed_resource_writes_configurations_by_its_own_rules() {
 }
 
 #[tokio::test]
-async fn f49_a_typed_identity_is_upgraded_by_its_own_rules() {
+async fn uses_custom_identity_upgrade() {
     let host = labels().await;
     let labels = host.resource("test_label", "one").unwrap();
     let mut stored = labels.store(&label("a", None)).unwrap();
@@ -287,7 +287,7 @@ async fn f49_a_typed_identity_is_upgraded_by_its_own_rules() {
 }
 
 #[tokio::test]
-async fn f3_a_state_of_an_older_version_keeps_what_has_the_same_name() {
+async fn default_state_upgrade_matches_by_name() {
     let host = labels().await;
     let labels = host.resource("test_label", "one").unwrap();
     let mut stored = labels.store(&label("a", None)).unwrap();

@@ -177,7 +177,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 500, ..ProptestConfig::default() })]
 
     #[test]
-    fn m37_m41_no_secret_leaves_from_any_position(seed: u64) {
+    fn secrets_never_leak_from_any_position(seed: u64) {
         let mut maker = Maker(seed);
         let block = maker.block(3);
         let (prior, new) = (maker.block_value(&block), maker.block_value(&block));
@@ -197,7 +197,7 @@ proptest! {
     }
 
     #[test]
-    fn m38_what_nobody_may_see_leaves_in_no_view(seed: u64) {
+    fn never_sent_secrets_stay_hidden(seed: u64) {
         let mut maker = Maker(seed);
         let block = maker.block(3);
         let value = maker.block_value(&block);
@@ -210,7 +210,7 @@ proptest! {
 
     /// Where base64 begins and what stands around a secret does not hide it.
     #[test]
-    fn m41_secrets_are_found_in_base64(secret in "[ -~]{6,40}", before in ".{0,7}", after in ".{0,7}") {
+    fn detects_base64_encoded_secrets(secret in "[ -~]{6,40}", before in ".{0,7}", after in ".{0,7}") {
         use base64::Engine as _;
         prop_assume!(secret.trim().len() >= SHORTEST);
         let known = Known::default();
@@ -223,7 +223,7 @@ proptest! {
 
     /// What is in no secret stays as it is.
     #[test]
-    fn texts_without_secrets_stay(text in "[a-m ]{0,60}") {
+    fn preserves_text_without_secrets(text in "[a-m ]{0,60}") {
         let known = Known::default();
         SECRETS.iter().for_each(|secret| known.learn_text(secret));
         prop_assume!(is_clear(&text));

@@ -75,7 +75,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     #[test]
-    fn inputs_are_paired_as_by_a_linear_search(state in elements(), inputs in elements()) {
+    fn input_pairing_matches_linear_search(state in elements(), inputs in elements()) {
         let shape = shape();
         let matches = |index: usize, input: usize| satisfies(state.get(index), inputs.get(input), &shape);
         let Pairing { mut partners, mut free } = exhaustive([&state, &inputs], &shape, matches);
@@ -87,7 +87,7 @@ proptest! {
     }
 
     #[test]
-    fn plans_are_paired_as_by_a_linear_search(before in elements(), after in elements(), inputs in elements()) {
+    fn plan_pairing_matches_linear_search(before in elements(), after in elements(), inputs in elements()) {
         let shape = shape();
         let inputs: Vec<_> = (0..after.len()).map(|at| inputs.get(at)).collect();
         let matches = |new: usize, old: usize| is_unchanged(&before[old], &after[new], inputs[new], &shape);
@@ -97,7 +97,7 @@ proptest! {
 }
 
 #[test]
-fn changed_sets_take_linear_work() {
+fn set_diff_scales_linearly() {
     fn text(prefix: &str, at: usize) -> PropertyValue {
         PropertyValue::String(format!("{prefix}{at}"))
     }
@@ -146,7 +146,7 @@ impl Hash for Counted {
 }
 
 #[test]
-fn changed_lists_take_linear_work() {
+fn list_diff_scales_linearly() {
     /// The new list for a length, and the number of elements that stay.
     type Edit = fn(usize) -> (Vec<usize>, usize);
     let cases: [(&str, Edit); 4] = [
@@ -169,7 +169,7 @@ fn changed_lists_take_linear_work() {
 }
 
 #[test]
-fn a_long_repetitive_list_with_few_edits_keeps_a_minimal_diff() {
+fn repetitive_list_has_minimal_diff() {
     let old: Vec<_> = (0..3000).map(|at| at % 3).collect();
     assert_eq!(common(&old, &[&[1, 1], old.as_slice(), &[7]].concat()).len(), old.len());
 }

@@ -41,7 +41,7 @@ fn text(properties: &PropertyMap, name: &str) -> String {
 }
 
 #[test]
-fn the_form_is_fixed() {
+fn format_is_stable() {
     let exact = Value::number("0.1000000000000000055".parse::<denobridge_core::cty::Number>().expect("a number"));
     let props = Value::object([("list", Value::list(Type::Number, [exact])), ("a/b", Value::bool(true))]);
     let written = write(&value(props), &names(), &Kept { schema_version: 2, private: "p".into(), ..Kept::default() });
@@ -54,7 +54,7 @@ fn the_form_is_fixed() {
 }
 
 #[test]
-fn what_is_said_about_a_secret_is_a_secret() {
+fn metadata_about_secrets_is_secret() {
     let canary = Value::map(Type::list(Type::String), [("canary", Value::list(Type::String, []))]);
     let props = Value::object([("key_of_no_secret", canary.with_marks(Marks::SECRET))]);
     let written = write(&value(props), &names(), &Kept::default());
@@ -64,7 +64,7 @@ fn what_is_said_about_a_secret_is_a_secret() {
 }
 
 #[test]
-fn private_data_is_a_secret_where_the_resource_has_one() {
+fn sensitive_private_data_is_secret() {
     let private = Kept { private: "p".into(), private_is_secret: true, ..Kept::default() };
     let written = write(&value(Value::bool(true)), &names(), &private);
     assert_eq!(text(&written, META), r#"{"form":1,"schemaVersion":0}"#);
@@ -76,7 +76,7 @@ fn private_data_is_a_secret_where_the_resource_has_one() {
 }
 
 #[test]
-fn edited_states_are_refused_or_read_as_far_as_they_make_sense() {
+fn handles_manually_edited_state() {
     let with = |meta: &str| PropertyMap::from([(META.to_owned(), PropertyValue::from(meta))]);
     let error = |meta: &str| read(&with(meta), &names()).expect_err("refused").to_string();
     assert_eq!(

@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn challenges_are_split_outside_quotes() {
+    fn splits_challenges_outside_quotes() {
         let found =
             challenges(r#"Negotiate, BEARER Realm="https://a/?b=c",scope="x:pull,push" , n = 1, Basic realm="a\"b""#);
         let found: Vec<_> = found.iter().map(|it| format!("{} {:?}", it.scheme, it.parameters)).collect();
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_next_link_is_followed() {
+    fn follows_only_next_link() {
         assert_eq!(next_page(r#"</a>; rel="prev", </b?last=1,2>; rel="next""#), Some("/b?last=1,2"));
         assert_eq!(next_page(r#"</a>; rel="prev""#), None);
     }

@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_newest_data_and_the_last_failure_are_kept_until_the_end() {
+    fn keeps_latest_data_and_last_failure() {
         let leases = Leases::default();
         assert_eq!(leases.newest("a"), None);
         leases.renewed("a", Some(json!(1)));

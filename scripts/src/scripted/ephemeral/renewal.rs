@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn seconds_milliseconds_the_past_and_never() {
+    fn converts_renewal_timestamps() {
         let now = UNIX_EPOCH + Duration::from_secs(1_735_894_800);
         let after = |seconds| Some(now + Duration::from_secs(seconds));
         assert_eq!(moment(&json!(1_735_894_860), now), after(60));

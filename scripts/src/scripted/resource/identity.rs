@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_identity_says_how_to_run_the_script_again() {
+    fn identity_preserves_script_settings() {
         let strings = |items: &[&str]| Value::list(Type::String, items.iter().map(Value::string).collect::<Vec<_>>());
         let permissions = Value::object([
             ("all", Value::null(Type::Bool)),
@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_known_yet_is_unknown() {
+    fn preserves_unknown_values() {
         let object = Value::object([
             ("path", Value::unknown(Type::String)),
             ("permissions", Value::unknown(Type::object([("all", Type::Bool)]))),

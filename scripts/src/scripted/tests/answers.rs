@@ -23,7 +23,7 @@ fn warning() -> Json {
 }
 
 #[tokio::test]
-async fn an_object_that_was_made_is_recorded_whatever_else_went_wrong() {
+async fn stores_created_object_despite_errors() {
     let (stage, state, text) =
         created(json!({ "result": { "id": "x", "state": { "n": 1 }, "diagnostics": error() } })).await;
     assert_eq!(text, "error at []: half made\nclean up x");
@@ -37,7 +37,7 @@ async fn an_object_that_was_made_is_recorded_whatever_else_went_wrong() {
 }
 
 #[tokio::test]
-async fn no_object_is_recorded_without_an_id() {
+async fn stores_no_object_without_id() {
     let (_, state, text) = created(json!({ "result": { "diagnostics": error() } })).await;
     assert!(state.is_none());
     assert_eq!(text, "error at []: half made\nclean up x");
@@ -55,7 +55,7 @@ async fn no_object_is_recorded_without_an_id() {
 }
 
 #[tokio::test]
-async fn numeric_ids_are_stored_with_every_digit() {
+async fn numeric_ids_keep_precision() {
     let stage = Stage::new().await;
     for (number, id) in [("0", "0"), ("18446744073709551617", "18446744073709551617"), ("1e+3", "1000")] {
         let answer = json!({ "raw": format!(r#"{{"id":ID,"result":{{"id":{number}}}}}"#) });
@@ -67,7 +67,7 @@ async fn numeric_ids_are_stored_with_every_digit() {
 }
 
 #[tokio::test]
-async fn answers_that_are_no_objects_are_named() {
+async fn rejects_non_object_responses() {
     let (_, state, text) = created(json!({ "result": ["x"] })).await;
     assert!(state.is_none());
     insta::assert_snapshot!(text, @r#"
@@ -79,7 +79,7 @@ async fn answers_that_are_no_objects_are_named() {
 }
 
 #[tokio::test]
-async fn a_script_that_refuses_is_quoted_with_its_data() {
+async fn error_includes_script_message_and_data() {
     let error = json!({ "code": -32010, "message": "already there", "data": { "since": "yesterday" } });
     let (_, state, text) = created(json!({ "error": error })).await;
     assert!(state.is_none());
@@ -93,7 +93,7 @@ async fn a_script_that_refuses_is_quoted_with_its_data() {
 }
 
 #[tokio::test]
-async fn states_of_any_shape_are_recorded_with_useful_types() {
+async fn infers_types_for_any_state() {
     let state = json!({ "names": ["a", "b"], "mixed": [1, "a"], "none": [], "members": [{ "x": 1 }, { "x": "a" }] });
     let (_, state, text) = created(json!({ "result": { "id": "x", "state": state } })).await;
     assert_eq!(text, "");
@@ -106,7 +106,7 @@ async fn states_of_any_shape_are_recorded_with_useful_types() {
 }
 
 #[tokio::test]
-async fn a_sensitive_state_beside_a_warning_is_not_shown() {
+async fn sensitive_state_with_warning_stays_hidden() {
     let state = json!({ "n": 1, "sensitive": { "token": "canary" } });
     let (_, state, _) = created(json!({ "result": { "id": "x", "state": state, "diagnostics": warning() } })).await;
     let state = state.unwrap();
@@ -116,7 +116,7 @@ async fn a_sensitive_state_beside_a_warning_is_not_shown() {
 }
 
 #[tokio::test]
-async fn an_update_with_a_warning_keeps_its_state() {
+async fn update_with_warning_keeps_state() {
     let stage = Stage::new().await;
     let state = stage.good_apply(&stage.props(&json!({ "n": 1 })), None).await;
     let answer = json!({ "n": 2, "sensitive": { "t": "t" }, "diagnostics": warning() });
@@ -127,7 +127,7 @@ async fn an_update_with_a_warning_keeps_its_state() {
 }
 
 #[tokio::test]
-async fn an_update_cannot_change_the_id_and_a_failed_one_changes_nothing() {
+async fn invalid_updates_preserve_id() {
     let stage = Stage::new().await;
     let before = stage.good_apply(&stage.props(&json!({ "n": 1 })), None).await;
     stage.answers(&json!({ "update": { "result": { "id": "y", "state": { "n": 2 } } } }));
@@ -149,7 +149,7 @@ async fn an_update_cannot_change_the_id_and_a_failed_one_changes_nothing() {
 }
 
 #[tokio::test]
-async fn a_read_that_says_nothing_is_an_error_and_keeps_the_object() {
+async fn empty_read_fails_and_keeps_object() {
     let stage = Stage::new().await;
     let state = stage.good_apply(&stage.props(&json!({ "n": 1 })), None).await;
     stage.answers(&json!({ "read": { "result": null } }));
@@ -169,7 +169,7 @@ async fn a_read_that_says_nothing_is_an_error_and_keeps_the_object() {
 }
 
 #[tokio::test]
-async fn a_deletion_is_done_unless_it_says_otherwise() {
+async fn delete_succeeds_by_default() {
     let stage = Stage::new().await;
     let state = stage.good_apply(&stage.props(&json!({ "n": 1 })), None).await;
     for done in [json!({}), json!(null), json!({ "diagnostics": warning() }), json!({ "done": true })] {
@@ -204,7 +204,7 @@ async fn a_deletion_is_done_unless_it_says_otherwise() {
 }
 
 #[tokio::test]
-async fn diagnostics_that_cannot_be_shown_do_not_lose_the_object() {
+async fn invalid_diagnostics_keep_object() {
     let diagnostics = json!([{ "severity": "warning", "summary": "slow" }, "oh no"]);
     let (_, state, text) = created(json!({ "result": { "id": "x", "state": 1, "diagnostics": diagnostics } })).await;
     assert!(state.is_some_and(|state| state.tainted && attribute(&state, "state") == &Value::number(1)));
@@ -212,7 +212,7 @@ async fn diagnostics_that_cannot_be_shown_do_not_lose_the_object() {
 }
 
 #[tokio::test]
-async fn an_object_that_a_damaged_answer_names_is_recorded() {
+async fn stores_id_from_malformed_response() {
     let raw = "{\"jsonrpc\":\"2.0\",\"id\":ID,\"result\":{\"id\":\"x\",\"state\":\nconsole.log\n{}}}";
     let (_, state, text) = created(json!({ "raw": raw })).await;
     let state = state.unwrap();
@@ -232,7 +232,7 @@ async fn an_object_that_a_damaged_answer_names_is_recorded() {
 }
 
 #[tokio::test]
-async fn an_object_that_is_named_beside_an_error_is_recorded() {
+async fn stores_id_from_error_response() {
     let error = json!({ "code": -32000, "message": "the tag was refused" });
     let (_, state, text) = created(json!({ "error": error, "result": { "id": "x", "state": 1 } })).await;
     let state = state.unwrap();
@@ -249,7 +249,7 @@ async fn an_object_that_is_named_beside_an_error_is_recorded() {
 }
 
 #[tokio::test]
-async fn what_javascript_writes_and_no_value_can_be_does_not_lose_the_object() {
+async fn unrepresentable_state_keeps_object() {
     let deep = format!("{}1{}", "[".repeat(300), "]".repeat(300));
     let answer =
         |state: &str| format!("{{\"jsonrpc\":\"2.0\",\"id\":ID,\"result\":{{\"id\":\"x\",\"state\":{state}}}}}");

@@ -14,7 +14,7 @@ async fn placed(path: Json) -> String {
 }
 
 #[tokio::test]
-async fn places_are_those_of_the_configuration() {
+async fn maps_prop_paths_to_attributes() {
     for (path, place) in [
         (json!([]), "warning at []: s\nd"),
         (json!(null), "warning at []: s\nd"),
@@ -36,7 +36,7 @@ async fn places_are_those_of_the_configuration() {
 }
 
 #[tokio::test]
-async fn other_severities_are_no_diagnostics() {
+async fn ignores_unknown_severities() {
     let stage = Stage::new().await;
     let diagnostics =
         json!([{ "severity": "info", "summary": "s", "detail": "d" }, { "severity": "ERROR", "summary": "e" }]);
@@ -46,7 +46,7 @@ async fn other_severities_are_no_diagnostics() {
 }
 
 #[tokio::test]
-async fn secrets_are_masked_in_what_scripts_say() {
+async fn redacts_secrets_in_script_messages() {
     let stage = Stage::new().await;
     let says = json!([{ "severity": "error", "summary": "bad canary-1", "detail": "password canary-1 refused" }]);
     stage.answers(&json!({ "create": { "result": { "diagnostics": says } } }));
@@ -57,7 +57,7 @@ async fn secrets_are_masked_in_what_scripts_say() {
 }
 
 #[tokio::test]
-async fn a_missing_script_is_pointed_at() {
+async fn reports_missing_script() {
     let stage = Stage::new().await;
     std::fs::remove_file(stage.script()).unwrap();
     let (_, diagnostics) = stage.plan(&stage.props(&json!({})), None).await;
@@ -72,7 +72,7 @@ async fn a_missing_script_is_pointed_at() {
 }
 
 #[tokio::test]
-async fn a_missing_permission_is_named() {
+async fn reports_missing_permission() {
     let stage = Stage::new().await;
     let config = stage.config(&[("permissions", value(&json!({ "deny": ["write"] })))]);
     let (_, diagnostics) = stage.plan(&config, None).await;
@@ -82,7 +82,7 @@ async fn a_missing_permission_is_named() {
 }
 
 #[tokio::test]
-async fn an_answer_that_is_no_json_is_quoted() {
+async fn quotes_invalid_json_response() {
     let stage = Stage::new().await;
     stage.answers(&json!({ "modifyPlan": { "raw": "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":{oops}}" } }));
     let (_, diagnostics) = stage.plan(&stage.props(&json!({})), None).await;

@@ -14,7 +14,7 @@ fn config(stage: &Stage, props: &Json) -> Value {
 }
 
 #[tokio::test]
-async fn a_file_lives() {
+async fn file_lifecycle() {
     let stage = Stage::new().await;
     let file = stage.folder.path().join("a.txt");
     let other = stage.folder.path().join("b.txt");
@@ -45,7 +45,7 @@ async fn a_file_lives() {
 }
 
 #[tokio::test]
-async fn a_file_that_is_there_is_not_taken_over_and_a_wrong_mode_is_said_while_planning() {
+async fn rejects_existing_file_and_invalid_mode() {
     let stage = Stage::new().await;
     let file = stage.folder.path().join("a.txt");
     std::fs::write(&file, "mine").unwrap();

@@ -7,12 +7,12 @@ use serde_json::json;
 use super::{Stage, attribute, value};
 
 #[tokio::test]
-async fn a_whole_life_and_what_the_script_is_sent() {
+async fn full_lifecycle_sends_expected_requests() {
     whole_life(Stage::new().await).await;
 }
 
 #[tokio::test]
-async fn a_whole_life_between_processes() {
+async fn full_lifecycle_with_reencoding() {
     whole_life(Stage::reencoded().await).await;
 }
 
@@ -63,7 +63,7 @@ async fn whole_life(stage: Stage) {
 }
 
 #[tokio::test]
-async fn drift_and_disappearance_are_found() {
+async fn detects_drift_and_deletion() {
     let stage = Stage::new().await;
     let config = stage.props(&json!({ "color": "red" }));
     let state = stage.good_apply(&config, None).await;
@@ -82,12 +82,12 @@ async fn drift_and_disappearance_are_found() {
 }
 
 #[tokio::test]
-async fn whatever_is_in_props_a_second_plan_finds_no_change() {
+async fn second_plan_is_empty() {
     no_change(Stage::new().await).await;
 }
 
 #[tokio::test]
-async fn nor_does_one_between_processes() {
+async fn second_plan_is_empty_with_reencoding() {
     no_change(Stage::reencoded().await).await;
 }
 
@@ -114,7 +114,7 @@ async fn no_change(stage: Stage) {
 }
 
 #[tokio::test]
-async fn sets_and_maps_keep_their_type_too() {
+async fn sets_and_maps_keep_types() {
     use denobridge_core::cty::Type;
     let stage = Stage::new().await;
     let set = Value::set(Type::String, [Value::string("b"), Value::string("a")]);
@@ -127,7 +127,7 @@ async fn sets_and_maps_keep_their_type_too() {
 }
 
 #[tokio::test]
-async fn without_props_the_script_gets_an_empty_object() {
+async fn missing_props_become_empty_object() {
     let stage = Stage::new().await;
     let config = stage.config(&[]);
     let state = stage.good_apply(&config, None).await;
@@ -164,7 +164,7 @@ async fn import_by_json_id() {
 }
 
 #[tokio::test]
-async fn the_same_permissions_in_other_words_are_no_matter_for_the_script() {
+async fn equivalent_permissions_skip_script_update() {
     let stage = Stage::new().await;
     let permissions = |json: serde_json::Value| stage.config(&[("permissions", value(&json))]);
     let state = stage.good_apply(&permissions(json!({ "all": true })), None).await;
@@ -180,7 +180,7 @@ async fn the_same_permissions_in_other_words_are_no_matter_for_the_script() {
 }
 
 #[tokio::test]
-async fn an_import_id_that_is_no_json_is_refused() {
+async fn rejects_non_json_import_id() {
     let stage = Stage::new().await;
     let step = stage.resource().import("record.json").await;
     insta::assert_snapshot!(stage.text(&step.report.diagnostics), @r#"
@@ -193,7 +193,7 @@ async fn an_import_id_that_is_no_json_is_refused() {
 }
 
 #[tokio::test]
-async fn a_state_with_more_or_fewer_attributes_is_read() {
+async fn tolerates_extra_and_missing_state_attributes() {
     let stage = Stage::new().await;
     let config = stage.props(&json!({ "color": "red" }));
     let state = stage.good_apply(&config, None).await;
@@ -211,7 +211,7 @@ async fn a_state_with_more_or_fewer_attributes_is_read() {
 }
 
 #[tokio::test]
-async fn two_hundred_resources_use_one_process_and_few_questions() {
+async fn many_resources_share_one_process() {
     let stage = Stage::new().await;
     let config = stage.props(&json!({ "color": "red" }));
     for _ in 0..200 {

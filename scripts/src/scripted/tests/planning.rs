@@ -23,7 +23,7 @@ fn plans(stage: &Stage, answer: &Json) {
 }
 
 #[tokio::test]
-async fn a_script_that_gains_modify_plan_is_asked_again() {
+async fn detects_newly_added_modify_plan() {
     let (stage, state) = existing().await;
     plans(&stage, &json!({ "requiresReplacement": true }));
     let plan = stage.good_plan(&stage.props(&json!({ "n": 2 })), Some(&state)).await;
@@ -33,7 +33,7 @@ async fn a_script_that_gains_modify_plan_is_asked_again() {
 }
 
 #[tokio::test]
-async fn props_that_say_the_same_in_another_type_are_no_change() {
+async fn equivalent_prop_types_plan_no_change() {
     let stage = Stage::new().await;
     let strings = |items: &[&str]| items.iter().map(Value::string).collect::<Vec<_>>();
     let tags = |tags: Value| stage.config(&[("props", Value::object([("tags", tags)]))]);
@@ -47,7 +47,7 @@ async fn props_that_say_the_same_in_another_type_are_no_change() {
 }
 
 #[tokio::test]
-async fn unknown_values_are_null_and_named() {
+async fn sends_unknown_values_as_null_with_paths() {
     let stage = Stage::new().await;
     plans(&stage, &json!({ "noChanges": true }));
     let props = Value::object([
@@ -65,7 +65,7 @@ async fn unknown_values_are_null_and_named() {
 }
 
 #[tokio::test]
-async fn what_a_schema_says_of_unknown_values_is_not_shown() {
+async fn hides_schema_errors_for_unknown_values() {
     let stage = Stage::new().await;
     let issue = |path: Json| json!({ "severity": "error", "summary": "Zod Validation Issue", "detail": "expected string", "propPath": path });
     plans(
@@ -82,7 +82,7 @@ async fn what_a_schema_says_of_unknown_values_is_not_shown() {
 }
 
 #[tokio::test]
-async fn without_permissions_the_script_is_asked_all_the_same() {
+async fn calls_modify_plan_without_permissions() {
     let stage = Stage::new().await;
     let script = stage.folder.path().join("bare.ts");
     let text = include_str!("testdata/played.ts");
@@ -98,7 +98,7 @@ async fn without_permissions_the_script_is_asked_all_the_same() {
 }
 
 #[tokio::test]
-async fn every_change_that_reaches_the_script_is_put_to_it() {
+async fn calls_modify_plan_for_every_change() {
     let (stage, state) = existing().await;
     plans(&stage, &json!({ "requiresReplacement": true }));
     let props = value(&json!({ "n": 1 }));
@@ -113,7 +113,7 @@ async fn every_change_that_reaches_the_script_is_put_to_it() {
 }
 
 #[tokio::test]
-async fn diagnostics_are_shown_beside_any_answer_and_errors_stop_the_plan() {
+async fn reports_diagnostics_and_fails_on_errors() {
     let (stage, state) = existing().await;
     let warning = json!([{ "severity": "warning", "summary": "careful", "detail": "d" }]);
     let changed = stage.props(&json!({ "n": 2 }));
@@ -136,7 +136,7 @@ async fn diagnostics_are_shown_beside_any_answer_and_errors_stop_the_plan() {
 }
 
 #[tokio::test]
-async fn modified_props_may_be_those_of_the_configuration_or_of_the_state() {
+async fn modified_props_must_match_config_or_state() {
     let (stage, state) = existing().await;
     let changed = stage.props(&json!({ "n": 2 }));
     plans(&stage, &json!({ "modifiedProps": { "n": 2 } }));
@@ -155,7 +155,7 @@ async fn modified_props_may_be_those_of_the_configuration_or_of_the_state() {
 }
 
 #[tokio::test]
-async fn defaults_from_modified_props_reach_the_script_and_are_not_drift() {
+async fn modified_props_defaults_cause_no_drift() {
     let (stage, state) = existing().await;
     let changed = stage.props(&json!({ "n": 2 }));
     plans(&stage, &json!({ "modifiedProps": { "size": "small" } }));
@@ -172,7 +172,7 @@ async fn defaults_from_modified_props_reach_the_script_and_are_not_drift() {
 }
 
 #[tokio::test]
-async fn fields_that_a_planned_state_omits_are_unknown() {
+async fn omitted_planned_state_fields_are_unknown() {
     let (stage, state) = existing().await;
     let changed = stage.props(&json!({ "n": 2 }));
     stage.answers(&json!({
@@ -187,7 +187,7 @@ async fn fields_that_a_planned_state_omits_are_unknown() {
 }
 
 #[tokio::test]
-async fn modified_props_mean_nothing_when_deleting() {
+async fn delete_ignores_modified_props() {
     let (stage, state) = existing().await;
     plans(&stage, &json!({ "modifiedProps": { "n": 2 }, "requiresReplacement": true }));
     let (left, diagnostics) = stage.destroy(&state).await;
@@ -195,7 +195,7 @@ async fn modified_props_mean_nothing_when_deleting() {
 }
 
 #[tokio::test]
-async fn a_planned_state_is_known_before_apply_and_must_come_true() {
+async fn apply_must_match_planned_state() {
     let (stage, state) = existing().await;
     let changed = stage.props(&json!({ "n": 2 }));
     plans(&stage, &json!({ "plannedState": { "made": true } }));
@@ -217,7 +217,7 @@ async fn a_planned_state_is_known_before_apply_and_must_come_true() {
 }
 
 #[tokio::test]
-async fn a_script_that_is_not_known_yet_is_asked_later() {
+async fn defers_modify_plan_for_unknown_script() {
     let stage = Stage::new().await;
     let config = stage.config(&[("permissions", Value::unknown(Type::Dynamic))]);
     let (plan, diagnostics) = stage.plan(&config, None).await;
@@ -226,7 +226,7 @@ async fn a_script_that_is_not_known_yet_is_asked_later() {
 }
 
 #[tokio::test]
-async fn an_edited_script_is_a_change_only_for_those_who_ask() {
+async fn script_change_detection_is_opt_in() {
     let stage = Stage::new().await;
     let edit = || {
         let text = std::fs::read_to_string(stage.script()).unwrap();

@@ -53,7 +53,7 @@ fn assert_redacted(output: &str, secret: &str, case: &str) {
 }
 
 #[tokio::test]
-async fn secrets_of_any_length_and_position_are_redacted() {
+async fn redacts_any_length_and_position() {
     let (log, recording) = (Arc::new(Transcript::default()), Arc::new(Transcript::default()));
     let lines = Arc::clone(&recording);
     let recorder = Recorder::new("test".to_owned(), move |line| lines.push(line));
@@ -83,7 +83,7 @@ async fn secrets_of_any_length_and_position_are_redacted() {
 }
 
 #[tokio::test]
-async fn only_long_secrets_are_redacted_from_another_resource() {
+async fn redacts_only_long_secrets_across_resources() {
     let stage = Stage::new().await;
     stage.answers(&json!({ "create": { "error": { "code": 1, "message": "user admin, key canary-1" } } }));
     let owner = stage.config(&[("write_only_props", value(&json!({ "user": "admin", "key": "canary-1" })))]);

@@ -17,7 +17,7 @@ fn failure() -> Json {
 }
 
 #[tokio::test]
-async fn every_failure_leaves_a_tainted_object() {
+async fn every_failure_leaves_tainted_object() {
     let stage = Stage::new().await;
     for ending in [
         failure(),
@@ -33,7 +33,7 @@ async fn every_failure_leaves_a_tainted_object() {
 }
 
 #[tokio::test]
-async fn a_returned_id_takes_precedence() {
+async fn returned_id_takes_precedence() {
     let stage = Stage::new().await;
     for (result, id) in [(json!({ "id": "final" }), "final"), (json!({}), "early")] {
         let state = create(&stage, json!({ "id": "early" }), json!({ "result": result })).await.unwrap();
@@ -50,7 +50,7 @@ async fn invalid_reports_are_ignored() {
 }
 
 #[tokio::test]
-async fn an_untainted_object_needs_an_update_until_it_is_refreshed() {
+async fn untainted_object_needs_update_until_refreshed() {
     let stage = Stage::new().await;
     let mut state = create(&stage, json!({ "id": "x" }), failure()).await.unwrap();
     state.tainted = false;

@@ -26,7 +26,7 @@ async fn configured(config: &Json) -> String {
 }
 
 #[tokio::test]
-async fn limits_that_make_no_sense_are_named() {
+async fn rejects_invalid_limits() {
     let text = |limits: Json| async move { configured(&json!({ "deno_binary_path": deno(), "limits": limits })).await };
     assert_eq!(
         text(json!({ "start_timeout": 0 })).await,
@@ -39,7 +39,7 @@ async fn limits_that_make_no_sense_are_named() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_with_the_configuration_is_told_when_it_is_validated() {
+async fn validate_reports_invalid_configuration() {
     use denobridge_core::provider::ValidateProviderConfigRequest;
     let provider = super::embedded();
     for (wrong, attribute) in [
@@ -58,7 +58,7 @@ async fn what_is_wrong_with_the_configuration_is_told_when_it_is_validated() {
 }
 
 #[tokio::test]
-async fn a_limit_that_is_hit_is_named() {
+async fn error_names_exceeded_limit() {
     let stage = Stage::configured(&json!({ "limits": { "call_timeout": 0.2 } })).await;
     let text = std::fs::read_to_string(stage.script()).unwrap();
     let hang = "if (method === \"modifyPlan\") await new Promise((done) => setTimeout(done, 60_000));\n    let answers";
@@ -69,7 +69,7 @@ async fn a_limit_that_is_hit_is_named() {
 }
 
 #[tokio::test]
-async fn no_deno_is_an_error_once_a_script_is_to_run() {
+async fn missing_deno_fails_on_first_call() {
     let host = host(HostOptions::default()).await;
     let step = host.configure(&value(&json!({ "deno_binary_path": "/nonexistent/deno" }))).await;
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
@@ -92,7 +92,7 @@ async fn no_deno_is_an_error_once_a_script_is_to_run() {
 }
 
 #[tokio::test]
-async fn a_deno_that_is_not_known_yet_is_waited_for() {
+async fn plans_with_unknown_deno_path() {
     let host = host(HostOptions::default()).await;
     let config = Value::object([("deno_binary_path", Value::unknown(Type::String))]);
     let step = host.configure(&config).await;
@@ -115,7 +115,7 @@ async fn environment_of_a_script(config: &Json) -> BTreeSet<String> {
 }
 
 #[tokio::test]
-async fn a_script_inherits_what_it_needs_and_what_is_named() {
+async fn script_inherits_required_and_listed_variables() {
     let all = environment_of_a_script(&json!({})).await;
     let mut expected = environment_of_a_script(&json!({ "inherit_environment": [] })).await;
     assert!(expected.contains("PATH") && expected.is_subset(&all), "{expected:?}");
@@ -140,7 +140,7 @@ impl LogSink for Kept {
 }
 
 #[tokio::test]
-async fn what_scripts_write_is_in_the_log_of_the_call_and_secrets_are_not() {
+async fn logs_script_output_with_secrets_redacted() {
     let mut stage = Stage::new().await;
     let kept = Arc::new(Kept::default());
     stage.host = stage.host.with_call(Call::new().with_log(kept.clone()));
@@ -160,7 +160,7 @@ async fn what_scripts_write_is_in_the_log_of_the_call_and_secrets_are_not() {
 }
 
 #[tokio::test]
-async fn a_misspelt_permission_gets_a_suggestion() {
+async fn suggests_fix_for_misspelt_permission() {
     let stage = Stage::new().await;
     for list in ["allow", "deny"] {
         let config = stage.config(&[("permissions", value(&json!({ list: ["env", "wrte=out"] })))]);
@@ -198,7 +198,7 @@ impl Stage {
 }
 
 #[tokio::test]
-async fn what_a_creation_makes_after_an_interruption_is_recorded() {
+async fn stores_object_created_after_interrupt() {
     let stage = Stage::configured(&json!({ "limits": { "stop_timeout": 60 } })).await;
     stage.slow_creation(600);
     let config = stage.props(&json!({}));
@@ -209,7 +209,7 @@ async fn what_a_creation_makes_after_an_interruption_is_recorded() {
 }
 
 #[tokio::test]
-async fn an_operation_deadline_replaces_a_shorter_call_timeout() {
+async fn operation_deadline_overrides_shorter_call_timeout() {
     let mut stage = Stage::configured(&json!({ "limits": { "call_timeout": 0.001 } })).await;
     stage.slow_creation(100);
     stage.host = stage.host.with_call(Call::new().with_deadline(Some(Instant::now() + Duration::from_secs(600))));
@@ -217,7 +217,7 @@ async fn an_operation_deadline_replaces_a_shorter_call_timeout() {
 }
 
 #[tokio::test]
-async fn a_call_that_is_cancelled_or_late_ends() {
+async fn cancelled_and_timed_out_calls_terminate() {
     let mut stage = Stage::configured(&json!({ "limits": { "stop_timeout": 0.5 } })).await;
     stage.slow_creation(60_000);
     let config = stage.props(&json!({}));
@@ -241,7 +241,7 @@ async fn a_call_that_is_cancelled_or_late_ends() {
 }
 
 #[tokio::test]
-async fn a_call_that_was_cancelled_before_its_time_was_up_needs_no_advice_about_time() {
+async fn cancelled_call_omits_timeout_hint() {
     let stage = Stage::configured(&json!({ "limits": { "call_timeout": 3, "stop_timeout": 60 } })).await;
     stage.slow_creation(60_000);
     let config = stage.props(&json!({}));

@@ -18,7 +18,7 @@ async fn data_source_diagnostics(stage: &Stage) -> String {
 }
 
 #[tokio::test]
-async fn nothing_is_read() {
+async fn skips_all_reads() {
     let stage = Stage::new().await;
     stage.answers(&json!({ "health": { "result": { "ok": true, "configure": true } }, "configure": { "result": {} } }));
     let state = stage.good_apply(&stage.props(&json!({})), None).await;
@@ -36,7 +36,7 @@ async fn nothing_is_read() {
 }
 
 #[tokio::test]
-async fn a_data_source_that_does_not_request_the_configuration_is_read() {
+async fn reads_data_source_independent_of_configuration() {
     let stage = Stage::new().await;
     make_unknown(&stage, "config").await;
     assert_eq!(data_source_diagnostics(&stage).await, "");

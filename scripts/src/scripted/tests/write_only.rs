@@ -17,7 +17,7 @@ fn version(state: &ResourceState) -> &Value {
 }
 
 #[tokio::test]
-async fn they_reach_create_and_update_and_nothing_else() {
+async fn sent_only_to_create_and_update() {
     let stage = Stage::new().await;
     let state = stage.good_apply(&secret(&stage, "canary-one"), None).await;
     assert!(attribute(&state, "write_only_props").is_null());
@@ -47,7 +47,7 @@ async fn they_reach_create_and_update_and_nothing_else() {
 }
 
 #[tokio::test]
-async fn they_can_be_added_and_taken_away_later() {
+async fn can_be_added_and_removed() {
     let stage = Stage::new().await;
     let without = stage.props(&json!({ "n": 1 }));
     let state = stage.good_apply(&without, None).await;
@@ -60,7 +60,7 @@ async fn they_can_be_added_and_taken_away_later() {
 }
 
 #[tokio::test]
-async fn a_failed_update_does_not_count_as_given() {
+async fn failed_update_keeps_change_pending() {
     let stage = Stage::new().await;
     let state = stage.good_apply(&secret(&stage, "canary-one"), None).await;
     stage.answers(&json!({ "update": { "error": { "code": -32000, "message": "locked" } } }));
@@ -70,7 +70,7 @@ async fn a_failed_update_does_not_count_as_given() {
 }
 
 #[tokio::test]
-async fn the_go_providers_hash_is_read() {
+async fn reads_go_provider_hash() {
     let stage = Stage::new().await;
     let mut state = stage.good_apply(&secret(&stage, "canary-one"), None).await;
     // SHA-256 of {"password":"canary-one"}, as the Go provider stores it.
@@ -83,7 +83,7 @@ async fn the_go_providers_hash_is_read() {
 }
 
 #[tokio::test]
-async fn while_they_are_unknown_so_is_the_version() {
+async fn unknown_props_make_version_unknown() {
     let stage = Stage::new().await;
     let state = stage.good_apply(&secret(&stage, "canary"), None).await;
     let late = Value::object([("password", Value::unknown(Type::String))]);
@@ -101,7 +101,7 @@ fn detecting(stage: &Stage, text: &str, detect: Option<bool>) -> Value {
 }
 
 #[tokio::test]
-async fn the_resource_overrides_the_providers_change_detection() {
+async fn resource_overrides_provider_change_detection() {
     for (provider, resource, action) in [
         (None, Some(false), Action::NoOp),
         (Some(false), None, Action::NoOp),
@@ -120,7 +120,7 @@ async fn the_resource_overrides_the_providers_change_detection() {
 }
 
 #[tokio::test]
-async fn toggling_change_detection_does_not_call_the_script() {
+async fn toggling_change_detection_skips_script() {
     let stage = Stage::new().await;
     stage.answers(&json!({ "modifyPlan": { "result": { "requiresReplacement": true } } }));
     let mut state = stage.good_apply(&secret(&stage, "one"), None).await;

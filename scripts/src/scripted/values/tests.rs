@@ -29,14 +29,14 @@ fn awkward() -> Vec<(&'static str, Value)> {
 }
 
 #[test]
-fn values_that_come_back_as_sent_keep_their_type() {
+fn round_trip_preserves_types() {
     for (name, value) in awkward() {
         assert_eq!(reconcile(&value, &to_json(&value)).unwrap(), value, "{name}");
     }
 }
 
 #[test]
-fn values_that_come_back_from_javascript_keep_their_digits() {
+fn javascript_round_trip_preserves_precision() {
     for (sent, echoed) in [
         ("9007199254740993", "9007199254740992"),
         ("123456789012345678901234567890", "1.2345678901234568e+29"),
@@ -52,7 +52,7 @@ fn values_that_come_back_from_javascript_keep_their_digits() {
 }
 
 #[test]
-fn what_is_sent() {
+fn serializes_values_to_json() {
     let value = Value::object([
         ("big", number("9007199254740993")),
         ("decimal", number("0.1")),
@@ -65,7 +65,7 @@ fn what_is_sent() {
 }
 
 #[test]
-fn unknown_parts_are_null_and_named() {
+fn unknown_values_become_null_with_paths() {
     let value = Value::object([
         ("a", Value::unknown(Type::String)),
         ("b", Value::tuple([Value::number(1), Value::unknown(Type::Dynamic)])),
@@ -78,7 +78,7 @@ fn unknown_parts_are_null_and_named() {
 }
 
 #[test]
-fn arrays_of_one_type_are_lists_and_others_tuples() {
+fn infers_lists_and_tuples() {
     let ty = |json: Json| from_json(&json).unwrap().ty().to_string();
     assert_eq!(ty(json!(["a", "b"])), "list(string)");
     assert_eq!(ty(json!([{"x": 1}, {"x": 2}])), "list(object({x = number}))");
@@ -91,7 +91,7 @@ fn arrays_of_one_type_are_lists_and_others_tuples() {
 }
 
 #[test]
-fn what_differs_takes_the_kind_of_collection_that_was_there() {
+fn changed_values_keep_collection_kind() {
     let merged = |prior: Value, json: Json| reconcile(&prior, &json).unwrap();
     let strings = |items: &[&str]| items.iter().map(Value::string).collect::<Vec<_>>();
     let set = Value::set(Type::String, strings(&["a", "b"]));
@@ -116,7 +116,7 @@ fn what_differs_takes_the_kind_of_collection_that_was_there() {
 }
 
 #[test]
-fn absent_null_and_empty_are_three_things() {
+fn distinguishes_absent_null_and_empty() {
     let prior = Value::object([("a", Value::null(Type::Dynamic))]);
     assert_eq!(reconcile(&prior, &json!({"a": null})).unwrap(), prior);
     assert_eq!(reconcile(&prior, &json!({})).unwrap(), Value::object::<&str>([]));
@@ -124,7 +124,7 @@ fn absent_null_and_empty_are_three_things() {
 }
 
 #[test]
-fn too_much_is_an_error() {
+fn rejects_excessive_depth_and_huge_numbers() {
     let deep = (0..DEEPEST + 1).fold(Json::Null, |json, _| json!([json]));
     assert_eq!(from_json(&deep), Err(ValueError::TooDeep));
     assert_eq!(reconcile(&Value::null(Type::Dynamic), &deep), Err(ValueError::TooDeep));
@@ -133,7 +133,7 @@ fn too_much_is_an_error() {
 }
 
 #[test]
-fn text_is_compared_and_kept_in_normal_form() {
+fn normalizes_strings_to_nfc() {
     let composed = Value::object([("caf\u{e9}", Value::string("\u{e9}"))]);
     assert_eq!(reconcile(&composed, &json!({"cafe\u{301}": "e\u{301}"})).unwrap(), composed);
     assert_eq!(from_json(&json!({"cafe\u{301}": "e\u{301}"})).unwrap(), composed);

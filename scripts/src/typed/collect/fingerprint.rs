@@ -235,7 +235,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_quoted_path_is_seen() {
+    fn finds_all_quoted_paths() {
         let seen = |text| quoted(text).map(|literal: Literal<'_>| literal.text.to_owned()).collect::<Vec<_>>();
         let text = "/* don't */ import x from \"./a.ts\"; // isn't\nimport('./b.ts')\n`./parts/${name}.ts`";
         for path in ["./a.ts", "./b.ts", "./parts/"] {
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn what_scripts_import_counts_wherever_it_is() {
+    fn tracks_imports_in_any_folder() {
         let place = tempfile::tempdir().unwrap();
         let write = |name: &str, text: &str| {
             let path = place.path().join(name);
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_elsewhere_is_known_by_a_lock_only() {
+    fn remote_scripts_require_lock_file() {
         let place = tempfile::tempdir().unwrap();
         let path = |name: &str| place.path().join(name);
         fs::write(path("deno"), "").unwrap();

@@ -117,7 +117,7 @@ fn by_hand(answer: &str) -> String {
 }
 
 #[tokio::test]
-async fn scripts_of_every_make_are_told_apart_in_one_process() {
+async fn classifies_all_scripts_in_one_process() {
     let bench = Bench::new(&[
         ("action.ts", ACTION),
         ("bare.ts", "import { ActionProvider } from 'sdk';\nnew ActionProvider({ invoke() {} });"),
@@ -149,7 +149,7 @@ async fn scripts_of_every_make_are_told_apart_in_one_process() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_with_one_script_is_its_own_affair() {
+async fn isolates_script_failures() {
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let host = server.local_addr().unwrap().to_string();
     let mut bench = Bench::new(&[
@@ -194,7 +194,7 @@ async fn what_is_wrong_with_one_script_is_its_own_affair() {
 }
 
 #[tokio::test]
-async fn a_script_that_keeps_deno_busy_costs_another_start() {
+async fn blocking_script_restarts_deno() {
     let mut bench = Bench::new(&[("busy.ts", "for (;;);"), ("good.ts", ACTION)]);
     bench.limit = Duration::from_secs(8);
     let found = bench.collect(&["busy.ts", "good.ts"]).await;
@@ -207,7 +207,7 @@ async fn a_script_that_keeps_deno_busy_costs_another_start() {
 }
 
 #[tokio::test]
-async fn a_hundred_scripts_are_one_start_and_none_when_they_are_known() {
+async fn starts_deno_once_then_uses_cache() {
     let names: Vec<String> = (0..100).map(|number| format!("script{number}.ts")).collect();
     let bench = Bench::new(&names.iter().map(|name| (name.as_str(), ACTION)).collect::<Vec<_>>());
     let files: Vec<&str> = names.iter().map(String::as_str).collect();
@@ -223,7 +223,7 @@ async fn a_hundred_scripts_are_one_start_and_none_when_they_are_known() {
 }
 
 #[tokio::test]
-async fn failures_are_asked_for_again() {
+async fn failures_are_not_cached() {
     let bench = Bench::new(&[("a.ts", "import './later.ts';")]);
     failure(&bench.collect(&["a.ts"]).await[0]);
     bench.write("later.ts", "");
@@ -231,7 +231,7 @@ async fn failures_are_asked_for_again() {
 }
 
 #[tokio::test]
-async fn a_folder_with_a_configuration_of_its_own_is_asked_with_that() {
+async fn subfolder_uses_own_configuration() {
     let bench = Bench::new(&[
         ("a.ts", "import 'one';"),
         ("inner/b.ts", "import 'two';"),
@@ -244,7 +244,7 @@ async fn a_folder_with_a_configuration_of_its_own_is_asked_with_that() {
 }
 
 #[tokio::test]
-async fn a_configuration_that_is_wrong_is_said_once() {
+async fn reports_invalid_configuration_once() {
     let bench = Bench::new(&[("a.ts", "")]);
     bench.write("deno.json", "{");
     let files = ["a.ts".to_owned()];
@@ -254,7 +254,7 @@ async fn a_configuration_that_is_wrong_is_said_once() {
 }
 
 #[tokio::test]
-async fn scripts_that_are_elsewhere_are_asked_by_their_addresses() {
+async fn collects_remote_scripts_by_url() {
     let bench = Bench::new(&[]);
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let addresses = ["a.ts", "none.ts"].map(|file| format!("http://{}/{file}", server.local_addr().unwrap()));
@@ -276,7 +276,7 @@ async fn scripts_that_are_elsewhere_are_asked_by_their_addresses() {
 }
 
 #[tokio::test]
-async fn who_gives_up_is_not_kept_waiting() {
+async fn cancellation_returns_promptly() {
     let bench = Bench::new(&[("late.ts", "await new Promise((resolve) => setTimeout(resolve, 1_000_000));")]);
     let call = Call::new();
     let (collector, files) = (bench.collector(), ["late.ts".to_owned()]);

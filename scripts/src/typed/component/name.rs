@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn components_are_called_by_their_name_or_file() {
+    fn derives_name_from_schema_or_file() {
         let cases = [
             ("bucket.ts", Kind::Resource, None, "my_infra_bucket", "Bucket"),
             ("storage/web-server.mts", Kind::Resource, None, "my_infra_web_server", "WebServer"),
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_a_name_is_refused() {
+    fn rejects_invalid_names() {
         for given in ["9lives", "größe", ""] {
             assert_eq!(name("a.ts", Kind::Resource, Some(given)), None, "{given:?}");
         }

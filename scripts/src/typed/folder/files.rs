@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn some_files_are_none_by_their_names() {
+    fn excludes_non_script_file_names() {
         let folder = folder(&[
             "bucket.ts",
             "deeper/zone.mjs",
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn patterns_choose_and_names_name_any_file() {
+    fn selects_by_pattern_or_explicit_name() {
         let folder = folder(&["a.ts", "b.ts", "deeper/c.ts", "_d.ts", "deeper/e_test.ts"]);
         let found = |named: &[&str]| found(folder.path(), named);
         assert_eq!(found(&["*.ts"]).unwrap(), ["a.ts", "b.ts"]);

@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_contested_name_goes_to_its_known_owner_or_to_nobody() {
+    async fn name_conflict_keeps_only_known_owner() {
         for (known, remaining) in [
             (Inventory::of(&package(&["user.ts"])), &["user.ts", "zone.ts"][..]),
             (Inventory::partial(["user.ts".to_owned()].into_iter()), &["user.ts", "zone.ts"]),

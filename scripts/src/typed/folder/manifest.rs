@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_told_with_file_member_and_place() {
+    fn errors_include_file_field_and_position() {
         let told = [
             ("{", "infra/denobridge.json: EOF while parsing an object"),
             ("[]", "infra/denobridge.json: must be a JSON object"),
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn what_all_ask_for_and_what_one_asks_for_add_up() {
+    fn merges_shared_and_per_script_permissions() {
         let text = r#"{"permissions": {"*": ["env=HOME"], "bucket.ts": ["read=/srv", "env=HOME"]}}"#;
         let manifest = Manifest::parse("x", text).unwrap();
         assert_eq!(manifest.asks("bucket.ts"), ["env=HOME", "read=/srv"]);
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn byte_order_marks_comments_and_trailing_commas_are_accepted() {
+    fn accepts_bom_comments_and_trailing_commas() {
         let folder = tempfile::tempdir().unwrap();
         let text = "\u{feff}// Ours.\r\n{ \"name\": \"shop\", /* More to come. */ }";
         for bytes in [text.as_bytes().to_vec(), text.encode_utf16().flat_map(u16::to_le_bytes).collect()] {
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn names_come_from_folders() {
+    fn derives_name_from_folder() {
         for (stem, name) in [("infra", "infra"), ("My_Infra 2", "my-infra-2"), ("ä", ""), (".x.", "x")] {
             assert_eq!(name_of(stem), name);
         }

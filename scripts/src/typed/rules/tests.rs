@@ -51,7 +51,7 @@ fn augment(position: usize, owners: &mut [Option<usize>], seen: &mut [bool], fit
 }
 
 #[test]
-fn elements_give_way_as_in_an_exhaustive_search() {
+fn matching_agrees_with_exhaustive_search() {
     let mut random = StdRng::seed_from_u64(1);
     for _ in 0..500 {
         let fits = [(); 8].map(|()| [(); 8].map(|()| random.random_bool(0.25)));
@@ -66,7 +66,7 @@ fn elements_give_way_as_in_an_exhaustive_search() {
 }
 
 #[test]
-fn every_pair_that_passes_a_test_is_a_candidate() {
+fn candidates_include_all_matching_pairs() {
     let samples = json!([
         null, "", "a", "A", "1", "1.0", 1, [], [1, 2], [2, 1], [null], {}, { "a": null }, { "a": "" }, { "a": "a" },
         "2030-01-01T01:00:00+01:00", "2030-01-01T00:00:00Z",

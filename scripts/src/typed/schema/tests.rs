@@ -48,7 +48,7 @@ fn ty(schema: &Json) -> String {
 }
 
 #[test]
-fn types() {
+fn maps_schema_types() {
     let object = json!({ "type": "object", "properties": { "maxSize": { "type": "number" } } });
     let open = json!({ "type": "object", "properties": { "any": true } });
     let cases = [
@@ -107,7 +107,7 @@ fn types() {
 }
 
 #[test]
-fn what_is_required_and_what_is_not() {
+fn maps_required_and_optional() {
     let flags = |schema: &Json| {
         let attribute = given(schema);
         (attribute.required, attribute.optional, attribute.computed)
@@ -129,7 +129,7 @@ fn what_is_required_and_what_is_not() {
 }
 
 #[test]
-fn what_is_said_beside_the_type() {
+fn maps_metadata_to_annotations() {
     let attribute = given(&json!({
         "type": "string", "title": "T", "x-deprecated": "Use q.", "x-sensitive": true, "x-replaces": true,
         "x-autonamed": true, "enum": ["a", "b", null], "default": "b",
@@ -155,7 +155,7 @@ fn what_is_said_beside_the_type() {
 }
 
 #[test]
-fn names_in_three_languages() {
+fn derives_terraform_and_pulumi_names() {
     let properties =
         read(&json!({ "properties": { "maxSize": {}, "max_count": {}, "URLPath": {}, "__x": {} } })).unwrap();
     let names: Vec<_> = properties.iter().map(|p| (&*p.script, &*p.terraform, &*p.pulumi)).collect();
@@ -171,7 +171,7 @@ fn names_in_three_languages() {
 }
 
 #[test]
-fn what_cannot_be_is_named() {
+fn rejects_unsupported_schemas() {
     let error = |schema: Json| read(&schema).unwrap_err().to_string();
     let of = |schema: Json| error(json!({ "properties": { "zone": schema } }));
     insta::assert_snapshot!(error(json!({ "type": "string" })), @r#"bucket.ts: props: expected an object schema with `properties`: `type` must be "object""#);
@@ -219,7 +219,7 @@ fn value(json: &Json) -> Value {
 }
 
 #[test]
-fn values_change_their_names_and_nothing_else_on_the_way() {
+fn conversion_only_renames_fields() {
     let shape = Shape::Object(thing().into());
     let script = json!({
         "any": { "maxSize": [1, "a"] },
@@ -247,7 +247,7 @@ fn values_change_their_names_and_nothing_else_on_the_way() {
 }
 
 #[test]
-fn what_is_not_given_is_not_there_unless_the_schema_wants_it() {
+fn omits_unset_fields_unless_required() {
     let properties = thing();
     let zone = Value::object([
         ("zone_name", Value::unknown(Type::String)),
@@ -261,7 +261,7 @@ fn what_is_not_given_is_not_there_unless_the_schema_wants_it() {
 }
 
 #[test]
-fn what_does_not_fit_is_named_and_the_rest_is_kept() {
+fn reports_mismatches_and_keeps_valid_values() {
     let shape = Shape::Object(thing().into());
     let script = json!({
         "mainZone": { "maxSize": 1.5, "owner": 5 },
@@ -291,7 +291,7 @@ fn what_does_not_fit_is_named_and_the_rest_is_kept() {
 }
 
 #[test]
-fn places_are_those_of_attributes() {
+fn resolves_attribute_paths() {
     let properties = thing();
     let at = |steps: &[&str]| {
         let steps: Vec<String> = steps.iter().map(|step| (*step).to_owned()).collect();

@@ -33,7 +33,7 @@ fn named(suffix: &str) -> Json {
 }
 
 #[tokio::test]
-async fn element_types_follow_the_target() {
+async fn element_types_follow_target() {
     let (string, any) = (json!({ "type": "string" }), json!({ "$ref": "pulumi.json#/Any" }));
     let (roles, exact) = (json!({ "enum": ["read", "write"] }), named("RolesItem"));
     let open = json!({ "oneOf": [string, exact] });
@@ -70,7 +70,7 @@ async fn nested_collections_are_typed() {
 }
 
 #[tokio::test]
-async fn new_names_avoid_existing_types_and_each_other() {
+async fn generated_type_names_avoid_conflicts() {
     let roles = array(&json!({ "enum": ["a-b", "a_b", "*", "output", "2x"] }));
     let props = json!({ "properties": { "roles": roles, "rolesItem": { "enum": ["x"] } } });
     let types = &pulumi_schema(props, Target::Portable).await["types"];
@@ -81,7 +81,7 @@ async fn new_names_avoid_existing_types_and_each_other() {
 }
 
 #[test]
-fn only_the_runtime_entry_selects_the_language() {
+fn only_runtime_entry_selects_language() {
     for (yaml, target) in [
         ("name: shop\nruntime: dotnet\n", Target::Portable),
         ("runtime:\n  options: {}\n  name: \"java\"\n", Target::Portable),
@@ -93,7 +93,7 @@ fn only_the_runtime_entry_selects_the_language() {
 }
 
 #[tokio::test]
-async fn only_typescript_takes_object_arguments_by_name() {
+async fn only_typescript_uses_named_object_arguments() {
     let number = json!({ "type": "number" });
     let objects = array(&json!({ "properties": { "width": number }, "required": ["width"] }));
     for (schema, target, is_positional) in

@@ -23,7 +23,7 @@ fn config() -> Json {
 }
 
 #[tokio::test]
-async fn scripts_are_told_the_configuration_and_its_secret_part() {
+async fn scripts_receive_plain_and_sensitive_config() {
     let folder = tempfile::tempdir().unwrap();
     let mut package = Stage::package(&folder, &Stage::asks(&folder), description());
     package.config = Some(config());
@@ -39,7 +39,7 @@ async fn scripts_are_told_the_configuration_and_its_secret_part() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_with_it_is_said_at_its_attribute() {
+async fn reports_errors_at_attribute() {
     let folder = tempfile::tempdir().unwrap();
     let mut package = Stage::package(&folder, &Stage::asks(&folder), description());
     package.config = Some(config());
@@ -54,7 +54,7 @@ async fn what_is_wrong_with_it_is_said_at_its_attribute() {
 }
 
 #[tokio::test]
-async fn what_is_not_granted_is_not_in_force_and_the_user_is_told_how_to_grant_it() {
+async fn denies_ungranted_permission_with_hint() {
     let folder = tempfile::tempdir().unwrap();
     let package = Stage::package(&folder, &Stage::asks(&folder), description());
     let stage = Stage::unconfigured(folder, &package).await;
@@ -76,7 +76,7 @@ async fn what_is_not_granted_is_not_in_force_and_the_user_is_told_how_to_grant_i
 }
 
 #[tokio::test]
-async fn a_script_has_nothing_that_its_package_does_not_ask_for() {
+async fn denies_unrequested_permissions() {
     let folder = tempfile::tempdir().unwrap();
     let asks = vec![format!("read={}", folder.path().display())];
     let package = Stage::package(&folder, &asks, description());
@@ -89,7 +89,7 @@ async fn a_script_has_nothing_that_its_package_does_not_ask_for() {
 }
 
 #[tokio::test]
-async fn while_the_grants_are_not_known_no_script_is_asked() {
+async fn unknown_grants_skip_script_calls() {
     let folder = tempfile::tempdir().unwrap();
     let package = Stage::package(&folder, &Stage::asks(&folder), description());
     let stage = Stage::unconfigured(folder, &package).await;
@@ -103,7 +103,7 @@ async fn while_the_grants_are_not_known_no_script_is_asked() {
 }
 
 #[tokio::test]
-async fn network_request_follows_a_setting() {
+async fn network_request_follows_setting() {
     let folder = tempfile::tempdir().unwrap();
     let mut package = Stage::package(&folder, &["net={endPoint}".to_owned()], description());
     package.config = Some(config());

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::keywords::{NESTINGS, object, resource_with};
 
 #[tokio::test]
-async fn a_default_function_runs_once_at_create() {
+async fn default_function_runs_once_at_create() {
     let token = json!({ "type": "string", "x-default-function": "token", "x-replaces": true });
     for (nest_schema, nest) in NESTINGS {
         let schema = nest_schema(object(json!({ "token": token, "size": { "type": "number" } })));
@@ -30,7 +30,7 @@ async fn a_default_function_runs_once_at_create() {
 }
 
 #[tokio::test]
-async fn modified_props_fill_in_defaults_and_computed_attributes_show_them() {
+async fn modified_props_fill_computed_defaults() {
     let stage = resource_with(json!({ "type": "string", "x-computed": true }), json!({})).await;
     let filled = json!({ "note": "hello", "value": "world" });
     stage.answers(&json!({ "modifyPlan": { "result": { "modifiedProps": filled } } }));
@@ -48,7 +48,7 @@ async fn modified_props_fill_in_defaults_and_computed_attributes_show_them() {
 }
 
 #[tokio::test]
-async fn a_marked_value_may_move_between_the_configuration_and_modified_props() {
+async fn moving_value_to_default_avoids_replacement() {
     let stage = resource_with(json!({ "type": "string", "x-replaces": true }), json!({})).await;
     stage.answers(&json!({ "modifyPlan": { "result": { "modifiedProps": { "value": "a" } } } }));
     let mut state = stage.good_apply(&json!({ "value": "a" }), None).await;

@@ -64,7 +64,7 @@ pub(super) const NESTINGS: [Nesting; 6] = [
 ];
 
 #[tokio::test]
-async fn a_server_chosen_value_replaces_only_when_the_configuration_changes_it() {
+async fn server_chosen_value_replaces_only_when_reconfigured() {
     let zone = json!({ "type": "string", "x-replaces": true, "x-computed": true });
     for (nest_schema, nest) in NESTINGS {
         let schema = nest_schema(object(json!({ "zone": zone, "size": { "type": "number" } })));
@@ -89,7 +89,7 @@ async fn a_server_chosen_value_replaces_only_when_the_configuration_changes_it()
 }
 
 #[tokio::test]
-async fn a_value_that_the_state_lacks_is_read_before_it_replaces() {
+async fn reads_unrecorded_value_before_replacing() {
     for (nest_schema, nest) in NESTINGS {
         let schema = nest_schema(object(json!({ "zone": { "type": "string", "x-replaces": true } })));
         let stage = resource_with(schema.clone(), json!({})).await;
@@ -103,7 +103,7 @@ async fn a_value_that_the_state_lacks_is_read_before_it_replaces() {
 }
 
 #[tokio::test]
-async fn a_mark_applies_to_its_own_union_branch_and_through_recursion() {
+async fn replaces_respects_union_branches_and_recursion() {
     let branch = |kind: &str, replaces: bool| {
         let child = json!({ "$ref": "#/properties/value" });
         object(
@@ -118,7 +118,7 @@ async fn a_mark_applies_to_its_own_union_branch_and_through_recursion() {
 }
 
 #[tokio::test]
-async fn equal_values_are_neither_drift_nor_a_change() {
+async fn equal_values_cause_no_diff() {
     let names =
         json!({ "type": "array", "items": { "type": "string" }, "x-equality": ["unordered", "case-insensitive"] });
     let tags = json!({ "type": "array", "items": { "type": "string" }, "x-equality": "empty-is-absent" });
@@ -139,7 +139,7 @@ async fn equal_values_are_neither_drift_nor_a_change() {
 }
 
 #[tokio::test]
-async fn an_equality_function_decides_whether_a_marked_value_has_changed() {
+async fn equality_function_decides_replacement() {
     let schema = json!({ "type": "string", "x-replaces": true, "x-equality": { "function": "size" } });
     let stage = resource_with(schema, json!({})).await;
     let state = stage.good_apply(&json!({ "value": "1Gi" }), None).await;
@@ -154,7 +154,7 @@ async fn an_equality_function_decides_whether_a_marked_value_has_changed() {
 }
 
 #[tokio::test]
-async fn stable_and_planned_outputs_are_known_and_the_others_are_not() {
+async fn only_stable_and_planned_outputs_are_known() {
     let string = json!({ "type": "string" });
     let links = object(json!({ "web": { "type": "string", "x-stable": true }, "etag": string, "slug": string }));
     let stage = resource_with(string.clone(), json!({ "links": links })).await;
@@ -172,7 +172,7 @@ async fn stable_and_planned_outputs_are_known_and_the_others_are_not() {
 }
 
 #[tokio::test]
-async fn a_typed_null_settles_and_changing_its_type_calls_no_script() {
+async fn typed_null_change_skips_script() {
     let stage = resource_with(union(json!({ "type": "string" })), json!({})).await;
     let typed = |ty| stage.config(&json!({})).with_attribute("value", Value::null(ty));
     let state = stage.good_refresh(&stage.apply(&typed(Type::String), None).await.0.unwrap()).await;
@@ -183,7 +183,7 @@ async fn a_typed_null_settles_and_changing_its_type_calls_no_script() {
 }
 
 #[test]
-fn misspelt_keywords_get_a_suggestion_and_foreign_ones_are_ignored() {
+fn suggests_fixes_only_for_misspelt_keywords() {
     let props = object(json!({
         "secret": { "type": "string", "x-secret": true, "x-go-name": "Secret", "default": { "x-replace": 1 } },
         "disks": array(union(json!({ "x-replace": true, "x-stable": "yes", "x-equality": ["json", "set"] }))),

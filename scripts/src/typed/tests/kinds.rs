@@ -25,7 +25,7 @@ fn zone(kind: &str) -> Json {
 }
 
 #[tokio::test]
-async fn a_data_source_finds_its_result_in_attributes() {
+async fn data_source_maps_result_to_attributes() {
     let stage = Stage::new(zone("datasource")).await;
     let answer =
         json!({ "result": { "result": { "hostNames": ["a"], "region": "eu" }, "sensitiveResult": { "apiKey": "k" } } });
@@ -51,7 +51,7 @@ async fn a_data_source_finds_its_result_in_attributes() {
 }
 
 #[tokio::test]
-async fn an_ephemeral_resource_is_closed_also_where_its_result_does_not_fit() {
+async fn ephemeral_closes_after_invalid_result() {
     let stage = Stage::new(zone("ephemeral")).await;
     let zone = stage.host.ephemeral_resource("infra_zone", "z").unwrap();
     let config = zone.config(&value(&json!({ "zone_name": "ab" }))).unwrap();
@@ -71,7 +71,7 @@ async fn an_ephemeral_resource_is_closed_also_where_its_result_does_not_fit() {
 }
 
 #[tokio::test]
-async fn an_action_is_told_its_props() {
+async fn action_receives_props() {
     let stage = Stage::new(zone("action")).await;
     let action = stage.host.action("infra_zone", "a").unwrap();
     let config = action.config(&value(&json!({ "zone_name": "ab", "depth": 3 }))).unwrap();
@@ -84,7 +84,7 @@ async fn an_action_is_told_its_props() {
 }
 
 #[tokio::test]
-async fn a_list_finds_objects_by_id_and_with_their_attributes() {
+async fn list_returns_ids_and_attributes() {
     let description = json!({
         "kind": "resource",
         "props": { "properties": { "bucketName": { "type": "string" } } },
@@ -110,7 +110,7 @@ async fn a_list_finds_objects_by_id_and_with_their_attributes() {
 }
 
 #[tokio::test]
-async fn functions_have_types_and_need_no_configuration() {
+async fn typed_functions_need_no_configuration() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("text.ts");
     let text = include_str!("../../scripted/tests/testdata/played.ts");

@@ -47,7 +47,7 @@ fn created() -> Json {
 }
 
 #[tokio::test]
-async fn an_object_lives_by_its_attributes() {
+async fn full_lifecycle_with_typed_attributes() {
     let stage = Stage::new(bucket()).await;
     stage.answers(&json!({ "create": created() }));
     let given = json!({
@@ -96,7 +96,7 @@ async fn an_object_lives_by_its_attributes() {
 }
 
 #[tokio::test]
-async fn another_write_only_value_is_a_change() {
+async fn write_only_change_triggers_update() {
     let stage = Stage::new(bucket()).await;
     stage.answers(
         &json!({ "create": created(), "update": { "result": { "state": { "etag": "e2", "region": "eu" } } } }),
@@ -111,7 +111,7 @@ async fn another_write_only_value_is_a_change() {
 }
 
 #[tokio::test]
-async fn a_prop_that_the_script_sets_goes_back_to_nobody_as_a_prop() {
+async fn server_chosen_prop_is_not_sent_back() {
     let stage = Stage::new(bucket()).await;
     stage.answers(
         &json!({ "create": created(), "update": { "result": { "state": { "etag": "e2", "region": "eu" } } } }),
@@ -138,7 +138,7 @@ async fn a_prop_that_the_script_sets_goes_back_to_nobody_as_a_prop() {
 }
 
 #[tokio::test]
-async fn an_answer_that_does_not_fit_is_an_error_and_the_object_is_recorded() {
+async fn invalid_response_fails_but_stores_object() {
     let stage = Stage::new(bucket()).await;
     stage.answers(
         &json!({ "create": { "result": { "id": "b-1", "state": { "region": 5, "etag": "e", "extra": 1 } } } }),
@@ -163,7 +163,7 @@ async fn an_answer_that_does_not_fit_is_an_error_and_the_object_is_recorded() {
 }
 
 #[tokio::test]
-async fn what_a_script_lacks_of_its_state_is_named() {
+async fn reports_missing_state_fields() {
     let stage = Stage::new(bucket()).await;
     stage.answers(&json!({ "create": created() }));
     let state = stage.good_apply(&json!({ "bucket_name": "a" }), None).await;
@@ -174,7 +174,7 @@ async fn what_a_script_lacks_of_its_state_is_named() {
 }
 
 #[tokio::test]
-async fn drift_is_seen_and_what_is_gone_is_gone() {
+async fn detects_drift_and_deletion() {
     let stage = Stage::new(bucket()).await;
     stage.answers(&json!({ "create": created() }));
     let given = json!({ "bucket_name": "a", "class": "hot" });
@@ -191,7 +191,7 @@ async fn drift_is_seen_and_what_is_gone_is_gone() {
 }
 
 #[tokio::test]
-async fn an_object_is_imported_by_its_id_alone() {
+async fn imports_by_id() {
     let stage = Stage::new(bucket()).await;
     let found = json!({ "props": { "bucketName": "a", "maxSize": 10 }, "state": { "etag": "e1", "region": "eu" } });
     stage.answers(&json!({ "read": { "result": found } }));
@@ -213,7 +213,7 @@ async fn an_object_is_imported_by_its_id_alone() {
 }
 
 #[tokio::test]
-async fn secrets_are_kept_out_of_what_is_said() {
+async fn redacts_secrets_in_diagnostics() {
     let stage = Stage::new(bucket()).await;
     let message = "leaks canary-password and canary-key";
     stage.answers(&json!({ "create": created(), "delete": { "error": { "code": 1, "message": message } } }));

@@ -47,7 +47,7 @@ async fn generic(stage: &Stage, props: Json) -> MovedFrom {
 }
 
 #[tokio::test]
-async fn an_object_keeps_everything_it_has() {
+async fn preserves_all_values() {
     let stage = Stage::new(description()).await;
     let made = json!({ "result": { "id": "b-1", "state": { "made": true, "region": "eu" } } });
     stage.answers(&json!({ "create": made }));
@@ -68,7 +68,7 @@ async fn an_object_keeps_everything_it_has() {
 }
 
 #[tokio::test]
-async fn what_does_not_fit_is_refused_by_name() {
+async fn rejects_mismatched_fields_by_name() {
     let stage = Stage::new(description()).await;
     stage.answers(&json!({ "create": { "result": { "id": "b-1", "state": { "made": "yes" } } } }));
     let source = generic(&stage, json!({ "maxSize": "big", "colour": "red" })).await;
@@ -86,7 +86,7 @@ async fn what_does_not_fit_is_refused_by_name() {
 }
 
 #[tokio::test]
-async fn a_state_of_an_older_version_keeps_what_still_fits() {
+async fn older_state_keeps_compatible_values() {
     let mut newer = description();
     newer["stateVersion"] = json!(2);
     let stage = Stage::new(newer).await;

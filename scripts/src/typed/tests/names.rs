@@ -48,7 +48,7 @@ fn pulumi_names<'a>(attributes: impl Iterator<Item = &'a Attribute>) -> BTreeMap
 }
 
 #[tokio::test]
-async fn a_name_that_a_tool_keeps_gets_the_components_in_front_there() {
+async fn prefixes_reserved_attributes_with_component() {
     let description = json!({
         "kind": "resource",
         "name": "DiskImage",
@@ -86,7 +86,7 @@ async fn a_name_that_a_tool_keeps_gets_the_components_in_front_there() {
 }
 
 #[tokio::test]
-async fn inside_of_others_names_that_pulumi_keeps_have_a_word_behind_them() {
+async fn suffixes_nested_pulumi_reserved_words() {
     let members = json!({ "properties": {
         "constructor": { "type": "string" }, "items": { "type": "string" }, "id": { "type": "string" },
         "pulumi": { "type": "string" }, "count": { "type": "string" }, "__x": { "type": "string" },
@@ -110,7 +110,7 @@ async fn inside_of_others_names_that_pulumi_keeps_have_a_word_behind_them() {
 }
 
 #[tokio::test]
-async fn settings_have_the_packages_name_in_front_where_a_tool_keeps_theirs() {
+async fn prefixes_reserved_settings_with_package() {
     let text = json!({ "type": "string" });
     let names = ["class", "source", "version", "permissions", "endpoint", "pluginDownloadURL"];
     let properties: serde_json::Map<_, _> = names.iter().map(|name| ((*name).to_owned(), text.clone())).collect();
@@ -133,7 +133,7 @@ async fn settings_have_the_packages_name_in_front_where_a_tool_keeps_theirs() {
 }
 
 #[tokio::test]
-async fn scripts_called_like_what_every_sdk_has_are_called_what_they_are() {
+async fn disambiguates_sdk_reserved_component_names() {
     let data = json!({ "kind": "datasource", "props": { "properties": { "opts": { "type": "string" } } } });
     let signature = json!({ "parameters": [], "returns": { "type": "string" } });
     let functions = json!({ "delete": signature, "list": signature, "label": signature });
@@ -154,7 +154,7 @@ async fn scripts_called_like_what_every_sdk_has_are_called_what_they_are() {
 }
 
 #[test]
-fn names_that_meet_are_refused_with_both_places() {
+fn conflict_error_includes_both_locations() {
     let resource = json!({ "kind": "resource" });
     let data = json!({ "kind": "datasource" });
     assert_eq!(
@@ -195,7 +195,7 @@ fn names_that_meet_are_refused_with_both_places() {
 }
 
 #[tokio::test]
-async fn pulumi_has_the_names_of_scripts_and_whole_numbers() {
+async fn pulumi_keeps_script_names_and_integers() {
     let given = [
         (
             "bucket.ts",
@@ -227,7 +227,7 @@ async fn pulumi_has_the_names_of_scripts_and_whole_numbers() {
 }
 
 #[test]
-fn a_package_must_have_a_name_that_both_tools_take() {
+fn rejects_invalid_package_names() {
     for (name, expected) in
         [("my-infra", Some("my_infra")), ("a1", Some("a1")), ("My", None), ("a--b", None), ("-a", None), ("a_b", None)]
     {

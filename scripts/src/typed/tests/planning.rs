@@ -26,7 +26,7 @@ fn made(name: &str) -> Json {
 }
 
 #[tokio::test]
-async fn what_a_script_plans_is_in_the_plan_and_must_come_true() {
+async fn apply_must_match_script_plan() {
     let stage = Stage::new(description()).await;
     let planned = json!({ "result": { "plannedState": { "fullName": "a.example", "size": 4 } } });
     stage.answers(&json!({ "modifyPlan": planned, "create": made("a.example") }));
@@ -46,7 +46,7 @@ async fn what_a_script_plans_is_in_the_plan_and_must_come_true() {
 }
 
 #[tokio::test]
-async fn a_script_may_ask_for_a_replacement_or_for_no_change() {
+async fn script_can_request_replacement_or_no_op() {
     let stage = Stage::new(description()).await;
     // A script that has no `modifyPlan` is not asked again.
     stage.answers(&json!({ "create": made("a"), "modifyPlan": { "result": {} } }));
@@ -67,7 +67,7 @@ async fn a_script_may_ask_for_a_replacement_or_for_no_change() {
 }
 
 #[tokio::test]
-async fn a_part_of_an_element_may_replace_the_object() {
+async fn element_field_can_force_replacement() {
     let stage = Stage::new(description()).await;
     stage.answers(&json!({ "create": made("a") }));
     let disks = |kind: &str, size: i64| json!({ "name": "a", "disks": [{ "disk_type": kind, "gigabytes": size }] });
@@ -77,7 +77,7 @@ async fn a_part_of_an_element_may_replace_the_object() {
 }
 
 #[tokio::test]
-async fn what_is_not_known_yet_is_named_by_the_scripts_names_and_checked_when_it_is() {
+async fn unknown_values_are_validated_at_apply() {
     let stage = Stage::new(description()).await;
     let config = stage.config(&json!({ "name": "a" })).with_attribute("size", Value::unknown(Type::Number));
     let plan = stage.good_plan(&config, None).await;
@@ -90,7 +90,7 @@ async fn what_is_not_known_yet_is_named_by_the_scripts_names_and_checked_when_it
 }
 
 #[tokio::test]
-async fn what_a_script_says_of_a_part_is_said_at_its_attribute() {
+async fn maps_script_diagnostics_to_attributes() {
     let stage = Stage::new(description()).await;
     let said = |path: Json| json!([{ "severity": "error", "summary": "s", "detail": "d", "propPath": path }]);
     let cases = [
@@ -109,7 +109,7 @@ async fn what_a_script_says_of_a_part_is_said_at_its_attribute() {
 }
 
 #[tokio::test]
-async fn a_value_of_the_scripts_that_the_program_then_gives_is_no_change() {
+async fn configuring_server_chosen_value_is_no_op() {
     let stage = Stage::new(description()).await;
     stage.answers(&json!({ "create": made("a") }));
     let state = stage.good_apply(&json!({ "name": "a" }), None).await;

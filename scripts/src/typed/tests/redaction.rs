@@ -4,7 +4,7 @@ use super::*;
 use crate::scripted::tests::transcript::Transcript;
 
 #[tokio::test]
-async fn sensitive_fields_are_redacted_and_keep_their_names() {
+async fn redacts_sensitive_values_but_not_names() {
     let object = |properties: Json| json!({ "type": "object", "properties": properties });
     let sensitive = |ty: &str| json!({ "type": ty, "x-sensitive": true });
     let props = object(json!({ "password": sensitive("string"), "flag": sensitive("boolean") }));

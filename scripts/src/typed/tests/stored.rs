@@ -9,7 +9,7 @@ use super::keywords::{object, resource_with};
 use super::{Stage, json_of};
 
 #[tokio::test]
-async fn an_invalid_response_is_a_warning_and_never_replaces() {
+async fn invalid_response_warns_without_replacing() {
     let stage =
         resource_with(json!({ "type": "string", "x-replaces": true }), json!({ "size": { "type": "number" } })).await;
     let config = json!({ "note": "a", "value": "b" });
@@ -23,7 +23,7 @@ async fn an_invalid_response_is_a_warning_and_never_replaces() {
 }
 
 #[tokio::test]
-async fn a_required_output_that_only_create_returns_is_kept() {
+async fn keeps_required_output_from_create() {
     let props = object(json!({ "note": { "type": "string" } }));
     let state = json!({ "properties": { "key": { "type": "string" } }, "required": ["key"] });
     let stage = Stage::new(json!({ "kind": "resource", "props": props, "state": state })).await;
@@ -58,13 +58,13 @@ async fn opened(version: i64, stored: Json, answers: Json) -> (Stage, Option<Res
 }
 
 #[tokio::test]
-async fn a_new_required_prop_is_set_by_an_update() {
+async fn update_sets_new_required_prop() {
     let (stage, state, _) = opened(0, json!({ "id": "x" }), json!({})).await;
     assert_eq!(stage.action(&json!({ "owner": "ops" }), &state.unwrap()).await, Action::Update);
 }
 
 #[tokio::test]
-async fn a_type_change_without_a_new_version_reads_the_value_again() {
+async fn unversioned_type_change_rereads_value() {
     let read = json!({ "read": { "result": { "props": { "ports": [80] } } } });
     let (stage, state, diagnostics) = opened(1, json!({ "id": "x", "owner": "ops", "ports": 80 }), read).await;
     assert!(stage.text(&diagnostics).contains("warning at []: Attribute type changed"), "{diagnostics:#?}");
@@ -72,7 +72,7 @@ async fn a_type_change_without_a_new_version_reads_the_value_again() {
 }
 
 #[tokio::test]
-async fn a_migration_receives_script_names_and_must_return_valid_attributes() {
+async fn migration_uses_script_names_and_validates_result() {
     let stored = json!({
         "id": "x",
         "health_check": { "timeout_ms": 2000 },

@@ -27,7 +27,7 @@ fn rules(schema: Json, given: Json) -> Vec<String> {
 }
 
 #[test]
-fn rules_in_words() {
+fn describes_constraint_violations() {
     let kinds = json!([
         { "type": "object", "properties": { "kind": { "const": "disk" }, "size": { "type": "integer", "minimum": 1 } }, "required": ["kind", "size"] },
         { "type": "object", "properties": { "kind": { "const": "net" }, "host": { "type": "string" } }, "required": ["kind", "host"] },
@@ -96,7 +96,7 @@ fn numbers_are_compared_exactly() {
 }
 
 #[test]
-fn problems_are_at_the_attribute_and_quote_nothing() {
+fn errors_have_paths_and_omit_values() {
     let checker = checker(
         json!({
             "mainZone": { "type": "object", "properties": { "hostNames": { "type": "array", "items": { "type": "string", "minLength": 9 } } } },
@@ -117,7 +117,7 @@ fn problems_are_at_the_attribute_and_quote_nothing() {
 }
 
 #[test]
-fn of_what_is_not_known_and_of_what_depends_on_it_nothing_is_said() {
+fn skips_constraints_on_unknown_values() {
     let checker = checker(
         json!({
             "zone": { "type": "object", "minProperties": 5, "properties": { "a": { "type": "string", "minLength": 3 }, "b": { "type": "string", "minLength": 3 } } },
@@ -135,7 +135,7 @@ fn of_what_is_not_known_and_of_what_depends_on_it_nothing_is_said() {
 }
 
 #[test]
-fn what_the_attribute_says_is_not_said_twice() {
+fn skips_errors_covered_by_attribute() {
     let zone = json!({ "type": "object", "properties": { "name": { "type": "string" } }, "required": ["name"] });
     let checker =
         checker(json!({ "zone": zone, "kind": { "enum": ["a", "b"] } }), json!({ "required": ["kind", "zone"] }));
@@ -152,7 +152,7 @@ fn what_the_attribute_says_is_not_said_twice() {
 }
 
 #[test]
-fn a_schema_that_is_none_is_refused_with_its_file() {
+fn invalid_schema_error_names_file() {
     let schema = json!({ "type": "object", "properties": { "p": { "type": "string", "pattern": "(" } } });
     let place = Place::new("bucket.ts", "props");
     let error = Checker::new(&schema, &[], &place).err().unwrap().to_string();
@@ -163,7 +163,7 @@ fn a_schema_that_is_none_is_refused_with_its_file() {
 }
 
 #[test]
-fn single_values_are_checked_too() {
+fn checks_single_values() {
     let schema = json!({ "$ref": "#/$defs/Ports", "$defs": { "Ports": { "type": "array", "items": { "type": "integer", "maximum": 9 } } } });
     let checker = ValueChecker::new(&schema, &Place::new("f.ts", "functions")).unwrap();
     assert_eq!(checker.check(&value(&json!([1, 10]))), ["`[1]` must be at most 9"]);
@@ -171,7 +171,7 @@ fn single_values_are_checked_too() {
 }
 
 #[test]
-fn a_misspelt_type_is_reported_with_its_path() {
+fn reports_misspelt_type_with_path() {
     let schema = json!({ "properties": { "url": { "type": "strng" } } });
     let error = Checker::new(&schema, &[], &Place::new("denobridge.json", "config")).err().unwrap().to_string();
     assert!(error.contains(r#"unknown type "strng" at /properties/url/type"#), "{error}");

@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn preview_keeps_the_flags_that_select_changes() {
+    fn preview_keeps_change_selecting_flags() {
         for (line, operands, flags) in [
             ("-C up destroy -yf", "destroy", "--cwd=up"),
             ("up -ysdev -r=false -t a --replace b", "up", "--stack=dev --refresh=false --target=a --replace=b"),

@@ -180,14 +180,14 @@ mod tests {
     }
 
     #[test]
-    fn provider_error_is_not_a_plan_failure() {
+    fn provider_error_is_not_plan_failure() {
         let error = |message| json!({"diagnosticEvent": {"severity": "error", "message": message}}).to_string();
         let log = error("role already exists") + &error("expected resource operations for b");
         assert_eq!(plan_failure(log.as_bytes()), None);
     }
 
     #[test]
-    fn replacement_of_a_retained_object_is_a_replacement() {
+    fn detects_replacement_of_retained_object() {
         let steps = [("replace", "a", json!({"id": "1", "retainOnDelete": true}))];
         assert_eq!(actions(&steps).unwrap(), [("a".to_owned(), Action::Replace)]);
     }
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_step_and_incomplete_log_are_errors() {
+    fn rejects_unknown_step_and_incomplete_log() {
         assert!(actions(&[("merge", "a", Json::Null)]).unwrap_err().contains("not supported"));
         assert!(read(&b""[..]).unwrap_err().contains("incomplete"));
     }

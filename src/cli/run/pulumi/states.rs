@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn deletion_shows_the_neighbors_of_a_secret() {
+    fn deletion_keeps_siblings_of_secret() {
         let secret = json!({ SIGNATURE_KEY: "1b47061264138c4ac30d75fd1eb44270", "ciphertext": "[secret]" });
         let old = json!({"inputs": {"tags": {"env": "production", "key": secret}}, "outputs": {"tags": secret}});
         let (urn, token, old) = (String::new(), String::new(), serde_json::from_value(old).ok());

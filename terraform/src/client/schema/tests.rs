@@ -126,7 +126,7 @@ impl Fixture {
 }
 
 #[tokio::test]
-async fn fresh_and_stored_schemas_equal_an_eager_decode() {
+async fn lazy_and_cached_match_eager_decode() {
     let five = wire5::provider_schema(Response { state_store_schemas: BTreeMap::new(), ..response() });
     let cases = [(6, response().encode_to_vec(), response()), (5, five.encode_to_vec(), wire5::widened_schema(five))];
     for (protocol, encoded, response) in cases {
@@ -137,7 +137,7 @@ async fn fresh_and_stored_schemas_equal_an_eager_decode() {
 }
 
 #[tokio::test]
-async fn repeated_and_unknown_fields_follow_the_protobuf_rules() {
+async fn follows_protobuf_merge_rules() {
     let update = Response {
         resource_schemas: [("x_a".to_owned(), schema("newer", r#""bool""#))].into(),
         server_capabilities: Some(pb::ServerCapabilities { plan_destroy: true, ..Default::default() }),
@@ -151,7 +151,7 @@ async fn repeated_and_unknown_fields_follow_the_protobuf_rules() {
 }
 
 #[tokio::test]
-async fn a_broken_type_fails_only_the_requests_that_use_it() {
+async fn invalid_type_fails_only_when_used() {
     // The resource `x_b`, whose schema is not valid protobuf.
     let malformed = b"\x12\x08\x0a\x03x_b\x12\x01\xff".to_vec();
     let fixture = Fixture::serve(6, [response().encode_to_vec(), malformed].concat()).await;
@@ -168,14 +168,14 @@ async fn a_broken_type_fails_only_the_requests_that_use_it() {
 }
 
 #[tokio::test]
-async fn a_truncated_response_is_an_error() {
+async fn rejects_truncated_response() {
     let fixture = Fixture::serve(6, b"\x12\xff\xff\xff\xff\x0f".to_vec()).await;
     let error = fixture.client().schema_catalog(&Call::new()).await.unwrap_err();
     assert!(error.to_string().starts_with("failed to decode the schema of x: "), "{error}");
 }
 
 #[tokio::test]
-async fn a_provider_that_requires_the_call_or_reports_diagnostics_is_always_called() {
+async fn skips_cache_for_uncacheable_schemas() {
     let warning = pb::Diagnostic { severity: pb::diagnostic::Severity::Warning.into(), ..Default::default() };
     let required = Response { server_capabilities: None, ..response() };
     for response in [required, Response { diagnostics: vec![warning], ..response() }] {
@@ -186,7 +186,7 @@ async fn a_provider_that_requires_the_call_or_reports_diagnostics_is_always_call
 }
 
 #[tokio::test]
-async fn an_entry_with_any_changed_or_missing_byte_is_replaced() {
+async fn replaces_corrupt_cache_entries() {
     let fixture = Fixture::serve(6, response().encode_to_vec()).await;
     fixture.load(2).await;
     let is_accepted = |content: &[u8], protocol| {
@@ -209,7 +209,7 @@ async fn an_entry_with_any_changed_or_missing_byte_is_replaced() {
 }
 
 #[tokio::test]
-async fn overwriting_an_entry_does_not_affect_a_running_client() {
+async fn cache_overwrite_does_not_affect_client() {
     let fixture = Fixture::serve(6, response().encode_to_vec()).await;
     fixture.load(2).await;
     let catalog = fixture.load(0).await;

@@ -271,7 +271,7 @@ mod tests {
     /// F6: a schema with 500 resource types is loaded and converted once. Clones of a message share their buffers,
     /// whereas a second conversion would allocate new ones.
     #[tokio::test]
-    async fn f6_the_schema_is_converted_once_for_each_protocol() {
+    async fn converts_schema_once_per_protocol() {
         let provider = Arc::new(Many::default());
         let log = Arc::new(HostLog::from_environment("many", None, |_| None));
         let service = ProviderService::new(Arc::clone(&provider) as Arc<dyn Provider>, log, Rerun::Refused);

@@ -37,14 +37,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_we_sent_comes_back_the_same() {
+    fn round_trips_diagnostics() {
         let mut said = Diagnostics::from(Diagnostic::warning("old", "use the new one"));
         said.push(Diagnostic::error("bad", "").at(Path::root().attribute("rules").index(2).key("k")));
         assert_eq!(from_wire(crate::wire6::diagnostics(said.clone())), said);
     }
 
     #[test]
-    fn a_message_without_severity_is_an_error() {
+    fn unknown_severity_is_error() {
         let unknown = pb::Diagnostic { severity: 9, summary: "what".to_owned(), ..pb::Diagnostic::default() };
         assert!(from_wire(vec![unknown]).has_errors());
     }

@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn a_schema_survives_the_wire() {
+    fn round_trips_schema() {
         let flagged = |name: &str, flag: fn(&mut Attribute)| {
             let mut attribute = Attribute::new(name, Type::list(Type::Number));
             flag(&mut attribute);
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn a_component_that_makes_no_sense_is_left_out_and_named() {
+    fn skips_and_reports_invalid_components() {
         let mut odd = attribute_of("rules", "");
         odd.nested_type = Some(pb::schema::Object {
             attributes: vec![attribute_of("port", "\"nombre\"")],

@@ -18,7 +18,7 @@ fn flagged(name: &str, flag: impl FnOnce(&mut Attribute)) -> pb::schema::Attribu
 }
 
 #[test]
-fn every_flag_of_an_attribute_reaches_its_own_field() {
+fn maps_each_attribute_flag() {
     let plain = pb::schema::Attribute {
         name: "a".to_owned(),
         r#type: "[\"list\",\"number\"]".into(),
@@ -53,7 +53,7 @@ fn every_flag_of_an_attribute_reaches_its_own_field() {
 }
 
 #[test]
-fn nested_attributes_have_a_nesting_instead_of_a_type() {
+fn nested_attributes_use_nested_type() {
     use pb::schema::object::NestingMode;
     for (nesting, mode) in [
         (Nesting::Single, NestingMode::Single),
@@ -70,7 +70,7 @@ fn nested_attributes_have_a_nesting_instead_of_a_type() {
 }
 
 #[test]
-fn blocks_keep_their_nesting_and_bounds() {
+fn preserves_block_nesting_and_bounds() {
     use pb::schema::nested_block::NestingMode;
     for (nesting, mode) in [
         (Nesting::Single, NestingMode::Single),
@@ -91,7 +91,7 @@ fn blocks_keep_their_nesting_and_bounds() {
 }
 
 #[test]
-fn a_function_has_parameters_and_a_result() {
+fn encodes_function_signature() {
     let parameter = |name: &str, allow_null, allow_unknown| FunctionParameter {
         name: name.into(),
         ty: Type::String,
@@ -153,7 +153,7 @@ fn encoded(attribute: Attribute) -> [BTreeMap<u64, Vec<u8>>; 2] {
 }
 
 #[test]
-fn f26_every_flag_of_an_attribute_is_in_the_encoded_message() {
+fn serializes_all_attribute_flags() {
     type Flag = fn(&mut Attribute);
     /// A field's numbers in protocol 6 and in protocol 5, as the protocols declare them, and what is in it.
     type Field = ([u64; 2], &'static str);
@@ -182,7 +182,7 @@ fn f26_every_flag_of_an_attribute_is_in_the_encoded_message() {
 }
 
 #[test]
-fn f26_attributes_of_attributes_are_in_the_encoded_message() {
+fn serializes_nested_attributes() {
     let inner = Attribute { required: true, sensitive: true, ..Attribute::new("x", Type::String) };
     let [six, _] = encoded(Attribute::nested("a", Nesting::Set, vec![inner]));
     assert_eq!(six.keys().copied().collect::<Vec<_>>(), [1, 10], "no type, but a nested one");
@@ -233,7 +233,7 @@ fn many() -> ProviderSchema {
 }
 
 #[test]
-fn f33_two_conversions_are_equal_to_the_last_byte() {
+fn encoding_is_deterministic() {
     let (six, five) = both(many());
     let (again_six, again_five) = both(many());
     assert_eq!(six.encode_to_vec(), again_six.encode_to_vec());
@@ -262,7 +262,7 @@ fn f33_two_conversions_are_equal_to_the_last_byte() {
 }
 
 #[test]
-fn f35_element_types_survive_schema_wire_and_value() {
+fn round_trips_element_types() {
     let ty = Type::list(Type::map(Type::set(Type::Number)));
     let attribute = Attribute { optional: true, ..Attribute::new("a", ty.clone()) };
     let resource = Schema { version: 0, block: Block { attributes: vec![attribute], ..Block::default() } };

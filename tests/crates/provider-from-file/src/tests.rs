@@ -19,7 +19,7 @@ fn built(text: &str, cloud: Cloud) -> anyhow::Result<impl Provider + use<>> {
 }
 
 #[test]
-fn the_example_of_the_documentation_is_a_provider() {
+fn documented_example_loads() {
     let page = std::fs::read_to_string(project().join("tests/providers/README.md")).unwrap();
     let (_, rest) = page.split_once("```json\n").unwrap();
     let (example, _) = rest.split_once("```").unwrap();
@@ -27,7 +27,7 @@ fn the_example_of_the_documentation_is_a_provider() {
 }
 
 #[test]
-fn every_file_of_the_reports_is_a_provider() {
+fn regression_provider_files_load() {
     let mut seen = 0;
     for folder in std::fs::read_dir(project().join("tests/reports")).unwrap().flatten() {
         let Ok(files) = std::fs::read_dir(folder.path()) else { continue };
@@ -47,7 +47,7 @@ fn every_file_of_the_reports_is_a_provider() {
 }
 
 #[test]
-fn what_does_not_belong_there_is_told_with_its_place() {
+fn reports_invalid_fields_with_location() {
     let problem = |text: &str| format!("{:#}", built(text, Cloud::default()).err().unwrap());
     let wrong = "{\n  \"resources\": {\"x_a\": {\"schema\": {\"attributes\": {\"a\": {\"typ\": \"string\"}}}}}\n}";
     assert!(problem(wrong).starts_with("unknown field `typ`, expected one of `type`, "), "{}", problem(wrong));
@@ -116,7 +116,7 @@ const OBJECT: &str = r#"{"resources": {"x_a": {"schema": {"attributes": {
                 "diagnostics": [{"severity": "error", "summary": "Half", "path": [{"attribute": "name"}]}]}]}}}"#;
 
 #[tokio::test]
-async fn an_object_lives_in_the_cloud() {
+async fn stores_objects_in_cloud() {
     let folder = tempfile::tempdir().unwrap();
     let host = Host::of(built(OBJECT, Cloud::new(Some(folder.path().into()))).unwrap()).await;
     let config = json!({"name": "n", "disk": [{"a": "1"}]});
@@ -147,7 +147,7 @@ async fn an_object_lives_in_the_cloud() {
 }
 
 #[tokio::test]
-async fn a_creation_can_fail_and_leave_an_object() {
+async fn failed_create_can_leave_object() {
     let host = Host::of(built(OBJECT, Cloud::default()).unwrap()).await;
     let config = json!({"name": "half", "disk": []});
     let planned = host.plan(&Json::Null, &config, &config).await.planned_state;
@@ -158,7 +158,7 @@ async fn a_creation_can_fail_and_leave_an_object() {
 }
 
 #[tokio::test]
-async fn an_upgrade_takes_only_what_was_written() {
+async fn upgrade_rejects_unexpected_state() {
     let text = r#"{"resources": {"x_a": {"version": 1, "schema": {"attributes": {"new": {"type": "string"}}},
         "upgrades": {"0": {"expect": {"old": "v"}, "rename": {"old": "new"}}}}}}"#;
     let host = Host::of(built(text, Cloud::default()).unwrap()).await;

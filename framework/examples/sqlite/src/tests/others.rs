@@ -8,7 +8,7 @@ use rusqlite::Connection;
 use super::{Library, text};
 
 #[tokio::test]
-async fn a_backup_tells_how_far_it_is() {
+async fn backup_reports_progress() {
     let library = Library::new().await;
     library.run("CREATE TABLE large AS SELECT zeroblob(40000) AS content");
     let (backup, copy) =
@@ -28,7 +28,7 @@ async fn a_backup_tells_how_far_it_is() {
 }
 
 #[tokio::test]
-async fn states_are_kept_and_locked() {
+async fn stores_and_locks_states() {
     let library = Library::new().await;
     let store = library.host.state_store("sqlite_states").unwrap();
     let config = store.config(&Value::object::<&str>([])).unwrap();
@@ -48,7 +48,7 @@ async fn states_are_kept_and_locked() {
 }
 
 #[tokio::test]
-async fn tokens_are_renewed_and_go() {
+async fn renews_and_revokes_tokens() {
     let library = Library::with(&[("token_lifetime", Value::number(60))]).await;
     let count = || library.ask::<i64>("SELECT count(*) FROM _tokens");
     let token = library.host.ephemeral_resource("sqlite_token", "loan").unwrap();
@@ -65,7 +65,7 @@ async fn tokens_are_renewed_and_go() {
 }
 
 #[tokio::test]
-async fn queries_only_read() {
+async fn queries_are_read_only() {
     let library = Library::new().await;
     let query = library.host.data_source("sqlite_query", "one").unwrap();
     let config = query.config(&Value::object([("sql", text("CREATE TABLE made (a)"))])).unwrap();
@@ -104,7 +104,7 @@ async fn functions_need_no_database() {
 }
 
 #[tokio::test]
-async fn schemas_say_everything() {
+async fn schemas_pass_lints() {
     let library = Library::new().await;
     let mut advice = lint("sqlite", library.host.schema());
     advice.retain(|found| found.advice != Advice::VersionZero);

@@ -24,7 +24,7 @@ fn hidden(column: &'static str, value: &str) -> Value {
 }
 
 #[tokio::test]
-async fn a_row_is_written_in_place_and_its_secrets_are_in_no_state() {
+async fn updates_in_place_without_storing_secrets() {
     let library = library().await;
     library.run("ALTER TABLE books ADD COLUMN lent INTEGER");
     let book = library.host.resource("sqlite_row", "book").unwrap();
@@ -67,7 +67,7 @@ async fn a_row_is_written_in_place_and_its_secrets_are_in_no_state() {
 }
 
 #[tokio::test]
-async fn an_import_reads_no_column_that_it_is_not_told_to() {
+async fn import_reads_only_requested_columns() {
     let library = library().await;
     let book = library.host.resource("sqlite_row", "book").unwrap();
     let identity = Value::object([("table", text("books")), ("number", Value::number(1))]);
@@ -94,7 +94,7 @@ async fn an_import_reads_no_column_that_it_is_not_told_to() {
 }
 
 #[tokio::test]
-async fn rows_are_listed_with_the_columns_that_are_asked_for() {
+async fn list_includes_requested_columns() {
     let library = library().await;
     let rows = library.host.list_resource("sqlite_row", "all").unwrap();
     let config = rows.config(&Value::object([("table", text("books"))])).unwrap();
@@ -119,7 +119,7 @@ async fn rows_are_listed_with_the_columns_that_are_asked_for() {
 }
 
 #[tokio::test]
-async fn changes_are_recorded_for_who_answers_for_the_module() {
+async fn records_author_from_provider_meta() {
     let library = library().await;
     let host = library.host.with_provider_meta(&Value::object([("author", text("librarian"))])).unwrap();
     let book = host.resource("sqlite_row", "book").unwrap();
@@ -135,7 +135,7 @@ async fn changes_are_recorded_for_who_answers_for_the_module() {
 }
 
 #[tokio::test]
-async fn what_the_database_refuses_leaves_nothing_behind() {
+async fn constraint_violation_leaves_no_row() {
     let library = library().await;
     library.run("CREATE UNIQUE INDEX titles ON books (title)");
     let book = library.host.resource("sqlite_row", "book").unwrap();

@@ -13,7 +13,7 @@ fn table(name: &str, columns: &[(&'static str, &str)]) -> Value {
 }
 
 #[tokio::test]
-async fn a_table_is_renamed_and_changed_in_place_and_replaced_when_a_column_becomes_another() {
+async fn updates_in_place_unless_column_changes() {
     let library = Library::new().await;
     let books = library.host.resource("sqlite_table", "books").unwrap();
     let made = converged(&books, &table("books", &[("title", "text"), ("pages", "integer")]), None).await;
@@ -36,7 +36,7 @@ async fn a_table_is_renamed_and_changed_in_place_and_replaced_when_a_column_beco
 }
 
 #[tokio::test]
-async fn a_state_of_version_0_is_brought_to_the_current_form() {
+async fn upgrades_version_0_state() {
     let library = Library::new().await;
     library.run("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT, pages INTEGER)");
     let books = library.host.resource("sqlite_table", "books").unwrap();
@@ -52,7 +52,7 @@ async fn a_state_of_version_0_is_brought_to_the_current_form() {
 }
 
 #[tokio::test]
-async fn a_table_that_a_command_made_is_taken_over() {
+async fn moves_state_from_terraform_data() {
     let library = Library::new().await;
     library.run("CREATE TABLE books (id INTEGER PRIMARY KEY, title TEXT)");
     let books = library.host.resource("sqlite_table", "books").unwrap();
@@ -73,7 +73,7 @@ async fn a_table_that_a_command_made_is_taken_over() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_with_a_table_is_said_of_its_attribute() {
+async fn validation_errors_include_attribute_path() {
     let library = Library::new().await;
     let books = library.host.resource("sqlite_table", "books").unwrap();
     for (wrong, attribute) in

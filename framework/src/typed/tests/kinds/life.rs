@@ -10,7 +10,7 @@ fn warnings(report: &crate::host::Report) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn f17_a_typed_capability_adds_checks_and_needs_its_settings() {
+async fn capability_validates_and_requires_settings() {
     let host = host().await;
     let names: Vec<&str> = host.schema().provider.block.attributes.iter().map(|attribute| &*attribute.name).collect();
     assert_eq!(names, ["prefix", "endpoint", "region"]);
@@ -30,7 +30,7 @@ async fn f17_a_typed_capability_adds_checks_and_needs_its_settings() {
 }
 
 #[tokio::test]
-async fn f15_a_typed_data_source_is_validated_and_read() {
+async fn validates_and_reads_data_source() {
     let host = host().await;
     host.configure(&Value::object([("endpoint", Value::string("https://x"))])).await.expect_ok();
     let users = host.data_source("test_user", "one").unwrap();
@@ -48,7 +48,7 @@ async fn f15_a_typed_data_source_is_validated_and_read() {
 }
 
 #[tokio::test]
-async fn f49_typed_components_put_off_their_answers_where_the_host_can_wait() {
+async fn components_defer_when_client_allows() {
     let provider = provider();
     let user = Value::object([("name", Value::string("later")), ("home", Value::null(Type::String))]);
     let capabilities = ClientCapabilities { deferral_allowed: true, ..ClientCapabilities::default() };
@@ -81,7 +81,7 @@ async fn f49_typed_components_put_off_their_answers_where_the_host_can_wait() {
 }
 
 #[tokio::test]
-async fn f18_a_typed_ephemeral_resource_remembers_from_open_to_close() {
+async fn ephemeral_private_data_lasts_until_close() {
     let host = host().await;
     let logins = host.ephemeral_resource("test_login", "one").unwrap();
     assert_eq!(logins.open(&logins.config(&named("bad")).unwrap()).await.expect_error("No such name"), None);
@@ -112,7 +112,7 @@ async fn f18_a_typed_ephemeral_resource_remembers_from_open_to_close() {
 }
 
 #[tokio::test]
-async fn f20_a_typed_action_is_planned_and_done() {
+async fn plans_and_invokes_action() {
     let host = host().await;
     let greeting = host.action("test_greeting", "one").unwrap();
     let config = |name: &str| greeting.config(&named(name)).unwrap();
@@ -129,7 +129,7 @@ async fn f20_a_typed_action_is_planned_and_done() {
 }
 
 #[tokio::test]
-async fn f19_a_typed_list_resource_finds_by_identity() {
+async fn list_resource_returns_identities() {
     let host = host().await;
     let homes = host.list_resource("test_home", "all").unwrap();
     let config = |name: &str| homes.config(&named(name)).unwrap();
@@ -150,7 +150,7 @@ async fn f19_a_typed_list_resource_finds_by_identity() {
 }
 
 #[tokio::test]
-async fn f21_a_typed_state_store_keeps_states() {
+async fn state_store_round_trips_states() {
     let host = host().await;
     let store = || host.state_store("test_drawer").unwrap();
     let config = |name: &str| store().config(&named(name)).unwrap();
@@ -179,7 +179,7 @@ async fn f21_a_typed_state_store_keeps_states() {
 }
 
 #[tokio::test]
-async fn f21_a_typed_state_store_is_used_once_it_is_configured() {
+async fn state_store_requires_configuration() {
     let provider = provider();
     let request = || GetStatesRequest { type_name: "test_drawer".into() };
     let told = provider.get_states(&Call::new(), request()).await.unwrap().diagnostics;

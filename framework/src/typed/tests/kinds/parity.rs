@@ -100,7 +100,7 @@ impl StateStore for Other {
 }
 
 #[test]
-fn f65_every_kind_is_held_to_its_model() {
+fn every_kind_must_match_its_model() {
     for (component, model, fields) in [
         (Component::data_source(Other), "User", ["name", "home"]),
         (Component::ephemeral_resource(Other), "User", ["name", "home"]),

@@ -46,7 +46,7 @@ fn unchanged_name_conflicts() {
 }
 
 #[test]
-fn id_made_of_stable_inputs_conflicts() {
+fn id_from_stable_inputs_conflicts() {
     for (id, attributes) in [
         ("apps", "path=apps local=false>true"),
         ("auth/apps/role/ci", "backend=apps role_name=ci kind=a>b"),
@@ -62,7 +62,7 @@ fn unchanged_identity_conflicts() {
 }
 
 #[test]
-fn objects_that_can_coexist_do_not_conflict() {
+fn distinct_objects_do_not_conflict() {
     for (id, attributes, identity) in [
         ("i-0a1b2c", "ami=a>b", &[][..]),
         ("a", "name=a>b", &[]),

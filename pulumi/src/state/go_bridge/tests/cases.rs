@@ -39,7 +39,7 @@ fn number(text: &str) -> Value {
 }
 
 #[test]
-fn collections_say_what_they_are() {
+fn records_collection_kinds() {
     let maps = one("foo_bar", Type::map(Type::list(Type::String)));
     let value = Value::map(Type::list(Type::String), [("a_b", Value::list(Type::String, [Value::null(Type::String)]))]);
     assert_eq!(
@@ -66,7 +66,7 @@ fn collections_say_what_they_are() {
 }
 
 #[test]
-fn one_block_by_itself_is_an_array_in_terraform() {
+fn flattened_block_round_trips_as_array() {
     let names = names(Block { blocks: vec![block("one", Nesting::List, 1)], ..Block::default() });
     let object = Value::object([("in_block", Value::string("x"))]);
     let value = Value::list(object.ty(), [object.clone()]);
@@ -85,7 +85,7 @@ fn one_block_by_itself_is_an_array_in_terraform() {
 }
 
 #[test]
-fn blocks_of_which_there_are_none_are_empty_outputs() {
+fn empty_blocks_become_empty_outputs() {
     let list = names(Block { blocks: vec![block("one", Nesting::List, 0)], ..Block::default() });
     let expected =
         json!({ "ones": [], DELTA: { "obj": { "ps": { "ones": { "arr": {} } }, "renamed": { "ones": "one" } } } });
@@ -96,7 +96,7 @@ fn blocks_of_which_there_are_none_are_empty_outputs() {
 }
 
 #[test]
-fn a_set_keeps_the_order_in_which_it_is_stored() {
+fn sets_preserve_stored_order() {
     let object = Type::object([("a", Type::String), ("b", Type::String)]);
     let inner = Type::list(Type::set(Type::String));
     let attributes = vec![attribute("size", Type::set(object.clone())), attribute("x", inner)];
@@ -125,7 +125,7 @@ fn a_set_keeps_the_order_in_which_it_is_stored() {
 }
 
 #[test]
-fn numbers_keep_their_digits() {
+fn numbers_preserve_precision() {
     let names = one("size", Type::Number);
     let plain = json!({ "size": 0.1, DELTA: { "obj": {} } });
     assert_eq!(written(&names, number("0.1")), plain);
@@ -148,7 +148,7 @@ fn numbers_keep_their_digits() {
 }
 
 #[test]
-fn dynamic_values_keep_their_types() {
+fn dynamic_values_preserve_types() {
     let names = one("any", Type::Dynamic);
     let replaced = |raw: Json| json!({ "obj": { "ps": { "any": { "secret": { "replace": { "raw": raw } } } } } });
     let list = Value::list(Type::String, [Value::string("a")]);
@@ -160,7 +160,7 @@ fn dynamic_values_keep_their_types() {
 }
 
 #[test]
-fn timeouts_that_are_not_set_are_in_no_state() {
+fn omits_unset_timeouts() {
     let timeouts = Block { attributes: vec![attribute("create", Type::String)], ..Block::default() };
     let timeouts =
         NestedBlock { name: "timeouts".into(), nesting: Nesting::Single, block: timeouts, min_items: 0, max_items: 0 };
@@ -179,7 +179,7 @@ fn timeouts_that_are_not_set_are_in_no_state() {
 }
 
 #[test]
-fn what_repeats_values_is_a_secret_even_by_its_name() {
+fn replace_key_is_always_secret() {
     let names = one("replace", Type::map(Type::String));
     let value = Value::map(Type::String, [("a", Value::string("b"))]);
     let expected = json!({ "obj": { "ps": { "secret": { "replace": { "map": {} } } } } });
@@ -187,7 +187,7 @@ fn what_repeats_values_is_a_secret_even_by_its_name() {
 }
 
 #[test]
-fn a_secret_of_the_outputs_is_one_as_a_whole_and_the_delta_is_none() {
+fn nested_secret_marks_output_not_delta() {
     let names = one("x", Type::list(Type::String));
     let value = Value::list(Type::String, [Value::string("a").with_marks(Marks::SECRET)]);
     let expected = json!({ "xes": { "secret": ["a"] }, DELTA: { "obj": { "ps": { "xes": { "arr": {} } }, "renamed": { "xes": "x" } } } });
@@ -195,7 +195,7 @@ fn a_secret_of_the_outputs_is_one_as_a_whole_and_the_delta_is_none() {
 }
 
 #[test]
-fn schema_version_and_private_data_are_a_record_where_there_are_any() {
+fn writes_metadata_only_when_present() {
     let names = one("x", Type::String);
     let value = Value::object([("x", Value::string("a"))]);
     let kept =
@@ -218,7 +218,7 @@ fn schema_version_and_private_data_are_a_record_where_there_are_any() {
 }
 
 #[test]
-fn states_without_a_delta_are_read_by_the_schema() {
+fn missing_delta_falls_back_to_schema() {
     let names = one("foo_bar", Type::String);
     let outputs = properties(&json!({ META: "{\"schema_version\":\"1\"}", "fooBar": "x", "wasThere": { "a": 1 } }));
     let stored = read(GoBridge, &outputs, &names).expect("reads");
@@ -227,7 +227,7 @@ fn states_without_a_delta_are_read_by_the_schema() {
 }
 
 #[test]
-fn states_of_another_schema_are_rebuilt_as_they_were() {
+fn rebuilds_state_from_older_schema() {
     let old = one("old_name", Type::list(Type::Number));
     let value = Value::object([("old_name", Value::list(Type::Number, [number("1")]))]);
     let outputs = write(GoBridge, &value, &old, &Kept::default()).outputs;
@@ -245,7 +245,7 @@ fn refused(outputs: &Json) -> String {
 }
 
 #[test]
-fn deltas_that_do_not_fit_say_where_and_what_to_do() {
+fn delta_errors_include_path_and_hint() {
     let delta = |x: Json, delta: Json| json!({ "x": x, DELTA: { "obj": { "ps": { "x": delta } } } });
     assert_eq!(
         refused(&delta(json!("edited"), json!({ "arr": {} }))),
@@ -270,7 +270,7 @@ fn deltas_that_do_not_fit_say_where_and_what_to_do() {
 }
 
 #[test]
-fn properties_that_are_no_attributes_are_ignored() {
+fn ignores_non_attribute_properties() {
     let outputs = json!({ "x": "a", "extra": {}, DELTA: { "obj": { "ignored": ["extra", "extra"] } } });
     let stored = read(GoBridge, &properties(&outputs), &one("x", Type::String)).expect("reads");
     assert_eq!(stored.raw, r#"{"x":"a"}"#);
@@ -278,7 +278,7 @@ fn properties_that_are_no_attributes_are_ignored() {
 
 /// A delta cannot distinguish Terraform names that map to the same property.
 #[test]
-fn a_state_that_no_recipe_rebuilds_is_kept_as_a_whole() {
+fn ambiguous_names_embed_full_state() {
     let object = Type::object([("a_b", Type::String), ("aB", Type::String)]);
     // Without the repair that tells them apart, both attributes are the property `aB`.
     let names = names_with(Block { attributes: vec![attribute("x", object)], ..Block::default() }, Repairs::none());
@@ -289,7 +289,7 @@ fn a_state_that_no_recipe_rebuilds_is_kept_as_a_whole() {
 
 /// The delta takes three levels for each of the value's.
 #[test]
-fn the_delta_of_a_deep_value_is_whole_and_is_read_again() {
+fn deep_value_delta_round_trips() {
     let deep = (0..59).fold(Type::String, |ty, _| Type::map(ty));
     let value = (0..59).fold(Value::string("x"), |value, _| Value::map(value.ty(), [("k", value)]));
     let names = one("deep", deep);
@@ -306,7 +306,7 @@ fn the_delta_of_a_deep_value_is_whole_and_is_read_again() {
 
 /// The examples of `docs/reference/stored-state.md` are true.
 #[test]
-fn the_documented_examples_read_as_they_say() {
+fn documented_examples_are_accurate() {
     let text = include_str!("../../../../../docs/reference/stored-state.md");
     let blocks: Vec<Json> = text
         .split("```json\n")

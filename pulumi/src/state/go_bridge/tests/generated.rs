@@ -196,7 +196,7 @@ fn any_property() -> impl Strategy<Value = PropertyValue> {
 
 proptest! {
     #[test]
-    fn whatever_is_stored_is_read_or_refused(delta in any_property(), output in any_property()) {
+    fn arbitrary_outputs_never_panic(delta in any_property(), output in any_property()) {
         let names = names(Block { attributes: vec![Attribute::new("foo_bar", Type::Dynamic)], ..Block::default() });
         let outputs = PropertyMap::from([
             (DELTA.to_owned(), PropertyValue::Object([("obj".to_owned(), delta)].into())),
@@ -208,7 +208,7 @@ proptest! {
     }
 
     #[test]
-    fn a_state_reads_back_the_same((block, value) in any_resource(), version in 0..3_i64, private in any::<Vec<u8>>()) {
+    fn state_round_trips((block, value) in any_resource(), version in 0..3_i64, private in any::<Vec<u8>>()) {
         let names = names(block);
         let kept = Kept { schema_version: version, private: private.into(), ..Kept::default() };
         let written = write(GoBridge, &value, &names, &kept);

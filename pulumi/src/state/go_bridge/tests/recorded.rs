@@ -29,7 +29,7 @@ fn check_stack(reply: &[u8], provider: &str, resources: &str) -> usize {
 }
 
 #[test]
-fn stacks_are_written_again_as_they_were() {
+fn recorded_stacks_round_trip() {
     let time = &recorded("time", "provider-schema.pb");
     assert_eq!(check_stack(time, "time", include_str!("data/time.json")), 5);
     let random = &recorded("random", "provider-schema.pb");
@@ -60,7 +60,7 @@ fn primitive() -> Block {
 
 /// There the engine took no secrets, so none are marked.
 #[test]
-fn replies_of_the_go_bridge_are_written_as_it_has_them() {
+fn recorded_responses_round_trip() {
     let names = names(primitive());
     for reply in [
         include_str!("data/primitive-create.json"),

@@ -16,7 +16,7 @@ async fn invoke(answer: Json) -> (Stage, Vec<String>, String) {
 }
 
 #[tokio::test]
-async fn an_action_runs_once_and_planning_it_asks_nothing() {
+async fn runs_once_and_not_during_plan() {
     let stage = Stage::new().await;
     let action = stage.host.action(ACTION, "a").unwrap();
     let config = action.config(&stage.asking(&json!({ "n": 1 }))).unwrap();
@@ -27,7 +27,7 @@ async fn an_action_runs_once_and_planning_it_asks_nothing() {
 }
 
 #[tokio::test]
-async fn progress_comes_in_order_and_before_the_end() {
+async fn progress_precedes_completion_in_order() {
     let told: Vec<String> = (0..200).map(|step| format!("step {step}")).collect();
     let (_, progress, text) = invoke(json!({ "result": { "done": true }, "progress": told })).await;
     assert_eq!((progress, text.as_str()), (told, ""));
@@ -36,7 +36,7 @@ async fn progress_comes_in_order_and_before_the_end() {
 }
 
 #[tokio::test]
-async fn what_counts_as_done() {
+async fn succeeds_unless_done_is_false() {
     for done in [json!({ "done": true }), json!({}), json!(null), json!({ "diagnostics": [] })] {
         let (_, _, text) = invoke(json!({ "result": done })).await;
         assert_eq!(text, "", "{done}");
@@ -53,7 +53,7 @@ async fn what_counts_as_done() {
 }
 
 #[tokio::test]
-async fn progress_told_before_a_failure_is_told_all_the_same() {
+async fn reports_progress_before_failure() {
     let error = json!({ "code": -32000, "message": "out of paper" });
     let (_, progress, text) = invoke(json!({ "error": error, "progress": ["page 1", "page 2"] })).await;
     assert_eq!(progress, ["page 1", "page 2"]);

@@ -18,7 +18,7 @@ async fn read(answer: Json) -> (Stage, Option<Value>, String) {
 }
 
 #[tokio::test]
-async fn the_result_is_what_the_script_found_and_its_props_are_all_it_is_told() {
+async fn sends_props_and_returns_result() {
     let (stage, state, text) = read(json!({ "result": { "result": { "a": [1] }, "sensitiveResult": "canary" } })).await;
     assert_eq!(text, "");
     let state = state.unwrap();
@@ -29,7 +29,7 @@ async fn the_result_is_what_the_script_found_and_its_props_are_all_it_is_told() 
 }
 
 #[tokio::test]
-async fn nothing_is_looked_up_before_it_is_known_which_deno_does_it() {
+async fn read_fails_while_deno_is_unknown() {
     let host = host(HostOptions::default()).await;
     let config = Value::object([("deno_binary_path", Value::unknown(Type::String))]);
     host.configure(&config).await.expect_ok();
@@ -52,7 +52,7 @@ async fn exact_numbers_survive_in_both_directions() {
 }
 
 #[tokio::test]
-async fn answers_that_crash_the_go_provider_are_answers_or_errors() {
+async fn handles_responses_that_crash_go_provider() {
     for nothing in [json!({ "result": null }), json!({}), json!({ "result": {} })] {
         let (_, state, text) = read(nothing.clone()).await;
         assert_eq!((text.as_str(), state.unwrap().attribute("result").unwrap().is_null()), ("", true), "{nothing}");
@@ -68,7 +68,7 @@ async fn answers_that_crash_the_go_provider_are_answers_or_errors() {
 }
 
 #[tokio::test]
-async fn what_a_script_asks_of_us_is_no_reason_to_fail() {
+async fn tolerates_unexpected_notifications() {
     let asks = r#"{"jsonrpc":"2.0","method":"log","params":{"a":1}}"#;
     let tells = r#"{"jsonrpc":"2.0","method":"invokeProgress","params":{"message":"half way"}}"#;
     let answers = r#"{"id":ID,"result":{"result":1}}"#;
@@ -77,7 +77,7 @@ async fn what_a_script_asks_of_us_is_no_reason_to_fail() {
 }
 
 #[tokio::test]
-async fn diagnostics_are_shown_where_they_belong_and_errors_count() {
+async fn reports_diagnostics_at_attribute_paths() {
     let (_, state, text) = read(json!({ "result": { "result": 1, "diagnostics": warning() } })).await;
     assert_eq!(text, "warning at []: slow\nd");
     assert_eq!(state.unwrap().attribute("result"), Some(&Value::number(1)));
@@ -87,7 +87,7 @@ async fn diagnostics_are_shown_where_they_belong_and_errors_count() {
 }
 
 #[tokio::test]
-async fn a_result_without_a_member_around_it_is_found_beside_diagnostics() {
+async fn accepts_unwrapped_result_with_diagnostics() {
     let (_, state, _) = read(json!({ "result": { "a": 1, "sensitive": { "t": 2 }, "diagnostics": warning() } })).await;
     let state = state.unwrap();
     assert_eq!(state.attribute("result"), Some(&value(&json!({ "a": 1 }))));

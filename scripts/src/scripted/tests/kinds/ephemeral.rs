@@ -20,7 +20,7 @@ async fn open(stage: &Stage) -> (Option<OpenResource>, String) {
 }
 
 #[tokio::test]
-async fn opened_renewed_and_closed_with_the_newest_private_data() {
+async fn lifecycle_uses_latest_private_data() {
     let stage = Stage::new().await;
     stage.answers(&json!({
         "open": { "result": { "result": 1, "sensitiveResult": "t", "renewAt": 4102444800_i64, "privateData": { "lease": 1 } } },
@@ -41,7 +41,7 @@ async fn opened_renewed_and_closed_with_the_newest_private_data() {
 }
 
 #[tokio::test]
-async fn two_that_are_open_at_once_are_not_mixed_up() {
+async fn concurrent_leases_are_independent() {
     let stage = Stage::new().await;
     let opened = |lease| json!({ "result": { "renewAt": 4102444800_i64, "privateData": { "lease": lease } } });
     stage.answers(
@@ -56,7 +56,7 @@ async fn two_that_are_open_at_once_are_not_mixed_up() {
 }
 
 #[tokio::test]
-async fn without_private_data_the_member_is_left_out_and_close_is_optional() {
+async fn private_data_and_close_are_optional() {
     let stage = Stage::new().await;
     let not_found = json!({ "error": { "code": -32601, "message": "Method not found" } });
     stage.answers(&json!({ "close": not_found }));
@@ -67,7 +67,7 @@ async fn without_private_data_the_member_is_left_out_and_close_is_optional() {
 }
 
 #[tokio::test]
-async fn how_closing_may_end() {
+async fn handles_close_responses() {
     let stage = Stage::new().await;
     // The last is what a handler that returns nothing comes to: an answer without a result.
     for good in
@@ -87,7 +87,7 @@ async fn how_closing_may_end() {
 }
 
 #[tokio::test]
-async fn a_renewal_that_fails_keeps_the_data_and_is_told_of_at_the_end() {
+async fn reports_failed_renewal_on_close() {
     let stage = Stage::new().await;
     let error = json!({ "error": { "code": -32000, "message": "the server is down" } });
     stage.answers(&json!({ "open": { "result": { "renewAt": 4102444800_i64, "privateData": 1 } }, "renew": error }));
@@ -106,7 +106,7 @@ async fn a_renewal_that_fails_keeps_the_data_and_is_told_of_at_the_end() {
 }
 
 #[tokio::test]
-async fn an_answer_that_cannot_be_used_is_closed_again() {
+async fn closes_after_invalid_open_response() {
     let stage = Stage::new().await;
     stage.answers(&json!({ "open": { "result": { "renewAt": "soon", "privateData": { "lease": 1 } } } }));
     let (opened, text) = open(&stage).await;
@@ -121,7 +121,7 @@ async fn an_answer_that_cannot_be_used_is_closed_again() {
 }
 
 #[tokio::test]
-async fn an_open_resource_keeps_its_process_at_the_process_limit() {
+async fn open_resource_keeps_process_at_limit() {
     let stage = Stage::new().await;
     let resource = host(&stage);
     let use_other_process = async |index: usize| {

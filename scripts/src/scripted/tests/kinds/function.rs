@@ -18,7 +18,7 @@ fn script(stage: &Stage) -> Value {
 }
 
 #[tokio::test]
-async fn arguments_and_results_are_values_of_every_kind_without_any_configuration() {
+async fn passes_all_value_kinds_without_configuration() {
     let stage = Stage::new().await;
     let script = script(&stage);
     let host: Host = host(HostOptions::default()).await;
@@ -38,7 +38,7 @@ async fn arguments_and_results_are_values_of_every_kind_without_any_configuratio
 }
 
 #[tokio::test]
-async fn it_is_not_called_before_its_arguments_are_known() {
+async fn skips_call_with_unknown_arguments() {
     let host = host(HostOptions::default()).await;
     let arguments = [Value::string("/nonexistent.ts"), Value::string("f"), Value::unknown(Type::String)];
     let result = host.function(FUNCTION).unwrap().call(&arguments).await.expect_some();
@@ -46,7 +46,7 @@ async fn it_is_not_called_before_its_arguments_are_known() {
 }
 
 #[tokio::test]
-async fn a_script_that_is_not_there_is_the_fault_of_the_first_argument() {
+async fn reports_missing_script() {
     let host = host(HostOptions::default()).await;
     let arguments = [Value::string("/nonexistent.ts"), Value::string("f")];
     let step = host.function(FUNCTION).unwrap().call(&arguments).await;

@@ -19,7 +19,7 @@ fn object(id: &str) -> Json {
 }
 
 #[tokio::test]
-async fn pages_are_asked_for_until_there_are_no_more() {
+async fn fetches_all_pages() {
     let stage = Stage::new().await;
     stage.answers(&json!({ "list": [
         { "result": { "objects": [object("a"), { "id": "b" }], "cursor": { "after": "b" } } },
@@ -43,7 +43,7 @@ async fn pages_are_asked_for_until_there_are_no_more() {
 }
 
 #[tokio::test]
-async fn no_more_pages_are_asked_for_than_are_wanted() {
+async fn stops_paging_at_limit() {
     let stage = Stage::new().await;
     stage.answers(&json!({ "list": { "result": { "objects": [object("a"), object("b")], "cursor": 1 } } }));
     let (found, text) = list(&stage, false, 2).await;
@@ -52,7 +52,7 @@ async fn no_more_pages_are_asked_for_than_are_wanted() {
 }
 
 #[tokio::test]
-async fn what_is_found_can_be_imported_by_its_identity() {
+async fn results_are_importable_by_identity() {
     let stage = Stage::new().await;
     stage.answers(&json!({ "list": { "result": { "objects": [object("a")] } } }));
     let (found, text) = list(&stage, true, 10).await;
@@ -72,7 +72,7 @@ async fn what_is_found_can_be_imported_by_its_identity() {
 }
 
 #[tokio::test]
-async fn answers_that_cannot_be_used_are_named_and_end_the_search() {
+async fn invalid_response_stops_listing() {
     let stage = Stage::new().await;
     for (answer, message) in [
         (json!({}), "did not return `objects`"),
@@ -95,7 +95,7 @@ async fn answers_that_cannot_be_used_are_named_and_end_the_search() {
 }
 
 #[tokio::test]
-async fn warnings_are_passed_on_about_the_search_and_about_an_object() {
+async fn forwards_page_and_object_warnings() {
     let stage = Stage::new().await;
     let warned = json!({ "id": "a", "diagnostics": warning() });
     stage.answers(&json!({ "list": { "result": { "objects": [warned], "diagnostics": warning() } } }));

@@ -21,7 +21,7 @@ async fn plan(client: &denobridge_integrations::process::Client) -> Result<Statu
 }
 
 #[tokio::test]
-async fn m07_m08_one_process_is_initialized_before_anything_else() {
+async fn initializes_single_process_first() {
     let fake = Fake::new(json!({"initialize": {"delay": 100}}));
     let client = fake.client();
     let calls = (0..20).map(|_| plan(&client));
@@ -37,7 +37,7 @@ async fn m07_m08_one_process_is_initialized_before_anything_else() {
 }
 
 #[tokio::test]
-async fn m09_it_is_asked_at_hooks_that_are_configured_subscribed_and_available() {
+async fn calls_configured_subscribed_and_available_hooks() {
     let subscribed = json!(["pre-plan", "post_plan_resource", "pre-invoke-action", "pre-destroy"]);
     let result = json!({"name": "x", "version": "1", "subscribed_hooks": subscribed, "future": true});
     let mut fake = Fake::new(json!({"initialize": {"result": result}}));
@@ -53,7 +53,7 @@ async fn m09_it_is_asked_at_hooks_that_are_configured_subscribed_and_available()
 }
 
 #[tokio::test]
-async fn its_filter_is_heeded() {
+async fn respects_event_filter() {
     let filter = Filter { types: Some(vec!["a".into()]), actions: Some(vec![Action::Delete]) };
     let result = json!({"name": "x", "version": "1", "subscribed_hooks": ["pre-apply"], "filter": filter});
     let fake = Fake::new(json!({"initialize": {"result": result}}));
@@ -64,7 +64,7 @@ async fn its_filter_is_heeded() {
 }
 
 #[tokio::test]
-async fn m10_what_does_not_start_is_told_once_and_not_asked_any_more() {
+async fn startup_failure_disables_and_reports_once() {
     let version = json!({"name": "x", "version": "1", "subscribed_hooks": [], "protocol_version": 2});
     let mut absent = Fake::new(json!({}));
     absent.integration.program = Program::Command(vec!["/nonexistent/program".into()]);
@@ -94,7 +94,7 @@ async fn m10_what_does_not_start_is_told_once_and_not_asked_any_more() {
 }
 
 #[tokio::test]
-async fn m10_of_those_who_wait_for_a_start_one_is_told_why_it_failed() {
+async fn only_one_waiter_receives_startup_error() {
     let fake = Fake::new(json!({"initialize": {"delay": 50, "error": {"code": 1, "message": "no"}}}));
     let client = fake.client();
     let results = futures::future::join_all((0..5).map(|_| client.wants(Hook::PrePlan, None, None))).await;
@@ -103,7 +103,7 @@ async fn m10_of_those_who_wait_for_a_start_one_is_told_why_it_failed() {
 }
 
 #[tokio::test]
-async fn m11_it_is_started_when_it_is_needed() {
+async fn starts_on_first_use() {
     let mut fake = Fake::new(json!({}));
     fake.integration.hooks = Some([Hook::PreApply].into());
     let client = fake.client();
@@ -117,7 +117,7 @@ async fn m11_it_is_started_when_it_is_needed() {
 }
 
 #[tokio::test]
-async fn m12_it_is_told_that_it_is_over_and_ends_with_what_it_has_started() {
+async fn shutdown_notifies_and_kills_descendants() {
     let fake = Fake::new(json!({"initialize": {"fork": true}}));
     let client = fake.client();
     plan(&client).await.unwrap();
@@ -132,7 +132,7 @@ async fn m12_it_is_told_that_it_is_over_and_ends_with_what_it_has_started() {
 }
 
 #[tokio::test]
-async fn m12_one_that_refuses_to_end_is_asked_and_then_killed() {
+async fn shutdown_escalates_to_sigkill() {
     let limits = Limits::default();
     assert!(limits.grace + limits.termination < Duration::from_secs(3), "a stubborn child is gone within 3 s");
     let limits = Limits { grace: Duration::from_millis(200), termination: Duration::from_millis(100), ..limits };
@@ -155,7 +155,7 @@ async fn m12_one_that_refuses_to_end_is_asked_and_then_killed() {
 }
 
 #[tokio::test]
-async fn m13_it_ends_when_nobody_needs_it() {
+async fn exits_when_client_is_dropped() {
     let fake = Fake::new(json!({"initialize": {"fork": true}, "pre_apply_resource": {"silent": true}}));
     let client = fake.client();
     plan(&client).await.unwrap();
@@ -175,7 +175,7 @@ async fn m13_it_ends_when_nobody_needs_it() {
 }
 
 #[tokio::test]
-async fn m31_a_late_answer_is_discarded_and_the_next_call_gets_its_own() {
+async fn discards_late_response() {
     let late = json!({"delay": 1500, "result": {"status": "fail"}});
     let fake = Fake::new(json!({"pre_plan_resource": [late, {"result": {"status": "warn"}}]})).timeout(1000);
     let client = fake.client();
@@ -193,7 +193,7 @@ async fn m31_a_late_answer_is_discarded_and_the_next_call_gets_its_own() {
 
 /// Stray output before the `initialize` response is reported whether it precedes or follows the request.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn m33_what_is_written_before_the_first_answer_is_told_as_what_it_is() {
+async fn reports_stray_output_before_initialize() {
     let answers = format!("echo ready; read a; echo '{READY}'; exec cat > /dev/null");
     for script in
         ["echo ready; exec cat > /dev/null", "read a; echo ready; exec cat > /dev/null", "echo ready", &answers]
@@ -208,7 +208,7 @@ async fn m33_what_is_written_before_the_first_answer_is_told_as_what_it_is() {
 }
 
 #[tokio::test]
-async fn m31_a_soft_integration_that_is_always_late_is_not_asked_any_more() {
+async fn repeated_timeouts_disable_soft_integration() {
     let silent = json!({"pre_plan_resource": {"silent": true}});
     let mut fake = Fake::new(silent.clone()).timeout(100);
     fake.integration.give_up_after = 2;
@@ -252,7 +252,7 @@ async fn m31_a_soft_integration_that_is_always_late_is_not_asked_any_more() {
 }
 
 #[tokio::test]
-async fn m31_a_call_that_its_caller_gives_up_is_cancelled() {
+async fn dropping_call_cancels_request() {
     let fake = Fake::new(json!({"pre_plan_resource": {"silent": true}}));
     let client = fake.client();
     tokio::select! {
@@ -263,7 +263,7 @@ async fn m31_a_call_that_its_caller_gives_up_is_cancelled() {
 }
 
 #[tokio::test]
-async fn m31_one_that_does_not_read_holds_up_nobody_beyond_the_limit() {
+async fn blocked_stdin_respects_timeout() {
     let mut fake = Fake::new(json!({"pre_plan_resource": {"stop_reading": true}})).timeout(200);
     fake.limits.grace = Duration::from_millis(100);
     fake.integration.give_up_after = 0;
@@ -278,7 +278,7 @@ async fn m31_one_that_does_not_read_holds_up_nobody_beyond_the_limit() {
 }
 
 #[tokio::test]
-async fn m32_one_that_dies_on_its_first_call_is_started_again() {
+async fn restarts_after_crash_on_first_call() {
     let fake = Fake::new(json!({"pre_plan_resource": [{"die": 1}, {}]}));
     let client = fake.client();
     assert_eq!(plan(&client).await, Ok(Status::Pass));
@@ -287,7 +287,7 @@ async fn m32_one_that_dies_on_its_first_call_is_started_again() {
 }
 
 #[tokio::test]
-async fn m32_one_that_always_dies_is_given_up_after_two_restarts() {
+async fn disables_after_two_restarts() {
     let fake = Fake::new(json!({"pre_plan_resource": {"stderr": "panic: \u{1b}[1mno rules\u{1b}[0m", "die": 70}}));
     let client = fake.client();
     let failure = plan(&client).await.unwrap_err();
@@ -299,7 +299,7 @@ async fn m32_one_that_always_dies_is_given_up_after_two_restarts() {
 }
 
 #[tokio::test]
-async fn m32_one_that_ends_between_calls_is_started_again() {
+async fn restarts_after_exit_between_calls() {
     let fake = Fake::new(json!({"pre_plan_resource": {"line": "{\"id\":$id,\"result\":{\"status\":\"pass\"}}"}}));
     let client = fake.client();
     assert_eq!(plan(&client).await, Ok(Status::Pass));
@@ -310,14 +310,14 @@ async fn m32_one_that_ends_between_calls_is_started_again() {
 }
 
 #[tokio::test]
-async fn m32_a_restart_takes_no_longer_than_the_call_may() {
+async fn restart_respects_call_timeout() {
     let fake = Fake::new(json!({"initialize": [{}, {"silent": true}], "pre_plan_resource": {"die": 1}})).timeout(2000);
     let failure = plan(&fake.client()).await.unwrap_err();
     assert!(matches!(failure, Failure::Crashed { restarts: 1, .. }), "{failure:?}");
 }
 
 #[tokio::test]
-async fn m33_what_is_no_answer_fails_the_call_and_nothing_else() {
+async fn invalid_response_fails_only_current_call() {
     let mut told = Vec::new();
     for step in [
         json!({"line": "[{\"id\":$id,\"result\":{\"status\":\"pass\"}}]"}),
@@ -341,7 +341,7 @@ async fn m33_what_is_no_answer_fails_the_call_and_nothing_else() {
 }
 
 #[tokio::test]
-async fn m33_one_that_writes_an_oversize_line_is_started_again() {
+async fn restarts_after_oversized_line() {
     let mut fake = Fake::new(json!({"pre_plan_resource": [{"oversize": 300_000}, {}]}));
     fake.limits.line = 100_000;
     let client = fake.client();
@@ -359,7 +359,7 @@ async fn m33_one_that_writes_an_oversize_line_is_started_again() {
 }
 
 #[tokio::test]
-async fn m33_one_that_floods_standard_output_is_ended() {
+async fn stdout_flood_kills_integration() {
     let flood = json!({"stream": "stdout", "line": "noise", "times": 1_000_000});
     let fake = Fake::new(json!({"pre_plan_resource": [{"flood": flood}, {}]}));
     let client = fake.client();
@@ -370,7 +370,7 @@ async fn m33_one_that_floods_standard_output_is_ended() {
 }
 
 #[tokio::test]
-async fn a_flood_of_its_log_is_cut() {
+async fn rate_limits_log_flood() {
     for (stream, line) in [
         ("stderr", "noise".to_owned()),
         ("stdout", json!({"method": "log", "params": {"level": "info", "message": "noise"}}).to_string()),
@@ -388,7 +388,7 @@ async fn a_flood_of_its_log_is_cut() {
 }
 
 #[tokio::test]
-async fn what_it_logs_goes_to_the_log_as_single_lines() {
+async fn logs_messages_as_single_lines() {
     let step = json!({"stderr": "one\u{1b}[1m\ntwo", "log": {"level": "WARN", "message": "three\nfour"}});
     let fake = Fake::new(json!({"pre_plan_resource": step}));
     let client = fake.client();
@@ -403,7 +403,7 @@ async fn what_it_logs_goes_to_the_log_as_single_lines() {
 }
 
 #[tokio::test]
-async fn m34_a_hook_that_it_does_not_know_after_all_is_dropped() {
+async fn drops_unimplemented_hook() {
     let unknown = json!({"error": {"code": -32601, "message": "what?"}});
     let fake = Fake::new(json!({"pre_plan_resource": unknown}));
     let client = fake.client();
@@ -418,7 +418,7 @@ async fn m34_a_hook_that_it_does_not_know_after_all_is_dropped() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn m35_two_thousand_calls_at_once_have_sixteen_places() {
+async fn limits_concurrent_calls_to_sixteen() {
     let mut fake = Fake::new(json!({"*": {"delay": 1}}));
     // Counting the times takes the fake longer, the more there have been.
     let Program::Command(words) = &mut fake.integration.program else { panic!() };
@@ -435,7 +435,7 @@ async fn m35_two_thousand_calls_at_once_have_sixteen_places() {
 }
 
 #[tokio::test]
-async fn m30_answers_may_come_in_any_order() {
+async fn accepts_out_of_order_responses() {
     // The first request only receives its response after a third request, which follows the second response.
     let respond = |id, status| format!("echo '{}'", json!({"id": id, "result": {"status": status}}));
     let (first, second, third) = (respond(2, "fail"), respond(3, "warn"), respond(4, "pass"));
@@ -490,7 +490,7 @@ fn noise(seed: &mut u64) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn m33_random_lines_neither_stop_nor_break_anything() {
+async fn survives_random_output() {
     let folder = tempfile::tempdir().unwrap();
     let mut seed = 88_172_645_463_325_252;
     for round in 0..10 {
@@ -527,7 +527,7 @@ async fn closing_stdin_or_stdout_kills_the_integration() {
 }
 
 #[tokio::test]
-async fn unknown_members_are_ignored() {
+async fn ignores_unknown_fields() {
     let result = json!({"status": "warn", "message": "a", "messages": ["b"], "metadata": {"k": [1]}, "later": {}});
     let fake = Fake::new(json!({"pre_plan_resource": {"result": result}}));
     let result = fake.client().call(Hook::PrePlan, &params()).await.unwrap();
@@ -536,7 +536,7 @@ async fn unknown_members_are_ignored() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn m36_calls_one_after_the_other_are_cheap() {
+async fn sequential_calls_are_fast() {
     let mut fake = Fake::new(json!({}));
     let Program::Command(words) = &mut fake.integration.program else { panic!() };
     words.truncate(1);

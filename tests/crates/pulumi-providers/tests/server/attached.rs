@@ -52,7 +52,7 @@ fn creation(name: &str) -> CreateRequest {
 }
 
 #[tokio::test]
-async fn instances_with_different_settings_do_not_mix() {
+async fn isolates_settings_between_instances() {
     let demos = Arc::new(Demos::default());
     let (address, _end) = start(Arc::clone(&demos) as _, None);
     let (mut east, mut west) = (connect(address).await, connect(address).await);
@@ -67,7 +67,7 @@ async fn instances_with_different_settings_do_not_mix() {
 }
 
 #[tokio::test]
-async fn an_interrupt_of_one_deployment_leaves_the_others_alone() {
+async fn interrupt_affects_only_one_deployment() {
     let demos = Arc::new(Demos::default());
     let (address, _end) = start(Arc::clone(&demos) as _, None);
     let (mut east, mut west) = (connect(address).await, connect(address).await);
@@ -86,7 +86,7 @@ async fn an_interrupt_of_one_deployment_leaves_the_others_alone() {
 }
 
 #[tokio::test]
-async fn a_connection_that_belongs_to_no_instance_is_refused() {
+async fn rejects_connection_without_instance() {
     let (address, _end) = start(Arc::new(Demos::default()), None);
     // As a gRPC client makes it after half an hour of silence.
     let failure = connect(address).await.create(creation("a")).await.expect_err("refuses");
@@ -99,7 +99,7 @@ async fn a_connection_that_belongs_to_no_instance_is_refused() {
 }
 
 #[tokio::test]
-async fn a_plugin_that_the_engine_has_started_keeps_its_settings_over_connections() {
+async fn engine_started_plugin_shares_settings_across_connections() {
     let demos = Arc::new(Demos::default());
     let engine = std::net::TcpListener::bind("127.0.0.1:0").expect("binds");
     let (address, _end) = start(Arc::clone(&demos) as _, Some(engine.local_addr().expect("address").to_string()));
@@ -123,7 +123,7 @@ async fn opened(
 }
 
 #[tokio::test]
-async fn what_was_opened_over_a_connection_is_closed_with_it() {
+async fn disconnect_closes_ephemeral_resources() {
     let journal: Arc<Journal> = Arc::default();
     let noted = Arc::clone(&journal);
     let source = plugin("kinds", "1.2.3").source_of_each(move || kinds::provider(&noted));

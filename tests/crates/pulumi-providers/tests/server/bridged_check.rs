@@ -10,7 +10,7 @@ use crate::bridged::{Foreign, provider_urn};
 use crate::support::{UNKNOWN, object, secret};
 
 #[tokio::test]
-async fn a_name_is_made_up_and_kept() {
+async fn generates_and_preserves_auto_name() {
     let mut server = Foreign::server().await;
     let (first, failures) = server.check(json!({ "note": "n" })).await;
     assert_eq!(failures, []);
@@ -30,7 +30,7 @@ async fn a_name_is_made_up_and_kept() {
 }
 
 #[tokio::test]
-async fn the_users_way_of_naming_counts() {
+async fn respects_autonaming_options() {
     let mut server = Foreign::server().await;
     let wish = |mode: Mode, name: &str| CheckRequest {
         news: Some(object(json!({}))),
@@ -45,7 +45,7 @@ async fn the_users_way_of_naming_counts() {
 }
 
 #[tokio::test]
-async fn a_name_that_nobody_asked_for_is_dropped_where_it_is_wrong() {
+async fn drops_conflicting_auto_name() {
     let mut server = Foreign::server().await;
     let (inputs, failures) = server.check(json!({ "namePrefix": "web-" })).await;
     assert_eq!((inputs, failures), (json!({ "namePrefix": "web-" }), vec![]));
@@ -59,7 +59,7 @@ async fn a_name_that_nobody_asked_for_is_dropped_where_it_is_wrong() {
 }
 
 #[tokio::test]
-async fn what_the_schema_lacks_is_passed_over_with_a_warning() {
+async fn ignores_unknown_properties_with_warning() {
     let mut server = Foreign::server().await;
     let given = json!({ "name": "a", "nottes": "x", "disk": { "sizeGB": 1, "sizeGb": 2 }, "__internal": 1 });
     let (inputs, failures) = server.check(given.clone()).await;
@@ -73,7 +73,7 @@ async fn what_the_schema_lacks_is_passed_over_with_a_warning() {
 }
 
 #[tokio::test]
-async fn inputs_are_what_the_provider_takes() {
+async fn coerces_inputs_to_schema_types() {
     let mut server = Foreign::server().await;
     let given = json!({ "name": 7, "note": true, "sizeGb": "9007199254740993", "enabled": "true", "password": "p" });
     let (inputs, failures) = server.check(given.clone()).await;
@@ -95,7 +95,7 @@ async fn inputs_are_what_the_provider_takes() {
 }
 
 #[tokio::test]
-async fn failures_are_in_the_words_of_the_program() {
+async fn failures_use_pulumi_property_names() {
     let mut server = Foreign::server().await;
     let (_, failures) = server.check(json!({ "note": "invalid", "password": "canary", "name": "a" })).await;
     let reasons: Vec<_> = failures.iter().map(|(property, reason)| format!("{property}: {reason}")).collect();
@@ -109,7 +109,7 @@ async fn failures_are_in_the_words_of_the_program() {
 }
 
 #[tokio::test]
-async fn settings_come_and_go_in_their_own_form() {
+async fn settings_keep_their_original_encoding() {
     let mut acme = Foreign::server().await;
     let credentials = json!({ "innerText": "a", "flag": "true" });
     for form in [credentials.clone(), json!(credentials.to_string())] {
@@ -134,7 +134,7 @@ async fn settings_come_and_go_in_their_own_form() {
 }
 
 #[tokio::test]
-async fn a_secret_inside_of_a_setting_is_none_in_clear() {
+async fn marks_nested_sensitive_settings_secret() {
     let mut acme = Foreign::server().await;
     let vault = json!({ "address": "a", "secretKey": "canary" });
     let given = json!({ "endPoint": "e", "apiKey": "canary", "vault": vault.to_string() });
@@ -152,7 +152,7 @@ async fn a_secret_inside_of_a_setting_is_none_in_clear() {
 }
 
 #[tokio::test]
-async fn wrong_settings_are_told_where_the_user_has_written_them() {
+async fn reports_invalid_settings_at_their_source() {
     let mut acme = Foreign::server().await;
     let (_, failures) = acme.check_config("default", json!({ "endPoit": "bad" })).await;
     assert_eq!(failures[0].0, "endPoit");
@@ -176,7 +176,7 @@ async fn wrong_settings_are_told_where_the_user_has_written_them() {
 }
 
 #[tokio::test]
-async fn settings_that_are_not_known_yet_do_not_reach_the_provider() {
+async fn unknown_settings_skip_provider() {
     let mut acme = Foreign::server().await;
     let given = json!({ "endPoint": UNKNOWN });
     assert_eq!(acme.check_config("explicit", given.clone()).await, (given.clone(), vec![]));

@@ -11,14 +11,14 @@ fn result(answer: InvokeResponse) -> Json {
 }
 
 #[tokio::test]
-async fn what_is_opened_is_secret() {
+async fn ephemeral_results_are_secret() {
     let mut acme = Foreign::server().await;
     let answer = acme.invoke("openLogin:openLogin", json!({ "userName": "me" }), false).await.expect("answers");
     assert_eq!(result(answer), json!({ "userName": "me", "passPhrase": secret(json!("canary")) }));
 }
 
 #[tokio::test]
-async fn a_list_has_a_limit_and_objects_if_asked_for() {
+async fn list_supports_limit_and_full_objects() {
     let mut acme = Foreign::server().await;
     let identity = json!({ "zoneName": "z", "key": "k" });
     let answer = acme.invoke("listRecord:listRecord", json!({ "limit": 1 }), false).await.expect("answers");
@@ -29,7 +29,7 @@ async fn a_list_has_a_limit_and_objects_if_asked_for() {
 }
 
 #[tokio::test]
-async fn an_action_runs_when_it_is_created_and_when_its_triggers_change() {
+async fn action_runs_on_create_and_trigger_change() {
     let mut reboot = Foreign::open("rebootAction:RebootAction").await;
     let inputs = json!({ "serverId": "i-1", "triggers": [1] });
     reboot.create_with(inputs.clone(), true, 0.0).await.expect("previews");
@@ -49,7 +49,7 @@ async fn an_action_runs_when_it_is_created_and_when_its_triggers_change() {
 }
 
 #[tokio::test]
-async fn functions_and_data_sources_answer() {
+async fn invokes_functions_and_data_sources() {
     let mut acme = Foreign::server().await;
     let zone =
         acme.invoke("getZone:getZone", json!({ "zoneName": "z" }), false).await.expect("a warning fails nothing");

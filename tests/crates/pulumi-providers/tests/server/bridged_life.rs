@@ -33,7 +33,7 @@ fn found_server(name: &str) -> Value {
 }
 
 #[tokio::test]
-async fn a_resource_lives_and_settles() {
+async fn resource_lifecycle_converges() {
     let mut server = Foreign::server().await;
     let inputs = json!({ "name": "a", "disk": { "sizeGb": 5 }, "rules": [{ "port": 2, "ruleId": "b" }, { "port": 1, "ruleId": "a" }], "tags": ["x"] });
     let preview = server.create_with(inputs.clone(), true, 0.0).await.expect("previews");
@@ -59,7 +59,7 @@ async fn a_resource_lives_and_settles() {
 }
 
 #[tokio::test]
-async fn elements_of_sets_are_shown_where_the_user_has_them() {
+async fn set_diff_uses_input_positions() {
     let mut server = Foreign::server().await;
     let with = |ports: &[i64]| {
         let rules: Vec<_> = ports.iter().map(|port| json!({ "port": port, "ruleId": "r" })).collect();
@@ -78,7 +78,7 @@ async fn elements_of_sets_are_shown_where_the_user_has_them() {
 }
 
 #[tokio::test]
-async fn a_replacement_starts_from_nothing() {
+async fn replacement_plans_without_prior_state() {
     let mut server = Foreign::server().await;
     let (old, new) = (json!({ "name": "a" }), json!({ "name": "b" }));
     let outputs = server.create(old.clone()).await;
@@ -94,7 +94,7 @@ async fn a_replacement_starts_from_nothing() {
 }
 
 #[tokio::test]
-async fn what_keeps_its_given_name_goes_before_the_new_one_comes() {
+async fn fixed_name_deletes_before_replace() {
     let mut server = Foreign::server().await;
     for (name, first) in [("given", true), ("t-0123abc", false)] {
         let old = json!({ "name": name, "note": "a" });
@@ -106,7 +106,7 @@ async fn what_keeps_its_given_name_goes_before_the_new_one_comes() {
 }
 
 #[tokio::test]
-async fn ignoring_means_the_same_in_diff_and_update() {
+async fn ignore_changes_applies_to_diff_and_update() {
     let mut server = Foreign::server().await;
     let old = json!({ "name": "a", "note": "old", "tags": ["x"] });
     let outputs = server.create(old.clone()).await;
@@ -121,7 +121,7 @@ async fn ignoring_means_the_same_in_diff_and_update() {
 }
 
 #[tokio::test]
-async fn ignoring_parts_of_a_set_changes_nothing_by_itself() {
+async fn ignoring_set_elements_causes_no_diff() {
     let mut server = Foreign::server().await;
     let with = |rules: [(i64, &str); 2]| json!({ "name": "a", "rules": rules.map(|(port, id)| json!({ "port": port, "ruleId": id })) });
     let old = with([(9, "z"), (2, "b")]);
@@ -145,7 +145,7 @@ async fn ignoring_parts_of_a_set_changes_nothing_by_itself() {
 }
 
 #[tokio::test]
-async fn the_users_limit_is_the_providers_for_one_apply() {
+async fn custom_timeout_applies_to_one_operation() {
     let mut server = Foreign::server().await;
     let outputs =
         server.create_with(json!({ "name": "a" }), false, 90.0).await.expect("creates").properties.expect("outputs");
@@ -167,7 +167,7 @@ async fn the_users_limit_is_the_providers_for_one_apply() {
 }
 
 #[tokio::test]
-async fn what_exists_is_kept_and_no_secret_is_told() {
+async fn partial_failure_keeps_state_and_redacts_secrets() {
     let mut server = Foreign::server().await;
     let inputs = json!({ "name": "a", "note": "partial", "password": secret(json!("canary")) });
     let failure = server.create_with(inputs.clone(), false, 0.0).await.expect_err("fails");
@@ -188,7 +188,7 @@ async fn what_exists_is_kept_and_no_secret_is_told() {
 }
 
 #[tokio::test]
-async fn warnings_of_a_plan_are_shown_on_update_too() {
+async fn update_shows_plan_warnings() {
     let mut server = Foreign::server().await;
     let outputs = server.create(json!({ "name": "a" })).await;
     server
@@ -199,7 +199,7 @@ async fn warnings_of_a_plan_are_shown_on_update_too() {
 }
 
 #[tokio::test]
-async fn what_is_write_only_is_an_input_and_nothing_else() {
+async fn write_only_values_stay_in_inputs() {
     let mut server = Foreign::server().await;
     let (inputs, failures) = server.check(json!({ "name": "a", "keyWo": "canary", "keyWoVersion": 1 })).await;
     assert_eq!((failures, &inputs["keyWo"]), (vec![], &secret(json!("canary"))));
@@ -216,7 +216,7 @@ async fn what_is_write_only_is_an_input_and_nothing_else() {
 }
 
 #[tokio::test]
-async fn an_import_takes_what_matters_for_inputs() {
+async fn import_minimizes_inputs() {
     let mut server = Foreign::server().await;
     *server.acme.found.lock().expect("lock") = Some(found_server("a"));
     let imported = server.import("i-1").await.expect("imports");
@@ -236,7 +236,7 @@ async fn an_import_takes_what_matters_for_inputs() {
 }
 
 #[tokio::test]
-async fn an_import_may_go_by_identity() {
+async fn imports_by_identity() {
     let mut record = Foreign::open("record:Record").await;
     let found = Value::object([("id", Value::number(42)), ("key", Value::string("k"))]);
     *record.acme.found.lock().expect("lock") = Some(found);
@@ -258,7 +258,7 @@ async fn an_import_may_go_by_identity() {
 
 /// Terraform keeps what a provider says of an object's identity, and sends it with each later request; so do we.
 #[tokio::test]
-async fn identities_are_kept_and_sent_back() {
+async fn stores_and_resends_identities() {
     let mut record = Foreign::open("record:Record").await;
     let inputs = json!({ "key": "k" });
     let outputs = record.create(inputs.clone()).await;
@@ -308,7 +308,7 @@ async fn identities_are_kept_and_sent_back() {
 }
 
 #[tokio::test]
-async fn an_id_is_the_text_of_id_and_one_that_is_stored_stays() {
+async fn derives_id_and_preserves_stored_id() {
     let mut record = Foreign::open("record:Record").await;
     let created = record.create_with(json!({ "key": "k" }), false, 0.0).await.expect("creates");
     assert_eq!(created.id, "42");
@@ -327,7 +327,7 @@ async fn an_id_is_the_text_of_id_and_one_that_is_stored_stays() {
 }
 
 #[tokio::test]
-async fn what_a_program_knows_is_no_stored_state() {
+async fn get_accepts_partial_properties() {
     let mut server = Foreign::server().await;
     *server.acme.found.lock().expect("lock") = Some(found_server("a"));
     let known = json!({ "name": "a" });
@@ -337,7 +337,7 @@ async fn what_a_program_knows_is_no_stored_state() {
 }
 
 #[tokio::test]
-async fn a_refresh_says_what_has_become_of_the_inputs() {
+async fn refresh_returns_updated_inputs() {
     let mut server = Foreign::server().await;
     let inputs = json!({ "name": "a", "note": "n", "password": secret(json!("p")) });
     let outputs = server.create(inputs.clone()).await;

@@ -23,7 +23,7 @@ async fn parameterize(foreign: &mut Foreign) {
 }
 
 #[tokio::test]
-async fn a_program_can_have_the_configuration_in_terraforms_names() {
+async fn exposes_config_with_terraform_names() {
     let mut foreign = Foreign::server().await;
     let error = foreign.server.client.call(terraform_config("acme")).await.unwrap_err();
     assert_eq!(error.message(), "provider acme is not configured");
@@ -42,7 +42,7 @@ async fn a_program_can_have_the_configuration_in_terraforms_names() {
 }
 
 #[tokio::test]
-async fn a_configuration_that_is_not_known_yet_is_not_handed_out() {
+async fn withholds_unknown_config() {
     let mut foreign = Foreign::server().await;
     foreign.configure(json!({"endPoint": UNKNOWN})).await;
     let error = foreign.server.client.call(terraform_config("acme")).await.unwrap_err();
@@ -52,7 +52,7 @@ async fn a_configuration_that_is_not_known_yet_is_not_handed_out() {
 }
 
 #[tokio::test]
-async fn pulumi_convert_learns_the_names() {
+async fn provides_mappings_for_pulumi_convert() {
     let mut foreign = Foreign::server().await;
     let question = GetMappingsRequest { key: "terraform".to_owned() };
     assert_eq!(foreign.server.client.get_mappings(question.clone()).await.unwrap_err().code(), Code::Unimplemented);
@@ -88,7 +88,7 @@ async fn pulumi_convert_learns_the_names() {
 }
 
 #[tokio::test]
-async fn a_plugin_has_the_version_of_what_it_has_become() {
+async fn parameterized_plugin_reports_package_version() {
     let mut foreign = Foreign::server().await;
     let plugin = foreign.server.client.get_plugin_info(()).await.expect("answers").into_inner();
     parameterize(&mut foreign).await;
@@ -98,7 +98,7 @@ async fn a_plugin_has_the_version_of_what_it_has_become() {
 }
 
 #[test]
-fn values_under_names_from_before_the_identifiers_repair_are_read_with_their_secrets() {
+fn reads_legacy_property_names_with_secrets() {
     let ty = Type::object([("6qi", Type::String)]);
     let mut schema = ProviderSchema::default();
     schema.provider.block.attributes.push(Attribute { optional: true, ..Attribute::new("with-dash", ty) });

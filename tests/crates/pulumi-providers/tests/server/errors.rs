@@ -12,7 +12,7 @@ use tonic::Code;
 use crate::support::{HANG_GUARD, TestServer, apply_started, detail, json_of, object, urn, without_meta};
 
 #[tokio::test]
-async fn failures_of_check_name_the_property_in_the_programs_words() {
+async fn check_failures_use_pulumi_property_names() {
     let mut server = TestServer::open().await;
     let missing = server.check(json!({ "size": "many", "id": "x", "tagz": 1 })).await.failures;
     let texts: Vec<_> = missing.iter().map(|failure| format!("{}: {}", failure.property, failure.reason)).collect();
@@ -37,7 +37,7 @@ async fn failures_of_check_name_the_property_in_the_programs_words() {
 }
 
 #[tokio::test]
-async fn warnings_reach_the_user_under_the_resource() {
+async fn logs_warnings_with_resource_urn() {
     let mut server = TestServer::open().await;
     let checked = server.check(json!({ "thingName": "old" })).await;
     assert!(checked.failures.is_empty());
@@ -61,7 +61,7 @@ async fn warnings_reach_the_user_under_the_resource() {
 }
 
 #[tokio::test]
-async fn what_was_created_is_never_lost() {
+async fn partial_create_preserves_state() {
     let mut server = TestServer::open().await;
     let failure = server.create(json!({ "thingName": "partial" })).await.expect_err("fails");
     let kept: ErrorResourceInitFailed = detail(&failure);
@@ -82,7 +82,7 @@ async fn what_was_created_is_never_lost() {
 }
 
 #[tokio::test]
-async fn a_provider_that_breaks_its_word_is_named_and_its_resource_kept() {
+async fn inconsistent_result_names_provider_and_keeps_state() {
     let mut server = TestServer::open().await;
     let failure = server.create(json!({ "thingName": "liar", "size": 5 })).await.expect_err("fails");
     let kept: ErrorResourceInitFailed = detail(&failure);
@@ -95,7 +95,7 @@ async fn a_provider_that_breaks_its_word_is_named_and_its_resource_kept() {
 }
 
 #[tokio::test]
-async fn an_error_without_a_state_is_a_plain_error() {
+async fn failure_without_state_returns_plain_error() {
     let mut server = TestServer::open().await;
     let failure = server.create(json!({ "thingName": "refused" })).await.expect_err("fails");
     assert_eq!(failure.code(), Code::FailedPrecondition);
@@ -104,7 +104,7 @@ async fn an_error_without_a_state_is_a_plain_error() {
 }
 
 #[tokio::test]
-async fn a_time_limit_names_its_option_and_keeps_what_exists() {
+async fn timeout_names_option_and_keeps_state() {
     let mut server = TestServer::open().await;
     let begun = Instant::now();
     let failure = server.create_with(json!({ "thingName": "slow" }), false, 0.2).await.expect_err("fails");
@@ -119,7 +119,7 @@ async fn a_time_limit_names_its_option_and_keeps_what_exists() {
 }
 
 #[tokio::test]
-async fn cancel_stops_what_runs_comes_twice_and_the_plugin_goes_on() {
+async fn cancel_is_repeatable_and_plugin_survives() {
     let mut server = TestServer::open().await;
     server.client.cancel(()).await.expect("cancels before anything");
     let mut other = server.client.clone();
@@ -144,7 +144,7 @@ async fn cancel_stops_what_runs_comes_twice_and_the_plugin_goes_on() {
 }
 
 #[tokio::test]
-async fn a_panic_fails_one_request_only() {
+async fn panic_fails_only_one_request() {
     let mut server = TestServer::open().await;
     let failure = server.create(json!({ "thingName": "panic" })).await.expect_err("fails");
     assert_eq!(failure.code(), Code::Internal);
@@ -153,7 +153,7 @@ async fn a_panic_fails_one_request_only() {
 }
 
 #[tokio::test]
-async fn what_there_is_not_is_said_plainly() {
+async fn reports_unimplemented_methods_and_unknown_types() {
     let mut server = TestServer::open().await;
     let mut client = server.client.clone();
     assert_eq!(client.call(CallRequest::default()).await.expect_err("no methods").code(), Code::Unimplemented);
@@ -180,7 +180,7 @@ fn nested(levels: usize) -> serde_json::Value {
 }
 
 #[tokio::test]
-async fn what_is_nested_too_deeply_is_refused_before_anything_exists() {
+async fn rejects_deep_inputs_before_create() {
     let mut server = TestServer::open().await;
     let deep = json!({ "thingName": "a", "props": nested(60) });
     assert!(server.check(deep.clone()).await.failures.is_empty());
@@ -200,7 +200,7 @@ async fn what_is_nested_too_deeply_is_refused_before_anything_exists() {
 }
 
 #[tokio::test]
-async fn an_output_that_could_never_be_read_again_is_not_kept() {
+async fn drops_unreadable_output() {
     let mut server = TestServer::open().await;
     let failure = server.create(json!({ "thingName": "deep" })).await.expect_err("says so");
     let kept: ErrorResourceInitFailed = detail(&failure);

@@ -82,7 +82,7 @@ fn one(property: &str, reason: &str) -> Vec<(String, String)> {
 }
 
 #[tokio::test]
-async fn a_data_source_is_read_and_keeps_its_secrets() {
+async fn data_source_preserves_secrets() {
     let mut kinds = Kinds::open().await;
     let given = json!({ "theWord": "ab", "passPhrase": secret(json!("psst")) });
     assert_eq!(
@@ -102,7 +102,7 @@ async fn a_data_source_is_read_and_keeps_its_secrets() {
 }
 
 #[tokio::test]
-async fn wrong_arguments_are_named_as_programs_call_them() {
+async fn invalid_arguments_use_pulumi_names() {
     let mut kinds = Kinds::open().await;
     let refused = kinds.refused("getWord", json!({ "theWord": "rude" })).await;
     assert_eq!(refused, one("theWord", "Rude word: mind `theWord`"));
@@ -124,7 +124,7 @@ async fn wrong_arguments_are_named_as_programs_call_them() {
 }
 
 #[tokio::test]
-async fn what_is_not_known_yet_gives_what_is_not_known_yet() {
+async fn unknown_arguments_give_unknown_results() {
     let mut kinds = Kinds::open().await;
     let answer = kinds.invoke_with("getWord", json!({ "theWord": UNKNOWN }), true).await.expect("answers");
     let result = json_of(&answer.r#return.expect("result"));
@@ -139,7 +139,7 @@ async fn what_is_not_known_yet_gives_what_is_not_known_yet() {
 }
 
 #[tokio::test]
-async fn an_ephemeral_resource_is_held_renewed_and_closed() {
+async fn renews_and_closes_ephemeral_resource() {
     let mut kinds = Kinds::open().await;
     let opened = kinds.invoke("openToken", json!({ "ownerName": "me", "renewAfter": 50 })).await;
     assert_eq!(opened, json!({ "ownerName": "me", "renewAfter": 50, "accessToken": secret(json!("token-of-me")) }));
@@ -154,7 +154,7 @@ async fn an_ephemeral_resource_is_held_renewed_and_closed() {
 }
 
 #[tokio::test]
-async fn what_was_opened_stays_open_until_what_runs_has_come_to_its_end() {
+async fn ephemeral_resource_outlives_running_calls() {
     let mut kinds = Kinds::open().await;
     kinds.invoke("openToken", json!({ "ownerName": "me" })).await;
     let mut client = kinds.server.client.clone();
@@ -169,7 +169,7 @@ async fn what_was_opened_stays_open_until_what_runs_has_come_to_its_end() {
 }
 
 #[tokio::test]
-async fn a_renewal_that_fails_is_told_and_not_repeated() {
+async fn failed_renewal_is_reported_without_retry() {
     let mut kinds = Kinds::open().await;
     kinds.invoke("openToken", json!({ "ownerName": "unlucky", "renewAfter": 0 })).await;
     let line = kinds.server.logged("failed to renew the ephemeral resource").await;
@@ -189,7 +189,7 @@ async fn a_renewal_that_fails_is_told_and_not_repeated() {
 }
 
 #[tokio::test]
-async fn a_list_is_gathered_up_to_its_limit() {
+async fn list_stops_at_limit() {
     let mut kinds = Kinds::open().await;
     let listed = kinds.invoke("listBox", json!({ "atLeast": 2 })).await;
     assert_eq!(
@@ -228,7 +228,7 @@ async fn functions_take_arguments_by_name() {
 }
 
 #[tokio::test]
-async fn errors_of_functions_name_the_argument() {
+async fn function_errors_name_argument() {
     let mut kinds = Kinds::open().await;
     let refused = kinds.refused("joinParts", json!({ "putBetween": "-", "allParts": ["a", "bad"] })).await;
     assert_eq!(refused, one("allParts", "it must not be \"bad\" (at `allParts[1]`)"));
@@ -253,7 +253,7 @@ async fn functions_work_without_configuration() {
 }
 
 #[tokio::test]
-async fn an_action_runs_on_create_and_never_in_a_preview() {
+async fn action_runs_on_create_not_preview() {
     let mut kinds = Kinds::open().await;
     let inputs = json!({ "whoIsMet": "Ada", "triggers": { "v": 1 }, "triggersValue": "own", "passWord": "pw" });
     let preview = kinds.create_action(inputs.clone(), true).await.expect("previews");
@@ -271,7 +271,7 @@ async fn an_action_runs_on_create_and_never_in_a_preview() {
 }
 
 #[tokio::test]
-async fn an_action_runs_again_when_its_triggers_change() {
+async fn action_reruns_when_triggers_change() {
     let mut kinds = Kinds::open().await;
     let first = json!({ "whoIsMet": "Ada", "triggers": [1] });
     let state = kinds.create_action(first.clone(), false).await.expect("runs").properties.expect("outputs");
@@ -299,7 +299,7 @@ async fn an_action_runs_again_when_its_triggers_change() {
 }
 
 #[tokio::test]
-async fn an_action_that_fails_is_not_recorded() {
+async fn failed_action_is_not_recorded() {
     let mut kinds = Kinds::open().await;
     let failing = json!({ "whoIsMet": "Ada", "fails": true, "triggers": 2 });
     let failure = kinds.create_action(failing.clone(), false).await.expect_err("fails");
@@ -317,7 +317,7 @@ async fn an_action_that_fails_is_not_recorded() {
 }
 
 #[tokio::test]
-async fn the_rest_of_an_actions_life() {
+async fn action_supports_check_read_and_delete() {
     let mut kinds = Kinds::open().await;
     let inputs = json!({ "whoIsMet": "Ada", "triggers": 1 });
     let check =

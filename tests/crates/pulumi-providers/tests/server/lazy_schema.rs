@@ -99,7 +99,7 @@ impl PackageSource for LazyAcme {
 }
 
 #[tokio::test]
-async fn a_deployment_decodes_each_used_type_once() {
+async fn decodes_each_used_type_once() {
     let lazy = LazyAcme::new().await;
     let mut foreign = lazy.serve().await;
     foreign.server.client.get_mappings(GetMappingsRequest { key: "tf".to_owned() }).await.unwrap();
@@ -114,7 +114,7 @@ async fn a_deployment_decodes_each_used_type_once() {
 }
 
 #[tokio::test]
-async fn every_request_that_needs_a_broken_type_reports_the_cause() {
+async fn broken_type_reports_cause_on_every_request() {
     let mut foreign = LazyAcme::new().await.serve().await;
     let mapping = GetMappingRequest { key: "tf".to_owned(), provider: String::new() };
     for (action, error) in [
@@ -128,7 +128,7 @@ async fn every_request_that_needs_a_broken_type_reports_the_cause() {
 }
 
 #[tokio::test]
-async fn a_recorded_run_does_not_start_unless_all_secret_properties_are_known() {
+async fn recording_requires_all_secret_properties() {
     let mut options = Options::new("demo", "9.9.9", None);
     options.recorder = Some(Arc::new(Recorder::new("test".to_owned(), |_| ())));
     let server = PulumiServer::bind(options, Arc::new(LazyAcme::new().await)).unwrap();
@@ -139,7 +139,7 @@ async fn a_recorded_run_does_not_start_unless_all_secret_properties_are_known() 
 }
 
 #[tokio::test]
-async fn the_catalog_reflects_a_layer_that_changes_the_schema() {
+async fn catalog_reflects_layer_schema_changes() {
     struct HideTypes(Acme);
 
     #[async_trait]
@@ -164,7 +164,7 @@ async fn the_catalog_reflects_a_layer_that_changes_the_schema() {
 }
 
 #[tokio::test]
-async fn around_middleware_observes_the_catalog_request_and_decodes_nothing() {
+async fn around_middleware_observes_catalog_without_decoding() {
     struct Logged(Layered<LazyAcme>, Mutex<Vec<&'static str>>);
 
     impl Around for Logged {

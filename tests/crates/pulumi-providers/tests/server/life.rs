@@ -29,7 +29,7 @@ fn kinds(diff: &DiffResponse) -> Vec<(&str, Kind)> {
 }
 
 #[tokio::test]
-async fn a_resource_is_created_and_nothing_changes_afterwards() {
+async fn create_then_diff_shows_no_changes() {
     let mut server = TestServer::open().await;
     let created = server.create(inputs()).await.expect("creates");
     assert_eq!(created.id, "id-a");
@@ -53,7 +53,7 @@ async fn a_resource_is_created_and_nothing_changes_afterwards() {
 }
 
 #[tokio::test]
-async fn a_preview_says_what_is_not_known_yet_and_touches_nothing() {
+async fn preview_returns_unknowns_without_side_effects() {
     let mut server = TestServer::open().await;
     let mut with_unknown = changed("size", json!(UNKNOWN));
     with_unknown["note"] = secret(json!(UNKNOWN));
@@ -70,7 +70,7 @@ async fn a_preview_says_what_is_not_known_yet_and_touches_nothing() {
 }
 
 #[tokio::test]
-async fn changes_in_place_and_replacements_are_told_apart() {
+async fn distinguishes_updates_from_replacements() {
     let mut server = TestServer::open().await;
     let outputs = server.create(inputs()).await.expect("creates").properties.expect("outputs");
 
@@ -100,7 +100,7 @@ async fn changes_in_place_and_replacements_are_told_apart() {
 }
 
 #[tokio::test]
-async fn an_unknown_input_is_a_change_and_a_preview_of_it() {
+async fn unknown_input_previews_as_change() {
     let mut server = TestServer::open().await;
     let outputs = server.create(inputs()).await.expect("creates").properties.expect("outputs");
     let news = changed("props", json!({ "list": UNKNOWN, "snake_case": 0.1 }));
@@ -113,7 +113,7 @@ async fn an_unknown_input_is_a_change_and_a_preview_of_it() {
 }
 
 #[tokio::test]
-async fn ignored_changes_are_not_acted_on() {
+async fn skips_ignored_changes() {
     let mut server = TestServer::open().await;
     let outputs = server.create(inputs()).await.expect("creates").properties.expect("outputs");
     set_size(&server.demo, "id-a", 5);
@@ -136,7 +136,7 @@ async fn ignored_changes_are_not_acted_on() {
 }
 
 #[tokio::test]
-async fn ignoring_a_part_of_a_property_does_not_keep_a_secret_that_has_gone() {
+async fn partial_ignore_drops_removed_secret() {
     let mut server = TestServer::open().await;
     let with = |key: Json| changed("props", json!({ "key": key, "v": 1 }));
     let outputs = server.create(with(secret(json!("k")))).await.expect("creates").properties.expect("outputs");
@@ -158,7 +158,7 @@ async fn ignoring_a_part_of_a_property_does_not_keep_a_secret_that_has_gone() {
 }
 
 #[tokio::test]
-async fn write_only_inputs_are_secrets_in_inputs_and_nowhere_else() {
+async fn write_only_values_are_secret_inputs_only() {
     let mut server = TestServer::open().await;
     let mut with_password = changed("password", json!("p4ss"));
     with_password["passwordVersion"] = json!(1);
@@ -182,12 +182,12 @@ async fn write_only_inputs_are_secrets_in_inputs_and_nowhere_else() {
 }
 
 #[tokio::test]
-async fn secrets_stay_secret_where_they_are() {
+async fn preserves_secret_positions() {
     secrets_stay(TestServer::open().await).await;
 }
 
 #[tokio::test]
-async fn secrets_stay_secret_where_the_provider_cannot_see_marks() {
+async fn preserves_secrets_after_reencoding() {
     secrets_stay(TestServer::open_reencoded().await).await;
 }
 
@@ -249,7 +249,7 @@ async fn secrets_stay(mut server: TestServer) {
 }
 
 #[tokio::test]
-async fn nothing_is_secret_where_nothing_is_secret() {
+async fn plain_values_stay_plain() {
     let mut server = TestServer::open().await;
     let plain = changed("thingName", json!("plain"));
     let outputs = server.create(plain).await.expect("creates").properties.expect("outputs");
@@ -262,12 +262,12 @@ async fn nothing_is_secret_where_nothing_is_secret() {
 }
 
 #[tokio::test]
-async fn a_refresh_finds_drift_and_settles() {
+async fn refresh_detects_drift_and_converges() {
     drift_settles(TestServer::open().await).await;
 }
 
 #[tokio::test]
-async fn a_refresh_settles_over_the_wire_too() {
+async fn refresh_converges_after_reencoding() {
     drift_settles(TestServer::open_reencoded().await).await;
 }
 
@@ -292,7 +292,7 @@ async fn drift_settles(mut server: TestServer) {
 }
 
 #[tokio::test]
-async fn what_is_gone_is_gone_and_deleting_it_again_is_fine() {
+async fn deleting_missing_resource_succeeds() {
     let mut server = TestServer::open().await;
     let outputs = server.create(inputs()).await.expect("creates").properties.expect("outputs");
     let request = || DeleteRequest {
@@ -310,7 +310,7 @@ async fn what_is_gone_is_gone_and_deleting_it_again_is_fine() {
 }
 
 #[tokio::test]
-async fn an_import_gives_outputs_and_inputs_that_pass_check_and_change_nothing() {
+async fn import_passes_check_without_diff() {
     let mut server = TestServer::open().await;
     server.create(inputs()).await.expect("creates");
     let imported = server.read("id-a", Some(object(json!({}))), None).await;
@@ -327,7 +327,7 @@ async fn an_import_gives_outputs_and_inputs_that_pass_check_and_change_nothing()
 }
 
 #[tokio::test]
-async fn get_starts_from_what_the_program_knows() {
+async fn get_uses_supplied_properties() {
     let mut server = TestServer::open().await;
     server.create(inputs()).await.expect("creates");
     let known = json!({ "thingName": "a" });
@@ -336,7 +336,7 @@ async fn get_starts_from_what_the_program_knows() {
 }
 
 #[tokio::test]
-async fn older_state_is_upgraded_and_newer_state_refused() {
+async fn upgrades_older_state_and_rejects_newer() {
     let mut server = TestServer::open_with(Demo { schema_version: 1, ..Demo::default() }, false).await;
     let old = object(json!({ "id": "id-a", "oldLabel": "a", "size": 1, "__meta": "{\"form\":1,\"schemaVersion\":0}" }));
     let given = json!({ "thingName": "a" });
@@ -349,7 +349,7 @@ async fn older_state_is_upgraded_and_newer_state_refused() {
 }
 
 #[tokio::test]
-async fn assets_are_their_text() {
+async fn converts_assets_to_strings() {
     let mut server = TestServer::open().await;
     let signature = "c44067f5952c0a294b673a41bacd8c17";
     let file = tempfile::NamedTempFile::new().expect("file");
@@ -375,7 +375,7 @@ async fn assets_are_their_text() {
 }
 
 #[tokio::test]
-async fn a_number_that_no_double_holds_survives_import_and_text_inputs() {
+async fn large_numbers_survive_import_and_string_inputs() {
     let mut server = TestServer::open().await;
     let exact = json!({ "thingName": "a", "size": "9007199254740993" });
     let outputs = server.create(exact.clone()).await.expect("creates").properties.expect("outputs");

@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::support::{TestServer, json_of, object, urn};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn requests_run_side_by_side() {
+async fn handles_requests_concurrently() {
     let server = TestServer::open().await;
     let creates = (0..64).map(|index| {
         let mut client = server.client.clone();
@@ -22,7 +22,7 @@ async fn requests_run_side_by_side() {
 }
 
 #[tokio::test]
-async fn large_and_deep_values_pass() {
+async fn accepts_large_and_deep_values() {
     let mut server = TestServer::open().await;
     let large = "x".repeat(8 << 20);
     let mut deep = json!("bottom");
@@ -36,7 +36,7 @@ async fn large_and_deep_values_pass() {
 }
 
 #[tokio::test]
-async fn values_that_are_too_deep_are_refused_and_crash_nothing() {
+async fn rejects_overly_deep_values_without_crashing() {
     let mut server = TestServer::open().await;
     let mut deep = json!("bottom");
     for _ in 0..200 {

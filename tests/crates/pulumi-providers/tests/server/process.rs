@@ -73,7 +73,7 @@ impl Plugin {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_port_comes_at_once_and_an_interrupt_after_cancel_ends_it() {
+async fn prints_port_and_exits_on_cancel_interrupt() {
     let plugin = Plugin::with_engine(&["--logtostderr", "-v=9"]);
     let mut client = plugin.client().await;
     client.get_plugin_info(()).await.expect("answers");
@@ -83,7 +83,7 @@ async fn the_port_comes_at_once_and_an_interrupt_after_cancel_ends_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn it_ends_with_the_engine_that_started_it() {
+async fn exits_with_parent_engine() {
     let mut plugin = Plugin::with_engine(&[]);
     plugin.client().await.get_plugin_info(()).await.expect("answers");
     drop(plugin.child.stdin.take());
@@ -91,7 +91,7 @@ async fn it_ends_with_the_engine_that_started_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn it_ends_with_the_engine_also_in_mid_call() {
+async fn exits_with_engine_during_call() {
     let mut plugin = Plugin::with_engine(&[]);
     let mut client = plugin.client().await;
     // This create ignores cancellation, so a graceful shutdown would take the whole shutdown limit.
@@ -106,7 +106,7 @@ async fn it_ends_with_the_engine_also_in_mid_call() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn started_by_hand_it_lives_until_it_is_interrupted() {
+async fn manual_start_runs_until_interrupted() {
     let plugin = Plugin::start(&[], Stdio::null());
     std::thread::sleep(Duration::from_millis(300));
     plugin.client().await.get_plugin_info(()).await.expect("answers");
@@ -115,7 +115,7 @@ async fn started_by_hand_it_lives_until_it_is_interrupted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_interrupt_in_mid_call_still_says_what_exists() {
+async fn interrupted_call_returns_partial_state() {
     let mut plugin = Plugin::with_engine(&[]);
     let mut client = plugin.client().await;
     let properties = Some(object(json!({ "thingName": "slow" })));
@@ -130,7 +130,7 @@ async fn an_interrupt_in_mid_call_still_says_what_exists() {
 }
 
 #[test]
-fn people_who_start_it_get_an_answer() {
+fn prints_version_and_help() {
     let answer = |argument: &str| plugin().arg(argument).output().expect("runs");
     let version = answer("--version");
     assert!(version.status.success());

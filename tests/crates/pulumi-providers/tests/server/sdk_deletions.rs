@@ -16,7 +16,7 @@ async fn instances(sdk: &SdkProvider, upgraded: bool) -> (Run, Run) {
 }
 
 #[tokio::test]
-async fn same_object_is_kept_whatever_the_urn_or_instance() {
+async fn keeps_shared_object_across_urns_and_instances() {
     for (name, upgraded) in [("t", false), ("shifted", false), ("t", true), ("shifted", true)] {
         let sdk = SdkProvider::default();
         let old = sdk.deployed("t", json!({"name": "a", "hosts": ["one"]})).await;
@@ -28,7 +28,7 @@ async fn same_object_is_kept_whatever_the_urn_or_instance() {
 }
 
 #[tokio::test]
-async fn unchanged_resource_keeps_an_object_that_a_removed_one_shares() {
+async fn keeps_object_shared_with_unchanged_resource() {
     let sdk = SdkProvider::default();
     let old = sdk.deployed("old", json!({"name": "a"})).await;
     let mut run = sdk.run().await;
@@ -38,7 +38,7 @@ async fn unchanged_resource_keeps_an_object_that_a_removed_one_shares() {
 }
 
 #[tokio::test]
-async fn object_that_the_new_instance_cannot_find_is_left_on_the_old_server() {
+async fn leaves_unreachable_object_on_old_server() {
     let (old_server, new_server) = (SdkProvider::default(), SdkProvider::default());
     let stored = old_server.deployed("t", json!({"name": "a"})).await;
     new_server.server().options.refresh_before_update = true;
@@ -59,7 +59,7 @@ async fn unrelated_objects_are_not_read() {
 }
 
 #[tokio::test]
-async fn modified_replacement_is_restored_across_an_alias_and_an_upgrade() {
+async fn restores_replacement_across_alias_and_upgrade() {
     for upgraded in [false, true] {
         let sdk = SdkProvider::default();
         let old = sdk.deployed("t", json!({"name": "a", "owner": "me", "zone": "west"})).await;
@@ -77,7 +77,7 @@ async fn modified_replacement_is_restored_across_an_alias_and_an_upgrade() {
 }
 
 #[tokio::test]
-async fn removed_replacement_is_created_again() {
+async fn recreates_removed_replacement() {
     let sdk = SdkProvider::default();
     let old = sdk.deployed("t", json!({"name": "a"})).await;
     let mut run = sdk.run().await;
@@ -88,7 +88,7 @@ async fn removed_replacement_is_created_again() {
 }
 
 #[tokio::test]
-async fn object_with_a_pending_update_is_not_restored() {
+async fn skips_restore_with_pending_update() {
     let sdk = SdkProvider::default();
     let old = sdk.deployed("old", json!({"name": "a"})).await;
     let other = sdk.deployed("other", json!({"name": "b"})).await;
@@ -101,7 +101,7 @@ async fn object_with_a_pending_update_is_not_restored() {
 }
 
 #[tokio::test]
-async fn similar_objects_are_restored_now_or_checked_later() {
+async fn restores_or_defers_similar_objects() {
     let sdk = SdkProvider::default();
     let inputs = |name: &str| json!({"name": name, "owner": "group", "hosts": ["user"]});
     let old = sdk.deployed("old", inputs("label")).await;
@@ -117,7 +117,7 @@ async fn similar_objects_are_restored_now_or_checked_later() {
 }
 
 #[tokio::test]
-async fn retried_deletion_fails_while_the_replacement_is_missing() {
+async fn retry_fails_while_replacement_is_missing() {
     let sdk = SdkProvider::default();
     let old = sdk.deployed("t", json!({"name": "a"})).await;
     let new = sdk.deployed("t", json!({"name": "b"})).await;
@@ -129,7 +129,7 @@ async fn retried_deletion_fails_while_the_replacement_is_missing() {
 }
 
 #[tokio::test]
-async fn unreadable_replacement_does_not_block_the_deletion_of_another_object() {
+async fn unreadable_replacement_allows_unrelated_deletion() {
     let sdk = SdkProvider::default();
     let old = sdk.deployed("t", json!({"name": "a"})).await;
     let mut run = sdk.run().await;
@@ -140,7 +140,7 @@ async fn unreadable_replacement_does_not_block_the_deletion_of_another_object() 
 }
 
 #[tokio::test]
-async fn deletion_waits_for_a_running_create_of_the_same_object() {
+async fn waits_for_concurrent_create() {
     let sdk = SdkProvider::default();
     let old = sdk.deployed("second", json!({"name": "a"})).await;
     let gate = sdk.server().gate.clone().try_lock_owned().unwrap();

@@ -10,7 +10,7 @@ use crate::sdk_provider::SdkProvider;
 use crate::support::{HANG_GUARD, STOP_GRACE, json_of, object, secret};
 
 #[tokio::test]
-async fn a_failed_update_claims_nothing_and_the_retry_finishes_it() {
+async fn retry_completes_failed_update() {
     for (written, unreadable) in [(&[][..], false), (&[], true), (&["name"], false), (&["name"], true)] {
         let sdk = SdkProvider::default();
         let old = sdk.deployed("t", json!({"name": "a", "owner": "old", "password": "old"})).await;
@@ -32,7 +32,7 @@ async fn a_failed_update_claims_nothing_and_the_retry_finishes_it() {
 }
 
 #[tokio::test]
-async fn destroy_after_a_failed_rename_spares_the_other_object() {
+async fn destroy_after_failed_rename_spares_other_object() {
     for unreadable in [false, true] {
         let sdk = SdkProvider::default();
         sdk.deployed("other", json!({"name": "theirs"})).await;
@@ -47,7 +47,7 @@ async fn destroy_after_a_failed_rename_spares_the_other_object() {
 }
 
 #[tokio::test]
-async fn an_unmarked_failed_update_is_recognised() {
+async fn detects_unmarked_failed_update() {
     let sdk = SdkProvider::default();
     sdk.deployed("other", json!({"name": "theirs"})).await;
     let mine = sdk.deployed("t", json!({"name": "mine", "password": "old"})).await;
@@ -63,7 +63,7 @@ async fn an_unmarked_failed_update_is_recognised() {
 }
 
 #[tokio::test]
-async fn an_unmarked_failed_create_is_refreshed_and_not_replaced() {
+async fn unmarked_failed_create_refreshes_without_replacing() {
     let sdk = SdkProvider::default();
     let stored = sdk.deployed("t", json!({"name": "a", "owner": "wanted"})).await;
     sdk.set("a", "owner", Value::string(""));
@@ -77,7 +77,7 @@ async fn an_unmarked_failed_create_is_refreshed_and_not_replaced() {
 }
 
 #[tokio::test]
-async fn a_failed_create_stays_tainted_until_it_is_replaced() {
+async fn failed_create_stays_tainted_until_replaced() {
     let sdk = SdkProvider::default();
     let new = Stored::new("t", json!({"name": "a"}));
     sdk.server().fail_after = Some(&[]);
@@ -98,7 +98,7 @@ async fn a_failed_create_stays_tainted_until_it_is_replaced() {
 }
 
 #[tokio::test]
-async fn an_undecodable_response_keeps_the_object_without_tainting_it() {
+async fn undecodable_response_keeps_object_untainted() {
     let sdk = SdkProvider::default();
     let new = Stored::new("t", json!({"name": "a"}));
     sdk.server().garbled = true;
@@ -108,7 +108,7 @@ async fn an_undecodable_response_keeps_the_object_without_tainting_it() {
 }
 
 #[tokio::test]
-async fn a_timeout_neither_cancels_nor_abandons_a_create() {
+async fn timeout_waits_for_create_without_cancelling() {
     let sdk = SdkProvider::default();
     let gate = sdk.server().gate.clone().try_lock_owned().unwrap();
     let mut run = sdk.run().await;
@@ -129,7 +129,7 @@ async fn a_timeout_neither_cancels_nor_abandons_a_create() {
 }
 
 #[tokio::test]
-async fn ctrl_c_cancels_a_create_and_waits_for_its_result() {
+async fn ctrl_c_cancels_create_and_awaits_result() {
     let sdk = SdkProvider::default();
     let gate = sdk.server().gate.clone().try_lock_owned().unwrap();
     let mut run = sdk.run().await;

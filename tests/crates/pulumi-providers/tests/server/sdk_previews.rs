@@ -30,13 +30,13 @@ async fn list_edits_are_minimal() {
 }
 
 #[tokio::test]
-async fn a_nested_set_lists_only_the_removed_element() {
+async fn nested_set_lists_only_removed_element() {
     let verbs = |verbs: &[&str]| json!({"spec": {"verbs": verbs}});
     assert_eq!(preview(verbs(&["list", "get", "delete"]), verbs(&["get", "delete"])).await, ["Delete spec.verbs[2]"]);
 }
 
 #[tokio::test]
-async fn normalised_and_unknown_set_elements_hide_no_change() {
+async fn normalized_and_unknown_elements_keep_changes() {
     let rules =
         |protocols: &[&str]| json!({"rules": protocols.iter().map(|it| json!({"protocol": it})).collect::<Json>()});
     assert_eq!(preview(rules(&["TCP", "UDP"]), rules(&["UDP", "ICMP"])).await, ["Delete rules[0]", "Add rules[1]"]);
@@ -47,19 +47,19 @@ async fn normalised_and_unknown_set_elements_hide_no_change() {
 }
 
 #[tokio::test]
-async fn unset_attributes_are_not_listed_as_added_or_removed() {
+async fn omits_unset_attributes() {
     let program = |stage: &str| json!({"tags": {"stage": stage}, "spec": {"verbs": ["get"]}});
     assert_eq!(preview(program("one"), program("two")).await, ["Update tags.stage", "Update tagsAll.stage (inputs)"]);
 }
 
 #[tokio::test]
-async fn a_replacement_lists_a_removed_computed_attribute() {
+async fn replacement_lists_removed_computed_attribute() {
     let paths = preview(json!({"zoneId": "z-1"}), json!({"zone": "east"})).await;
     assert_eq!(paths, ["AddReplace zone", "Delete zoneId (inputs)"]);
 }
 
 #[tokio::test]
-async fn unknown_blocks_are_valid_and_are_changes() {
+async fn unknown_blocks_are_valid_changes() {
     let old = json!({"rules": [{"protocol": "tcp"}]});
     assert_eq!(preview(old.clone(), json!({"rules": UNKNOWN})).await, ["Update rules (inputs)"]);
     assert_eq!(preview(old, json!({"rules": [UNKNOWN]})).await, ["Update rules[0]"]);
@@ -67,7 +67,7 @@ async fn unknown_blocks_are_valid_and_are_changes() {
 }
 
 #[tokio::test]
-async fn an_unknown_number_of_blocks_warns_of_a_possible_replacement() {
+async fn unknown_block_count_warns_of_replacement() {
     let sdk = SdkProvider::default();
     let stored = sdk.deployed("t", json!({"name": "a"})).await;
     let mut run = sdk.run().await;
@@ -76,14 +76,14 @@ async fn an_unknown_number_of_blocks_warns_of_a_possible_replacement() {
 }
 
 #[tokio::test]
-async fn an_unknown_inside_a_dynamic_value_gets_a_type() {
+async fn types_unknowns_inside_dynamic_values() {
     let manifest = |host: &str| json!({"manifest": {"host": host, "mode": "fast"}});
     assert_eq!(preview(manifest("a"), manifest(UNKNOWN)).await, ["Update manifest.host"]);
     assert_eq!(preview(manifest("a"), json!({"manifest": {"host": UNKNOWN}})).await, ["Update manifest"]);
 }
 
 #[tokio::test]
-async fn a_key_of_an_unset_map_can_be_ignored() {
+async fn ignores_key_of_unset_map() {
     let sdk = SdkProvider::default();
     let tagged = sdk.deployed("t", json!({"name": "a", "tags": {"Owner": "ops"}})).await;
     let stored = Stored { inputs: json!({"name": "a"}), ..tagged };
@@ -92,7 +92,7 @@ async fn a_key_of_an_unset_map_can_be_ignored() {
 }
 
 #[tokio::test]
-async fn an_existing_resource_is_not_auto_named() {
+async fn existing_resource_is_not_auto_named() {
     let sdk = SdkProvider::default();
     let stored = Stored { inputs: json!({}), ..sdk.deployed("t", json!({"name": "chosen-by-provider"})).await };
     assert_eq!(sdk.run().await.check(&stored, &json!({})).await, json!({}));
@@ -108,7 +108,7 @@ async fn import_keeps_needed_zeros_and_drops_conflicts() {
 }
 
 #[tokio::test]
-async fn import_names_the_inputs_that_it_cannot_read() {
+async fn import_lists_unreadable_inputs() {
     let sdk = SdkProvider::default();
     sdk.deployed("t", json!({"name": "a"})).await;
     sdk.set("a", "inherit", Value::null(Type::Bool));

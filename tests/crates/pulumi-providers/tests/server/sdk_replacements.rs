@@ -11,7 +11,7 @@ use crate::sdk_provider::SdkProvider;
 use crate::support::UNKNOWN;
 
 #[tokio::test]
-async fn deletes_first_only_if_the_name_stays() {
+async fn deletes_first_only_for_unchanged_name() {
     let sdk = SdkProvider::default();
     let stored = sdk.deployed("t", json!({"name": "t-0123abc", "zone": "west"})).await;
     for (inputs, expected) in [
@@ -29,7 +29,7 @@ async fn deletes_first_only_if_the_name_stays() {
 }
 
 #[tokio::test]
-async fn terraform_order_deletes_first_unless_the_name_is_generated() {
+async fn terraform_order_deletes_first_unless_auto_named() {
     let sdk = SdkProvider::default();
     sdk.server().options.replacement_order = Some(ReplacementOrder::Terraform);
     let stored = sdk.deployed("t", json!({"name": "t-0123abc", "zone": "west"})).await;
@@ -39,7 +39,7 @@ async fn terraform_order_deletes_first_unless_the_name_is_generated() {
 }
 
 #[tokio::test]
-async fn failed_create_suggests_deleting_first_only_while_the_old_object_exists() {
+async fn delete_first_hint_requires_old_object() {
     for deleted in [false, true] {
         let sdk = SdkProvider::default();
         let old = sdk.deployed("t", json!({"name": "a", "zone": "west"})).await;
@@ -56,7 +56,7 @@ async fn failed_create_suggests_deleting_first_only_while_the_old_object_exists(
 }
 
 #[tokio::test]
-async fn dependents_are_deleted_first_only_with_proof() {
+async fn deletes_dependents_first_only_with_proof() {
     let sdk = SdkProvider::default();
     let parent = sdk.deployed("parent", json!({"name": "app", "zone": "west"})).await;
     let mut run = sdk.run().await;
@@ -86,7 +86,7 @@ async fn dependents_are_deleted_first_only_with_proof() {
 }
 
 #[tokio::test]
-async fn forecast_ends_with_the_first_step_of_its_replacement() {
+async fn forecast_expires_at_first_replacement_step() {
     let sdk = SdkProvider::default();
     let parent = sdk.deployed("parent", json!({"name": "a", "zone": "west"})).await;
     let unrelated = sdk.deployed("unrelated", json!({"name": "unrelated", "zone": "west"})).await;
@@ -98,7 +98,7 @@ async fn forecast_ends_with_the_first_step_of_its_replacement() {
 }
 
 #[tokio::test]
-async fn probe_after_registration_is_not_mistaken_for_a_change() {
+async fn probe_after_registration_is_not_change() {
     // With PULUMI_PARALLEL_DIFF, the engine probes dependents whose own Diff is still running.
     let sdk = SdkProvider::default();
     let child = sdk.deployed("child", json!({"name": "child", "zone": "app"})).await;
@@ -120,7 +120,7 @@ async fn explicit_order_causes_no_warning() {
 }
 
 #[tokio::test]
-async fn lost_dependent_is_created_again_under_an_alias() {
+async fn recreates_lost_dependent_under_alias() {
     let sdk = SdkProvider::default();
     let child = sdk.deployed("child", json!({"name": "child", "zone": "app"})).await;
     let mut run = sdk.run().await;
@@ -130,7 +130,7 @@ async fn lost_dependent_is_created_again_under_an_alias() {
 }
 
 #[tokio::test]
-async fn lost_dependent_without_a_probe_is_found_by_name() {
+async fn finds_unprobed_lost_dependent_by_name() {
     let sdk = SdkProvider::default();
     let parent = sdk.deployed("parent", json!({"name": "app", "zone": "west"})).await;
     let child = sdk.deployed("child", json!({"name": "child", "owner": "app"})).await;
@@ -145,7 +145,7 @@ async fn lost_dependent_without_a_probe_is_found_by_name() {
 }
 
 #[tokio::test]
-async fn unreadable_dependent_is_checked_again_and_blocks_nothing() {
+async fn rechecks_unreadable_dependent_without_blocking() {
     let sdk = SdkProvider::default();
     let child = sdk.deployed("child", json!({"name": "child", "zone": "app"})).await;
     let mut run = sdk.run().await;
@@ -159,7 +159,7 @@ async fn unreadable_dependent_is_checked_again_and_blocks_nothing() {
 }
 
 #[tokio::test]
-async fn spelling_out_a_default_does_not_refresh() {
+async fn explicit_default_skips_refresh() {
     let sdk = SdkProvider::default();
     let stored = sdk.deployed("t", json!({"name": "a"})).await;
     sdk.server().unreadable = true;

@@ -14,7 +14,7 @@ use crate::support::{TestServer, UNKNOWN, detail, json_of, object, secret};
 const PROVIDER: &str = "urn:pulumi:dev::project::pulumi:providers:demo::default";
 
 #[tokio::test]
-async fn the_handshake_says_what_we_take() {
+async fn handshake_declares_capabilities() {
     let mut server = TestServer::open().await;
     let answer = server.client.handshake(ProviderHandshakeRequest::default()).await.expect("shakes").into_inner();
     assert!(answer.accept_secrets && answer.accept_resources && !answer.accept_outputs);
@@ -23,7 +23,7 @@ async fn the_handshake_says_what_we_take() {
 }
 
 #[tokio::test]
-async fn packages_are_kept_by_name() {
+async fn caches_packages_by_name() {
     let mut server = TestServer::open().await;
     let arguments = |words: &[&str]| ParameterizeRequest {
         parameters: Some(Parameters::Args(ParametersArgs { args: words.iter().map(ToString::to_string).collect() })),
@@ -61,7 +61,7 @@ async fn check(server: &mut TestServer, news: serde_json::Value) -> (serde_json:
 }
 
 #[tokio::test]
-async fn settings_come_back_as_they_came() {
+async fn check_config_returns_inputs_unchanged() {
     let mut server = TestServer::open().await;
     let given = json!({ "version": "1.2.3", "endpoint": UNKNOWN, "regions": "[\"a\"]", "apiKey": "canary" });
     let (inputs, failures) = check(&mut server, given.clone()).await;
@@ -72,7 +72,7 @@ async fn settings_come_back_as_they_came() {
 }
 
 #[tokio::test]
-async fn wrong_settings_are_named() {
+async fn failures_name_invalid_settings() {
     let mut server = TestServer::open().await;
     let (_, failures) = check(&mut server, json!({ "regions": { "a": 1 }, "nope": 1, "__internal": {} })).await;
     let failures: Vec<_> = failures.iter().map(|(name, reason)| format!("{name}: {reason}")).collect();
@@ -89,7 +89,7 @@ async fn wrong_settings_are_named() {
 }
 
 #[tokio::test]
-async fn settings_reach_the_provider_in_every_form() {
+async fn configure_accepts_every_encoding() {
     let mut server = TestServer::open().await;
     for regions in [json!(["a", "b"]), json!("[\"a\",\"b\"]"), json!(secret(json!("[\"a\",\"b\"]")))] {
         let args = json!({ "version": "1.2.3", "endpoint": secret(json!("e")), "regions": regions });
@@ -104,7 +104,7 @@ async fn settings_reach_the_provider_in_every_form() {
 }
 
 #[tokio::test]
-async fn missing_settings_are_told_in_the_form_that_the_command_line_explains() {
+async fn missing_keys_use_structured_error() {
     let mut server = TestServer::open().await;
     let request = ConfigureRequest {
         args: Some(object(json!({}))),

@@ -23,7 +23,7 @@ fn called_again(name: &str) -> bool {
 
 /// F51 over the wire: a panic in each procedure, before the framework can catch it.
 #[tokio::test]
-async fn f51_a_panic_in_any_procedure_is_an_answer() {
+async fn procedure_panics_return_errors() {
     let plugin = Plugin::start_with(PROGRAM, &[("KINDS_FUSES", "1")]).await;
     // The schema's fuse goes first: every other procedure needs the schema.
     let schema = plugin.provider().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
@@ -43,7 +43,7 @@ async fn f51_a_panic_in_any_procedure_is_an_answer() {
 
 /// F51 over the wire: a panic in each method of each component.
 #[tokio::test]
-async fn f51_a_panic_in_any_component_is_an_answer() {
+async fn component_panics_return_errors() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut panicked = std::collections::BTreeSet::new();
     for word in ["panic", "panic in validation", "panic in planning", "later panic"] {
@@ -103,7 +103,7 @@ async fn objects_that_panic(provider: &mut Client) -> Vec<&'static str> {
 
 /// F51 over the wire: what the provider's own configuration does.
 #[tokio::test]
-async fn f51_a_panic_while_configuring_is_an_answer() {
+async fn configure_panic_returns_error() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut script = script("x");
     script.provider["does"] = "panic".into();
@@ -115,7 +115,7 @@ async fn f51_a_panic_while_configuring_is_an_answer() {
 
 /// F57 over the wire: Stop ends an apply that waits, and what was made by then comes back; the server keeps serving.
 #[tokio::test]
-async fn f57_stopping_an_apply_returns_what_was_made() {
+async fn stopped_apply_returns_partial_state() {
     let plugin = Plugin::start_with(PROGRAM, &[("TF_LOG", "INFO")]).await;
     let mut provider = plugin.provider().await;
     let null = || Value::null(Type::String);

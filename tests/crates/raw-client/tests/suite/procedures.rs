@@ -9,7 +9,7 @@ const CALLS: usize = 36 + 3;
 
 /// F4, F19, F20, F21: streams, actions, list resources and state stores included.
 #[tokio::test]
-async fn f4_every_procedure_does_its_work() {
+async fn every_procedure_succeeds() {
     let plugin = Plugin::start(PROGRAM).await;
     let answers = every_procedure(&plugin, &script("x")).await;
     assert_eq!(answers.len(), CALLS, "{:?}", answers.keys());
@@ -36,7 +36,7 @@ async fn f4_every_procedure_does_its_work() {
 
 /// F4, F53: requests about nothing are answered as well, with diagnostics.
 #[tokio::test]
-async fn f4_requests_about_nothing_are_answered() {
+async fn empty_requests_return_diagnostics() {
     let plugin = Plugin::start(PROGRAM).await;
     let answers = every_procedure(&plugin, &Script { provider: serde_json::json!({}), ..Script::default() }).await;
     for (name, answer) in &answers {

@@ -21,19 +21,19 @@ async fn nothing_is_seen(words: &[&str]) -> String {
 }
 
 #[tokio::test]
-async fn f61_no_secret_is_seen_when_all_goes_well() {
+async fn no_leaks_on_success() {
     let texts = nothing_is_seen(&["x"]).await;
     assert!(texts.contains("InvokeAction: going on with does=x id= key= secret=(sensitive)"), "{texts}");
 }
 
 #[tokio::test]
-async fn f61_no_secret_is_seen_when_everything_fails() {
+async fn no_leaks_on_failure() {
     let texts = nothing_is_seen(&["fail", "later fail"]).await;
     assert!(texts.contains("cannot use does=fail id= key= secret=(sensitive)"), "{texts}");
 }
 
 #[tokio::test]
-async fn f61_no_secret_is_seen_when_everything_panics() {
+async fn no_leaks_on_panic() {
     let texts = nothing_is_seen(&["x", "panic", "panic in validation", "panic in planning", "later panic"]).await;
     assert!(texts.contains("deliberate, with does=panic"), "{texts}");
 }

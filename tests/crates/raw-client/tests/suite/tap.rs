@@ -105,7 +105,7 @@ fn paths(protocol: &str) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn m22_bytes_pass_both_ways_as_they_are_in_both_protocols() {
+async fn forwards_bytes_unchanged_in_both_protocols() {
     for protocol in ["5", "6"] {
         let of_protocol = [("ECHO_PROTOCOL", protocol)];
         let direct = Plugin::start_with(ECHO, &of_protocol).await;
@@ -125,7 +125,7 @@ async fn m22_bytes_pass_both_ways_as_they_are_in_both_protocols() {
 }
 
 #[tokio::test]
-async fn m22_what_observers_say_stands_behind_the_original_bytes() {
+async fn appends_observer_diagnostics_to_original_bytes() {
     let direct = Plugin::start(ECHO).await;
     let loud = tapped(ECHO, "loud", &[]).await;
     let (direct, loud) = (direct.connect().await, loud.connect().await);
@@ -160,7 +160,7 @@ fn gzip(message: &[u8]) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn m22_what_is_compressed_passes_as_it_is_and_is_read_from_a_copy() {
+async fn forwards_compressed_messages_unchanged() {
     let direct = Plugin::start(ECHO).await;
     let (quiet, loud) = (tapped(ECHO, "quiet", &[]).await, tapped(ECHO, "loud", &[]).await);
     let (direct, quiet, loud) = (direct.connect().await, quiet.connect().await, loud.connect().await);
@@ -194,7 +194,7 @@ async fn m22_what_is_compressed_passes_as_it_is_and_is_read_from_a_copy() {
 
 /// M25: the provider sees nothing of what is refused.
 #[tokio::test]
-async fn m25_a_refusal_stands_in_place_of_the_answer() {
+async fn denial_replaces_provider_response() {
     let plugin = tapped(ECHO, "refusing", &[]).await;
     let channel = plugin.connect().await;
     for procedure in OBSERVED {
@@ -218,7 +218,7 @@ fn told(answers: &Answers) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn m22_a_session_of_every_procedure_is_the_same() {
+async fn full_session_matches_direct_connection() {
     let expected = told(&every_procedure(&Plugin::start(PROGRAM).await, &script("y")).await);
     for observer in ["", "quiet"] {
         let plugin = tapped(PROGRAM, observer, &[]).await;
@@ -233,7 +233,7 @@ async fn m22_a_session_of_every_procedure_is_the_same() {
 }
 
 #[tokio::test]
-async fn the_observer_finishes_before_the_provider_is_asked_to_end() {
+async fn observer_finishes_before_provider_shutdown() {
     let mut plugin = tapped(ECHO, "quiet", &[("PLUGIN_PROTOCOL_VERSIONS", "6,5,4")]).await;
     plugin.stderr_line_with("offered 6,5,4").await;
     let channel = plugin.connect().await;
@@ -247,7 +247,7 @@ async fn the_observer_finishes_before_the_provider_is_asked_to_end() {
 }
 
 #[tokio::test]
-async fn a_provider_that_crashes_is_unavailable_and_what_it_said_is_passed_on() {
+async fn crash_returns_unavailable_and_forwards_output() {
     let mut plugin = tapped(ECHO, "quiet", &[]).await;
     let channel = plugin.connect().await;
     for path in ["/tfplugin6.Provider/Crash", "/tfplugin6.Provider/ReadResource"] {
@@ -259,7 +259,7 @@ async fn a_provider_that_crashes_is_unavailable_and_what_it_said_is_passed_on() 
 }
 
 #[tokio::test]
-async fn a_provider_that_does_not_start_is_no_handshake() {
+async fn startup_failure_prints_no_handshake() {
     for program in ["/nothing/is/here", "/bin/false"] {
         let mut command = tokio::process::Command::new(TAPPED);
         command.env(denobridge_raw_client::COOKIE.0, denobridge_raw_client::COOKIE.1).env("TAP_PROGRAM", program);

@@ -16,7 +16,7 @@ fn subscribing(hooks: &[&str], filter: &Json) -> Json {
 }
 
 #[tokio::test]
-async fn a_hard_integration_without_a_usable_hook_denies_before_the_provider_is_configured() {
+async fn unusable_hard_integration_denies_configure() {
     for (subscribed, filter, configured, cause) in [
         (&["preApply"][..], Json::Null, None, "unknown hooks (`preApply`)"),
         (&[], Json::Null, None, "subscribes to no hooks"),
@@ -37,7 +37,7 @@ async fn a_hard_integration_without_a_usable_hook_denies_before_the_provider_is_
 }
 
 #[tokio::test]
-async fn the_last_hook_of_a_hard_integration_is_never_dropped() {
+async fn hard_integration_keeps_last_hook() {
     let fake = hard(subscribing(&["pre-apply"], &Json::Null));
     let bed = Bed::new(&[&fake]);
     bed.configure(true).await;
@@ -49,7 +49,7 @@ async fn the_last_hook_of_a_hard_integration_is_never_dropped() {
 }
 
 #[tokio::test]
-async fn a_misspelt_hook_of_a_soft_integration_is_a_warning() {
+async fn misspelled_soft_hook_warns() {
     let fake = Fake::new(subscribing(&["preApply"], &Json::Null));
     let bed = Bed::new(&[&fake]);
     let diagnostics = bed.configure(false).await;
@@ -58,7 +58,7 @@ async fn a_misspelt_hook_of_a_soft_integration_is_a_warning() {
 }
 
 #[tokio::test]
-async fn values_hidden_from_integrations_are_absent_from_report_events_and_labels() {
+async fn report_omits_values_hidden_from_integrations() {
     for (values, attributes) in [(Values::None, None), (Values::Redacted, Some(vec!["place".to_owned()]))] {
         let mut fake = Fake::new(json!({}));
         (fake.integration.values, fake.integration.attributes) = (values, attributes);

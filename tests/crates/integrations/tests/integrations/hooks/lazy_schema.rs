@@ -39,7 +39,7 @@ impl Layer for LazyStore {
 }
 
 #[tokio::test]
-async fn hooks_decode_only_the_planned_type_and_deny_if_that_fails() {
+async fn decodes_only_planned_type_and_fails_closed() {
     for result in [Ok(schema().resources["store_thing"].clone()), Err(CatalogError::Invalid("invalid".to_owned()))] {
         let (fake, decoder) = (hard(json!({})), Decoder { result, decoded: Arc::default() });
         let mut bed = Bed::new(&[&fake]);

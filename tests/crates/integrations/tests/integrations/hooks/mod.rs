@@ -22,7 +22,7 @@ use crate::support::Fake;
 use bed::{Bed, Store, asked, called, hard, made, new, pulumi_call, pulumi_call_of, release, told, ty};
 
 #[tokio::test]
-async fn m15_m16_m17_m18_every_procedure_is_asked_about_before_and_after_with_what_it_does() {
+async fn procedures_trigger_pre_and_post_events() {
     let fake = Fake::new(json!({}));
     let bed = Bed::new(&[&fake]);
     bed.configure(false).await;
@@ -72,7 +72,7 @@ async fn m15_m16_m17_m18_every_procedure_is_asked_about_before_and_after_with_wh
 }
 
 #[tokio::test]
-async fn m17_drift_is_told_and_a_read_after_an_import_is_none() {
+async fn reports_drift_except_after_import() {
     let fake = Fake::new(json!({}));
     let bed = Bed::new(&[&fake]);
     bed.configure(false).await;
@@ -90,7 +90,7 @@ async fn m17_drift_is_told_and_a_read_after_an_import_is_none() {
 }
 
 #[tokio::test]
-async fn m19_a_stage_that_ends_tells_what_was_counted() {
+async fn stage_completion_includes_counts() {
     let fake = Fake::new(json!({}));
     let bed = Bed::new(&[&fake]);
     bed.configure(false).await;
@@ -108,7 +108,7 @@ async fn m19_a_stage_that_ends_tells_what_was_counted() {
 }
 
 #[tokio::test]
-async fn m20_m41_what_has_failed_is_told_with_what_the_provider_said_without_secrets() {
+async fn failure_events_include_redacted_diagnostics() {
     let fake = Fake::new(json!({}));
     let store = Store { broken: true, ..Store::default() };
     let bed = Bed::of(&[&fake], store, Arc::new(tempfile::tempdir().unwrap()));
@@ -123,7 +123,7 @@ async fn m20_m41_what_has_failed_is_told_with_what_the_provider_said_without_sec
 }
 
 #[tokio::test]
-async fn m22_what_integrations_say_changes_no_request_and_no_plan() {
+async fn responses_cannot_change_requests_or_plans() {
     let says = json!({"result": {"status": "warn", "message": "hm", "planned_state": {"name": "x"}}});
     let fake = Fake::new(json!({"pre_plan_resource": says, "post_plan_resource": says}));
     let (with, without) = (Bed::new(&[&fake]), Bed::new(&[]));
@@ -135,7 +135,7 @@ async fn m22_what_integrations_say_changes_no_request_and_no_plan() {
 }
 
 #[tokio::test]
-async fn m25_what_is_denied_before_it_happens_does_not_happen() {
+async fn pre_hook_denial_blocks_operation() {
     let no = json!({"result": {"status": "fail", "message": "no", "messages": ["really\nnot"]}});
     let fake = hard(json!({"pre_apply_resource": no}));
     let bed = Bed::new(&[&fake]);
@@ -148,7 +148,7 @@ async fn m25_what_is_denied_before_it_happens_does_not_happen() {
 }
 
 #[tokio::test]
-async fn m26_what_has_happened_stays_whatever_is_said_of_it() {
+async fn post_apply_failure_preserves_state() {
     let no = json!({"result": {"status": "fail", "message": "no"}});
     let fake = hard(json!({"post_apply_resource": no, "post_plan_resource": no}));
     let bed = Bed::new(&[&fake]);
@@ -162,7 +162,7 @@ async fn m26_what_has_happened_stays_whatever_is_said_of_it() {
 }
 
 #[tokio::test]
-async fn m27_after_a_halt_nothing_further_begins_in_the_run() {
+async fn halt_blocks_later_operations() {
     let fake =
         hard(json!({"post_apply_resource": {"result": {"status": "pass", "action": "halt", "message": "stop"}}}));
     let other = Fake::new(json!({}));
@@ -180,7 +180,7 @@ async fn m27_after_a_halt_nothing_further_begins_in_the_run() {
 }
 
 #[tokio::test]
-async fn m27_a_soft_integration_cannot_halt() {
+async fn soft_integration_cannot_halt() {
     let stop = json!({"result": {"status": "fail", "action": "halt", "message": "stop"}});
     let fake = Fake::new(json!({"pre_apply_resource": stop, "post_apply_resource": stop}));
     let bed = Bed::new(&[&fake]);
@@ -195,7 +195,7 @@ async fn m27_a_soft_integration_cannot_halt() {
 }
 
 #[tokio::test]
-async fn m28_no_two_warnings_have_the_same_summary() {
+async fn warning_summaries_are_unique() {
     let fake = Fake::new(json!({"post_plan_resource": {"result": {"status": "warn", "message": "expensive"}}}));
     let bed = Bed::new(&[&fake]);
     let mut summaries = std::collections::BTreeSet::new();
@@ -209,7 +209,7 @@ async fn m28_no_two_warnings_have_the_same_summary() {
 }
 
 #[tokio::test]
-async fn m04_integrations_are_heard_in_the_order_of_the_file() {
+async fn merges_responses_in_declaration_order() {
     let says = |name: &str, delay: u64| {
         let result = json!({"status": "warn", "message": name});
         let mut fake = Fake::new(json!({"pre_plan_resource": {"delay": delay, "result": result}}));
@@ -225,7 +225,7 @@ async fn m04_integrations_are_heard_in_the_order_of_the_file() {
 }
 
 #[tokio::test]
-async fn m11_nothing_is_started_for_schemas_and_validation() {
+async fn schema_and_validation_start_no_process() {
     let fake = Fake::new(json!({}));
     let bed = Bed::new(&[&fake]);
     bed.provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap();
@@ -236,7 +236,7 @@ async fn m11_nothing_is_started_for_schemas_and_validation() {
 }
 
 #[tokio::test]
-async fn m03_events_of_other_providers_start_nothing() {
+async fn out_of_scope_events_start_no_process() {
     let mut fake = Fake::new(json!({}));
     fake.integration.providers = vec!["aws".into()];
     let bed = Bed::new(&[&fake]);
@@ -247,7 +247,7 @@ async fn m03_events_of_other_providers_start_nothing() {
 }
 
 #[tokio::test]
-async fn a_refused_plan_binds_the_apply_of_the_same_run() {
+async fn rejected_plan_blocks_apply() {
     let fake = hard(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
     let plan = Bed::new(&[&fake]);
     plan.configure(false).await;
@@ -261,7 +261,7 @@ async fn a_refused_plan_binds_the_apply_of_the_same_run() {
 }
 
 #[tokio::test]
-async fn a_host_that_does_not_say_that_it_applies_is_found_out_by_its_first_change() {
+async fn infers_apply_from_first_change() {
     let fake = hard(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
     let bed = Bed::new(&[&fake]);
     bed.configure(false).await;
@@ -273,7 +273,7 @@ async fn a_host_that_does_not_say_that_it_applies_is_found_out_by_its_first_chan
 }
 
 #[tokio::test]
-async fn data_sources_and_actions_have_hooks_of_their_own() {
+async fn data_sources_and_actions_trigger_events() {
     use futures::StreamExt as _;
     let fake = Fake::new(json!({"post_invoke_action": {"result": {"status": "warn", "message": "late"}}}));
     let bed = Bed::new(&[&fake]);
@@ -294,7 +294,7 @@ async fn data_sources_and_actions_have_hooks_of_their_own() {
 }
 
 #[tokio::test]
-async fn m29_m43_the_report_has_every_event_and_answer_and_no_secret() {
+async fn report_is_complete_and_redacted() {
     let metadata = json!({"monthly": 12});
     let too_large = json!({"x": "y".repeat(20_000)});
     let fake = Fake::new(json!({
@@ -321,7 +321,7 @@ async fn m29_m43_the_report_has_every_event_and_answer_and_no_secret() {
 }
 
 #[tokio::test]
-async fn m10_m31_what_does_not_answer_is_a_warning_once_or_an_error_always() {
+async fn unavailable_integration_warns_once_or_always_fails() {
     let mut soft = Fake::new(json!({}));
     soft.integration.program = Program::Command(vec!["./is-not-there".into()]);
     let mut hard = Fake::new(json!({}));
@@ -347,7 +347,7 @@ async fn m10_m31_what_does_not_answer_is_a_warning_once_or_an_error_always() {
 }
 
 #[tokio::test]
-async fn m31_a_silent_integration_is_a_warning_or_an_error_at_each_call() {
+async fn timeout_warns_or_fails_each_call() {
     let silent = json!({"pre_apply_resource": {"silent": true}, "post_apply_resource": {"silent": true}});
     for (mut fake, word) in [(Fake::new(silent.clone()), "warning"), (Fake::new(silent), "error")] {
         fake = fake.timeout(300);
@@ -364,7 +364,7 @@ async fn m31_a_silent_integration_is_a_warning_or_an_error_at_each_call() {
 }
 
 #[tokio::test]
-async fn m31_one_that_is_always_late_is_told_and_then_told_to_be_left_out_once() {
+async fn repeated_timeouts_report_disabling_once() {
     let silent = json!({"pre_plan_resource": {"silent": true}, "post_plan_resource": {"silent": true}});
     let mut fake = Fake::new(silent).timeout(300);
     fake.integration.hooks = Some([Hook::PrePlan, Hook::PostPlan].into());
@@ -382,7 +382,7 @@ async fn m31_one_that_is_always_late_is_told_and_then_told_to_be_left_out_once()
 }
 
 #[tokio::test]
-async fn m30_integrations_take_as_long_as_the_slowest_of_them() {
+async fn calls_integrations_concurrently() {
     let slow = json!({"pre_plan_resource": {"held": true}});
     let fakes = [Fake::new(slow.clone()), Fake::new(slow.clone()), Fake::new(slow)];
     let bed = Bed::new(&fakes.each_ref());
@@ -400,7 +400,7 @@ async fn m30_integrations_take_as_long_as_the_slowest_of_them() {
 }
 
 #[tokio::test]
-async fn plans_of_an_apply_are_asked_about_where_that_is_wanted() {
+async fn replan_events_are_opt_in() {
     let (quiet, mut eager) = (Fake::new(json!({})), Fake::new(json!({})));
     eager.integration.replan_events = true;
     let bed = Bed::new(&[&quiet, &eager]);
@@ -421,7 +421,7 @@ async fn plans_of_an_apply_are_asked_about_where_that_is_wanted() {
 
 /// Pulumi asks for a diff, for a preview of the change, and plans once more to make it; its updates come after previews.
 #[tokio::test]
-async fn a_change_of_pulumis_is_planned_once_and_made_once() {
+async fn pulumi_change_is_planned_and_applied_once() {
     let fake = Fake::new(json!({}));
     let bed = Bed::for_host(&[&fake], Store::default(), Arc::new(tempfile::tempdir().unwrap()), HostKind::Pulumi);
     let changed = made("a").with_attribute("place", Value::string("roof"));
@@ -466,7 +466,7 @@ async fn a_change_of_pulumis_is_planned_once_and_made_once() {
 
 /// Without a preview the first change ends the plan, and what is planned after it is planned for the first time.
 #[tokio::test]
-async fn without_a_preview_of_pulumis_every_change_is_planned_before_it_is_made() {
+async fn pulumi_plans_every_change_without_preview() {
     let fake = Fake::new(json!({}));
     let bed = Bed::for_host(&[&fake], Store::default(), Arc::new(tempfile::tempdir().unwrap()), HostKind::Pulumi);
     bed.configure(false).await;
@@ -494,7 +494,7 @@ async fn without_a_preview_of_pulumis_every_change_is_planned_before_it_is_made(
 
 /// A host may end a provider's process while it asks about the end of its plan. Only who is hard is waited for.
 #[tokio::test]
-async fn an_apply_is_denied_until_whoever_is_hard_has_answered_about_its_plan() {
+async fn pending_hard_verdict_blocks_apply() {
     let silent = || json!({"plan_stage_complete": {"silent": true}});
     let never = hard(silent()).timeout(600_000);
     let (agreed, soft) = (hard(json!({})), Fake::new(silent()).timeout(600_000));
@@ -520,7 +520,7 @@ async fn an_apply_is_denied_until_whoever_is_hard_has_answered_about_its_plan() 
 }
 
 #[tokio::test]
-async fn m41_what_an_integration_with_full_values_says_has_no_known_secret() {
+async fn redacts_responses_of_full_value_integrations() {
     let mut fake = Fake::new(json!({"pre_plan_resource": {
         "log": {"level": "warn", "message": "saw hunter2-hunter2"},
         "result": {"status": "warn", "message": "it is hunter2-hunter2", "metadata": {"found": "hunter2-hunter2"}},
@@ -545,7 +545,7 @@ async fn m41_what_an_integration_with_full_values_says_has_no_known_secret() {
 }
 
 #[tokio::test]
-async fn m42_who_sees_no_values_sees_no_id() {
+async fn hidden_values_also_hide_id() {
     let mut fake = Fake::new(json!({}));
     fake.integration.values = Values::None;
     let bed = Bed::new(&[&fake]);
@@ -557,7 +557,7 @@ async fn m42_who_sees_no_values_sees_no_id() {
 }
 
 #[tokio::test]
-async fn m14_an_interrupt_waits_for_no_integration_longer_than_a_shutdown_may_take() {
+async fn interrupt_wait_is_bounded_by_grace_period() {
     let mut fake = hard(json!({"pre_apply_resource": {"silent": true}})).timeout(600_000);
     fake.limits.grace = std::time::Duration::from_millis(300);
     let bed = Bed::new(&[&fake]);

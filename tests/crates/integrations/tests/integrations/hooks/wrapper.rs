@@ -73,7 +73,7 @@ fn params<'e>(events: &'e [Json], hook: &str) -> Vec<&'e Json> {
 }
 
 #[tokio::test]
-async fn m19_a_whole_run_has_one_of_each_stage_with_what_all_providers_have_counted() {
+async fn merges_stages_and_counts_across_providers() {
     let fake = Fake::new(json!({}));
     let around = Around::new(&[&fake], "terraform apply").await;
     let kind = HostKind::Terraform;
@@ -126,7 +126,7 @@ async fn m19_a_whole_run_has_one_of_each_stage_with_what_all_providers_have_coun
 }
 
 #[tokio::test]
-async fn m19_who_is_asked_about_one_provider_is_told_of_stages_when_that_one_begins() {
+async fn scoped_integration_starts_with_its_provider() {
     let mut fake = Fake::new(json!({}));
     fake.integration.providers = vec!["other".into()];
     let around = Around::new(&[&fake], "terraform plan").await;
@@ -143,7 +143,7 @@ async fn m19_who_is_asked_about_one_provider_is_told_of_stages_when_that_one_beg
 }
 
 #[tokio::test]
-async fn m19_a_plan_that_is_refused_is_refused_before_anything_of_the_apply() {
+async fn plan_rejection_precedes_apply_events() {
     let fake = hard(json!({"plan_stage_complete": {"result": {"status": "fail", "message": "over budget"}}}));
     let around = Around::new(&[&fake], "terraform apply").await;
     for address in [super::bed::ADDRESS, OTHER] {
@@ -167,7 +167,7 @@ async fn m19_a_plan_that_is_refused_is_refused_before_anything_of_the_apply() {
 }
 
 #[tokio::test]
-async fn m19_a_plan_is_refused_also_when_the_provider_that_waits_for_it_goes() {
+async fn plan_rejection_survives_provider_disconnect() {
     let no = json!({"held": true, "result": {"status": "fail", "message": "over budget"}});
     let fake = hard(json!({"plan_stage_complete": no}));
     let around = Around::new(&[&fake], "terraform apply").await;
@@ -191,7 +191,7 @@ async fn m19_a_plan_is_refused_also_when_the_provider_that_waits_for_it_goes() {
 }
 
 #[tokio::test]
-async fn m19_a_refusal_at_a_start_holds_for_every_provider() {
+async fn stage_start_denial_blocks_every_provider() {
     let fake = hard(json!({"plan_stage_start": {"result": {"status": "fail", "message": "not on fridays"}}}));
     let around = Around::new(&[&fake], "terraform plan").await;
     for address in [super::bed::ADDRESS, OTHER] {
@@ -208,7 +208,7 @@ async fn m19_a_refusal_at_a_start_holds_for_every_provider() {
 }
 
 #[tokio::test]
-async fn m19_a_destroy_plans_twice_and_a_host_that_plans_again_to_apply_does_not() {
+async fn only_destroy_has_two_plan_stages() {
     for (command, passes) in [("terraform destroy", vec![1, 2]), ("tofu apply", vec![1])] {
         let fake = Fake::new(json!({}));
         let around = Around::new(&[&fake], command).await;
@@ -230,7 +230,7 @@ async fn m19_a_destroy_plans_twice_and_a_host_that_plans_again_to_apply_does_not
 }
 
 #[tokio::test]
-async fn m19_the_preview_is_complete_when_pulumi_has_let_go_of_its_providers() {
+async fn preview_completes_when_providers_disconnect() {
     let fake = Fake::new(json!({}));
     let around = Around::new(&[&fake], "pulumi up").await;
     let (one, other) = (around.process(super::bed::ADDRESS, HostKind::Pulumi), around.process(OTHER, HostKind::Pulumi));
@@ -252,7 +252,7 @@ async fn m19_the_preview_is_complete_when_pulumi_has_let_go_of_its_providers() {
 }
 
 #[tokio::test]
-async fn what_is_secret_in_one_process_is_kept_out_of_what_integrations_say() {
+async fn redacts_provider_secrets_from_responses() {
     let mut fake = Fake::new(json!({"post_plan_resource": {"result": {
         "status": "warn", "message": "hunter2-hunter2 is short", "metadata": {"token": "hunter2-hunter2"} }}}));
     fake.integration.values = denobridge_integrations::configuration::Values::Full;
@@ -270,7 +270,7 @@ async fn what_is_secret_in_one_process_is_kept_out_of_what_integrations_say() {
 }
 
 #[tokio::test]
-async fn addresses_are_those_that_terraform_has_said() {
+async fn uses_addresses_from_terraform_output() {
     let mut fake = Fake::new(json!({}));
     fake.integration.replan_events = true;
     let stream: Arc<Stream> = Arc::default();
@@ -312,7 +312,7 @@ async fn addresses_are_those_that_terraform_has_said() {
 }
 
 #[tokio::test]
-async fn when_the_program_around_is_gone_hard_integrations_deny_and_soft_ones_warn() {
+async fn disconnect_denies_if_hard_warns_if_soft() {
     for fail_mode in [FailMode::Hard, FailMode::Soft] {
         let mut fake = Fake::new(json!({}));
         fake.integration.fail_mode = fail_mode;
@@ -336,7 +336,7 @@ async fn when_the_program_around_is_gone_hard_integrations_deny_and_soft_ones_wa
 }
 
 #[tokio::test]
-async fn who_has_read_another_configuration_is_not_answered() {
+async fn rejects_mismatched_configuration() {
     let fake = hard(json!({}));
     let around = Around::new(&[&fake], "terraform plan").await;
     let mut changed = hard(json!({}));
@@ -351,7 +351,7 @@ async fn who_has_read_another_configuration_is_not_answered() {
 }
 
 #[tokio::test]
-async fn a_program_around_that_says_nothing_counts_as_gone() {
+async fn missing_heartbeat_counts_as_disconnect() {
     let fake = hard(json!({}));
     let folder = Arc::new(tempfile::tempdir().unwrap());
     let options = engine_options(&[&fake], &folder);
@@ -370,7 +370,7 @@ async fn a_program_around_that_says_nothing_counts_as_gone() {
 }
 
 #[tokio::test]
-async fn a_page_that_cannot_be_written_is_reported_when_the_run_ends() {
+async fn reports_page_write_failure_at_exit() {
     let around = Around::new(&[], "terraform plan").await;
     let directory = around.folder.path().join("report");
     std::fs::create_dir_all(directory.join("run-1.html")).unwrap();

@@ -21,7 +21,7 @@ async fn answers(plugin: &Plugin, shown: Option<&ClientCertificate>) -> bool {
 
 /// F60: the socket is for its owner only.
 #[tokio::test]
-async fn f60_the_handshake_has_the_six_fields_that_hosts_expect() {
+async fn handshake_has_six_fields() {
     let plugin = Plugin::start(PROGRAM).await;
     assert_eq!(plugin.fields.len(), 6, "{:?}", plugin.fields);
     assert_eq!(plugin.fields[..3], ["1", "6", "unix"]);
@@ -31,7 +31,7 @@ async fn f60_the_handshake_has_the_six_fields_that_hosts_expect() {
 }
 
 #[tokio::test]
-async fn the_hosts_p_521_certificate_is_accepted() {
+async fn accepts_host_p521_certificate() {
     let plugin = Plugin::start(PROGRAM).await;
     let schema = plugin.provider().await.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
     assert!(schema.get_ref().resource_schemas.contains_key("tiny_note"));
@@ -39,7 +39,7 @@ async fn the_hosts_p_521_certificate_is_accepted() {
 
 /// F60: a client with another certificate is refused.
 #[tokio::test]
-async fn f60_another_certificate_of_the_same_kind_is_refused() {
+async fn rejects_untrusted_certificate() {
     let plugin = Plugin::start(PROGRAM).await;
     assert!(!answers(&plugin, Some(&ClientCertificate::STRANGER)).await);
     assert!(!answers(&plugin, Some(&ClientCertificate::IMPOSTOR)).await);
@@ -48,20 +48,20 @@ async fn f60_another_certificate_of_the_same_kind_is_refused() {
 }
 
 #[tokio::test]
-async fn f60_a_client_without_a_certificate_is_refused() {
+async fn rejects_client_without_certificate() {
     let plugin = Plugin::start(PROGRAM).await;
     assert!(!answers(&plugin, None).await);
 }
 
 #[tokio::test]
-async fn a_host_may_do_without_tls() {
+async fn accepts_host_without_tls() {
     let plugin = Plugin::start_plain(PROGRAM).await;
     assert_eq!(plugin.fields[5], "");
     assert!(answers(&plugin, None).await);
 }
 
 #[tokio::test]
-async fn multiplexing_is_declined_when_asked_for() {
+async fn declines_multiplexing() {
     let plugin = Plugin::start_with(PROGRAM, &[("PLUGIN_MULTIPLEX_GRPC", "true")]).await;
     assert_eq!(plugin.fields.last().map(String::as_str), Some("false"));
     assert_eq!(plugin.fields.len(), 7);
@@ -69,7 +69,7 @@ async fn multiplexing_is_declined_when_asked_for() {
 
 /// F59: the cookie is checked before anything else.
 #[tokio::test]
-async fn f59_a_person_is_told_what_a_plugin_is() {
+async fn missing_cookie_prints_plugin_notice() {
     for cookie in [None, Some("another")] {
         let mut command = Command::new(PROGRAM);
         command.env_clear().stdin(Stdio::null());
@@ -83,7 +83,7 @@ async fn f59_a_person_is_told_what_a_plugin_is() {
 }
 
 #[tokio::test]
-async fn a_broken_environment_is_named() {
+async fn reports_invalid_environment() {
     let mut command = Command::new(PROGRAM);
     command.env_clear().env(COOKIE.0, COOKIE.1).env("PLUGIN_CLIENT_CERT", "nonsense");
     let output = soon("the error", command.output()).await.unwrap();

@@ -23,14 +23,14 @@ fn expected_of_6() -> Json {
 
 /// F4 and F60, with the host's own libraries: AutoMTLS, and an answer from every procedure.
 #[tokio::test]
-async fn f4_every_procedure_of_protocol_6_answers_a_go_host() {
+async fn serves_every_protocol_6_procedure() {
     let differences = differences(&answers("6").await, &expected_of_6());
     assert!(differences.is_empty(), "{differences:#?}");
 }
 
 /// Protocol 5 answers the same, but for state stores, the older names, and the configuration that it gives back.
 #[tokio::test]
-async fn f4_every_procedure_of_protocol_5_answers_a_go_host() {
+async fn serves_every_protocol_5_procedure() {
     let mut expected = expected_of_6();
     let procedures = expected.as_object_mut().unwrap();
     for of_state_stores in [

@@ -76,7 +76,7 @@ async fn refused(text: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_provider_is_told_which_log_lines_are_wanted() {
+async fn passes_log_level_to_provider() {
     let said = refused("echo sdk=$TF_LOG_SDK own=$TF_LOG_PROVIDER_X >&2; exit 3").await;
     assert!(said.ends_with("\n  sdk=TRACE own=TRACE"), "{said}");
 }
@@ -86,7 +86,7 @@ fn decoded(value: &DynamicValue) -> Value {
 }
 
 #[tokio::test]
-async fn both_protocols_are_one_behind_the_seam() {
+async fn both_protocols_behave_identically() {
     let directory = tempfile::tempdir().unwrap();
     let mut schemas = Vec::new();
     for protocol in [5, 6] {
@@ -167,7 +167,7 @@ async fn life(provider: &ForeignProvider, path: &str) {
 }
 
 #[tokio::test]
-async fn the_other_kinds_are_asked_too() {
+async fn calls_non_resource_components() {
     for protocol in [5, 6] {
         let provider = start(protocol).await;
         let call = Call::new();
@@ -219,7 +219,7 @@ async fn the_other_kinds_are_asked_too() {
 }
 
 #[tokio::test]
-async fn a_state_is_written_and_read_in_chunks() {
+async fn writes_and_reads_chunked_state() {
     let provider = start(6).await;
     let call = Call::new();
     let chunk = |bytes: &'static [u8], start: i64| StateChunk {
@@ -246,7 +246,7 @@ async fn a_state_is_written_and_read_in_chunks() {
 }
 
 #[tokio::test]
-async fn what_does_not_fit_the_schema_never_reaches_the_provider() {
+async fn schema_mismatch_never_reaches_provider() {
     let provider = start(6).await;
     let request = ReadResourceRequest {
         type_name: "tiny_note".into(),
@@ -262,7 +262,7 @@ async fn what_does_not_fit_the_schema_never_reaches_the_provider() {
 }
 
 #[tokio::test]
-async fn a_cancelled_call_brings_back_what_exists() {
+async fn cancelled_call_returns_partial_state() {
     let (provider, marker) = start_with_marker(PROGRAM).await;
     let call = Call::new();
     let planned = note("x", "y").with_attribute("id", Value::unknown(Type::String));
@@ -286,7 +286,7 @@ async fn a_cancelled_call_brings_back_what_exists() {
 }
 
 #[tokio::test]
-async fn a_call_ends_at_its_deadline() {
+async fn call_times_out_at_deadline() {
     let provider = start(6).await;
     let call = Call::new().with_deadline(Some(Instant::now() + Duration::from_millis(100)));
     let apply = ApplyResourceChangeRequest {
@@ -299,7 +299,7 @@ async fn a_call_ends_at_its_deadline() {
 }
 
 #[tokio::test]
-async fn a_crash_is_told_with_the_last_words() {
+async fn crash_error_includes_recent_stderr() {
     let directory = tempfile::tempdir().unwrap();
     let program = script(directory.path(), &format!("echo 'panic: boom' >&2\nexec {PROGRAM}"));
     let (provider, marker) = start_with_marker(program).await;
@@ -328,7 +328,7 @@ async fn a_crash_is_told_with_the_last_words() {
 }
 
 #[tokio::test]
-async fn what_is_no_provider_is_told_from_one() {
+async fn reports_handshake_failures() {
     let ended = refused("echo 'no such flag' >&2; exit 3").await;
     let expected = "provider example/tiny exited before completing the plugin handshake: exit status: 3\n\
                     Recent output:\n  no such flag";
@@ -355,7 +355,7 @@ async fn what_is_no_provider_is_told_from_one() {
 }
 
 #[tokio::test]
-async fn a_program_that_is_still_being_written_is_started_a_little_later() {
+async fn retries_busy_executable() {
     let directory = tempfile::tempdir().unwrap();
     let being_written = |name: &str| {
         let program = directory.path().join(name);
@@ -371,7 +371,7 @@ async fn a_program_that_is_still_being_written_is_started_a_little_later() {
 }
 
 #[tokio::test]
-async fn its_log_is_in_ours_and_it_ends_with_its_handle() {
+async fn forwards_logs_and_exits_on_drop() {
     let log = Arc::new(Logged::default());
     let environment = vec![("TF_LOG".into(), "info".into())];
     let started = LaunchOptions { environment, log: Arc::clone(&log) as Arc<dyn LogSink>, ..options(PROGRAM) };

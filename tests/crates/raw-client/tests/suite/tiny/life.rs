@@ -27,7 +27,7 @@ fn signal(plugin: &Plugin, signal: Signal) {
 }
 
 #[tokio::test]
-async fn health_answers_for_the_plugin_only() {
+async fn health_check_serves_only_plugin_service() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut health = HealthClient::new(plugin.connect().await);
     let check = |service: &str| HealthCheckRequest { service: service.to_owned() };
@@ -37,7 +37,7 @@ async fn health_answers_for_the_plugin_only() {
 }
 
 #[tokio::test]
-async fn shutdown_ends_open_streams_and_the_process_and_removes_the_socket() {
+async fn shutdown_closes_streams_and_removes_socket() {
     let mut plugin = Plugin::start(PROGRAM).await;
     let channel = plugin.connect().await;
     let mut stdio = GrpcStdioClient::new(channel.clone()).stream_stdio(()).await.unwrap().into_inner();
@@ -55,7 +55,7 @@ async fn shutdown_ends_open_streams_and_the_process_and_removes_the_socket() {
 }
 
 #[tokio::test]
-async fn an_interrupt_is_ignored_and_a_termination_is_an_orderly_end() {
+async fn ignores_sigint_and_exits_on_sigterm() {
     let mut plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     signal(&plugin, Signal::INT);
@@ -67,7 +67,7 @@ async fn an_interrupt_is_ignored_and_a_termination_is_an_orderly_end() {
 }
 
 #[tokio::test]
-async fn a_plugin_whose_host_is_gone_ends() {
+async fn exits_when_host_exits() {
     // The shell is the host: it goes away after the handshake and never connects.
     let mut host = Command::new("sh")
         .args(["-c", "\"$0\" & sleep 1", PROGRAM])
@@ -87,7 +87,7 @@ async fn a_plugin_whose_host_is_gone_ends() {
 
 /// F62: configurable log level, JSON lines.
 #[tokio::test]
-async fn f62_log_lines_are_json_at_the_level_that_the_user_asked_for() {
+async fn logs_json_at_configured_level() {
     for (level, expected) in [("INFO", true), ("WARN", false)] {
         let plugin = Plugin::start_with(PROGRAM, &[("TF_LOG", level)]).await;
         let mut provider = plugin.provider().await;
@@ -99,7 +99,7 @@ async fn f62_log_lines_are_json_at_the_level_that_the_user_asked_for() {
 
 /// F13: a host configures a plugin once.
 #[tokio::test]
-async fn f13_a_second_configuration_is_an_error() {
+async fn rejects_second_configure() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     let request = pb::configure_provider::Request::default();
@@ -110,7 +110,7 @@ async fn f13_a_second_configuration_is_an_error() {
 
 /// F13: in debug mode one process serves many commands, each of which configures it.
 #[tokio::test]
-async fn f13_in_debug_mode_a_second_configuration_is_accepted() {
+async fn debug_mode_accepts_second_configure() {
     let folder = tempfile::tempdir().unwrap();
     let (_server, reattach) = start_debug(folder.path()).await;
     let running = parse_reattach(&reattach).unwrap().remove("registry.terraform.io/example/tiny").unwrap();

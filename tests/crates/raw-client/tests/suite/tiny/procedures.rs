@@ -7,7 +7,7 @@ use tonic::Code;
 use super::support::{ApplyMarker, PROGRAM, Plugin, note, note_type, soon, texts, value, wire};
 
 #[tokio::test]
-async fn every_procedure_of_a_plain_kind_is_implemented() {
+async fn implements_every_unary_procedure() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     macro_rules! implemented {
@@ -37,7 +37,7 @@ async fn every_procedure_of_a_plain_kind_is_implemented() {
 }
 
 #[tokio::test]
-async fn a_request_about_nothing_known_is_answered_with_diagnostics() {
+async fn unknown_type_returns_diagnostics() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     let mut validate = async |type_name: &str| {
@@ -57,7 +57,7 @@ async fn a_request_about_nothing_known_is_answered_with_diagnostics() {
 }
 
 #[tokio::test]
-async fn a_panic_is_an_answer_and_the_process_lives_on() {
+async fn panic_returns_error_and_process_survives() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     let mut request = pb::validate_resource_config::Request { type_name: "tiny_bomb".to_owned(), ..Default::default() };
@@ -75,7 +75,7 @@ async fn a_panic_is_an_answer_and_the_process_lives_on() {
 }
 
 #[tokio::test]
-async fn a_resource_goes_through_plan_and_apply() {
+async fn plans_and_applies_resource() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     let folder = tempfile::tempdir().unwrap();
@@ -118,7 +118,7 @@ async fn a_resource_goes_through_plan_and_apply() {
 }
 
 #[tokio::test]
-async fn stopping_cancels_what_runs_and_keeps_what_exists() {
+async fn stop_cancels_apply_and_keeps_state() {
     let marker = ApplyMarker::new();
     let plugin = Plugin::start_with(PROGRAM, &[marker.variable()]).await;
     let mut provider = plugin.provider().await;
@@ -143,7 +143,7 @@ async fn stopping_cancels_what_runs_and_keeps_what_exists() {
 }
 
 #[tokio::test]
-async fn functions_answer_with_a_result_or_one_error() {
+async fn functions_return_result_or_error() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     let mut call = async |name: &str, argument: &str| {
@@ -179,7 +179,7 @@ async fn metadata_and_schema_agree() {
 }
 
 #[tokio::test]
-async fn messages_may_be_larger_than_grpc_allows_by_default() {
+async fn accepts_messages_above_grpc_default_limit() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     let plan = pb::plan_resource_change::Request {
@@ -193,7 +193,7 @@ async fn messages_may_be_larger_than_grpc_allows_by_default() {
 }
 
 #[tokio::test]
-async fn an_ephemeral_resource_is_opened_renewed_and_closed() {
+async fn opens_renews_and_closes_ephemeral_resource() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     let ty = Type::object(["for", "token"].map(|name| (name, Type::String)));

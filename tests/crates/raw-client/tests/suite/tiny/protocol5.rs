@@ -18,7 +18,7 @@ async fn start() -> (Plugin, ProviderClient<Channel>) {
 }
 
 #[tokio::test]
-async fn the_highest_common_version_is_served_and_no_other() {
+async fn negotiates_highest_common_version() {
     for (offered, limited_to, chosen) in [("5,6", "", "6"), ("6,5", "", "6"), ("5", "", "5"), ("6,5", "5", "5")] {
         let plugin =
             Plugin::start_with(PROGRAM, &[("PLUGIN_PROTOCOL_VERSIONS", offered), ("TINY_PROTOCOL", limited_to)]).await;
@@ -34,7 +34,7 @@ async fn the_highest_common_version_is_served_and_no_other() {
 
 /// F4 for protocol 5: an answer from every procedure.
 #[tokio::test]
-async fn f4_every_procedure_of_protocol_5_is_implemented() {
+async fn implements_every_procedure() {
     let (_plugin, mut provider) = start().await;
     macro_rules! implemented {
         ($($procedure:ident($message:ident))*) => {
@@ -63,7 +63,7 @@ async fn f4_every_procedure_of_protocol_5_is_implemented() {
 }
 
 #[tokio::test]
-async fn schema_and_metadata_have_everything_but_state_stores() {
+async fn schema_and_metadata_omit_state_stores() {
     let (_plugin, mut provider) = start().await;
     let schema = provider.get_schema(pb::get_provider_schema::Request {}).await.unwrap().into_inner();
     assert_eq!(texts(&schema.diagnostics), []);
@@ -79,7 +79,7 @@ async fn schema_and_metadata_have_everything_but_state_stores() {
 }
 
 #[tokio::test]
-async fn a_resource_goes_through_plan_and_apply() {
+async fn plans_and_applies_resource() {
     let (_plugin, mut provider) = start().await;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("note.txt");
@@ -105,7 +105,7 @@ async fn a_resource_goes_through_plan_and_apply() {
 }
 
 #[tokio::test]
-async fn a_configuration_comes_back_as_it_was() {
+async fn prepare_config_returns_input_unchanged() {
     let (_plugin, mut provider) = start().await;
     let endpoints = Value::null(Type::list(Type::object([("url", Type::String)])));
     let config = wire(&Value::object([("endpoint", endpoints)]));
@@ -115,7 +115,7 @@ async fn a_configuration_comes_back_as_it_was() {
 }
 
 #[tokio::test]
-async fn stopping_cancels_what_runs() {
+async fn stop_cancels_running_calls() {
     let marker = ApplyMarker::new();
     let plugin = Plugin::start_with(PROGRAM, &[("PLUGIN_PROTOCOL_VERSIONS", "5"), marker.variable()]).await;
     let mut provider = ProviderClient::new(plugin.connect().await);

@@ -14,7 +14,7 @@ fn misfit() -> Option<pb::DynamicValue> {
 
 /// F61: a secret is found in no diagnostic and no output, whichever way a procedure goes wrong.
 #[tokio::test]
-async fn f61_values_are_in_no_message_and_no_log() {
+async fn diagnostics_and_logs_omit_values() {
     let plugin = Plugin::start_with(PROGRAM, &[("TF_LOG", "TRACE")]).await;
     let mut provider = plugin.provider().await;
     let note_type = || "tiny_note".to_owned();

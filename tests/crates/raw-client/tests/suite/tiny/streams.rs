@@ -8,7 +8,7 @@ use pb::invoke_action::event::Type as Event;
 use super::support::{PROGRAM, Plugin, note_type, texts, value};
 
 #[tokio::test]
-async fn listed_resources_have_identities_and_whole_objects_on_demand() {
+async fn list_returns_identities_and_optional_objects() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     for include_resource_object in [false, true] {
@@ -46,7 +46,7 @@ async fn invoke(plugin: &Plugin, action: &str) -> (Vec<String>, Vec<pb::Diagnost
 }
 
 #[tokio::test]
-async fn an_action_tells_its_progress_and_always_completes() {
+async fn action_reports_progress_and_always_completes() {
     let plugin = Plugin::start(PROGRAM).await;
     let (progress, said) = invoke(&plugin, "tiny_ring").await;
     assert_eq!((progress, said), (vec!["ding".to_owned(), "dong".to_owned()], vec![]));
@@ -61,7 +61,7 @@ async fn an_action_tells_its_progress_and_always_completes() {
 }
 
 #[tokio::test]
-async fn a_state_is_written_and_read_in_chunks() {
+async fn writes_and_reads_chunked_state() {
     let plugin = Plugin::start(PROGRAM).await;
     let mut provider = plugin.provider().await;
     let names = || ("tiny_store".to_owned(), "default".to_owned());

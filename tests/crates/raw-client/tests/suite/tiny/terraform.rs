@@ -111,7 +111,7 @@ fn note(path: &str, text: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_resource_lives_through_all_its_changes() {
+async fn runs_full_resource_lifecycle() {
     let module = Module::new(&note("a.txt", "\"one\""));
     module.apply().await;
     assert_eq!(module.content("a.txt").as_deref(), Some("one"));
@@ -150,7 +150,7 @@ async fn functions_data_sources_and_imports_work_together() {
 }
 
 #[tokio::test]
-async fn an_ephemeral_value_leaves_no_trace() {
+async fn ephemeral_value_is_not_persisted() {
     let body = "ephemeral \"tiny_token\" \"t\" { for = \"me\" }\n".to_owned() + &note("a.txt", "\"one\"");
     let module = Module::new(&body);
     let text = module.apply().await;
@@ -160,7 +160,7 @@ async fn an_ephemeral_value_leaves_no_trace() {
 }
 
 #[tokio::test]
-async fn ctrl_c_stops_a_running_apply_and_keeps_what_exists() {
+async fn ctrl_c_stops_apply_and_keeps_state() {
     let module = Module::new("resource \"tiny_slow\" \"a\" { path = \"x\" }\n");
     let mut command = module.command(&["apply", "-auto-approve", "-input=false"]);
     let marker = ApplyMarker::new();
@@ -188,7 +188,7 @@ async fn ctrl_c_stops_a_running_apply_and_keeps_what_exists() {
 }
 
 #[tokio::test]
-async fn a_panic_is_shown_as_what_it_is() {
+async fn shows_panic_message() {
     let module = Module::new("resource \"tiny_bomb\" \"a\" { path = \"x\" }\n");
     let crash = "Stack trace from the terraform-provider-tiny plugin:\n\npanic: a request handler panicked; see the returned \
          diagnostic for details";
@@ -208,7 +208,7 @@ async fn a_panic_is_shown_as_what_it_is() {
 }
 
 #[tokio::test]
-async fn terraform_may_do_without_tls() {
+async fn works_without_tls() {
     let mut module = Module::new(&note("a.txt", "\"one\""));
     module.variables.push(("TF_DISABLE_PLUGIN_TLS".to_owned(), "1".to_owned()));
     module.apply().await;
@@ -217,7 +217,7 @@ async fn terraform_may_do_without_tls() {
 
 /// F63: debug mode.
 #[tokio::test]
-async fn f63_a_running_provider_is_found_through_reattach() {
+async fn reattaches_to_running_provider() {
     let mut module = Module::without_overrides(&note("a.txt", "\"one\""));
     let (mut server, reattach) = start_debug(module.folder.path()).await;
     let described: Json = serde_json::from_str(&reattach).unwrap();
@@ -239,7 +239,7 @@ async fn f63_a_running_provider_is_found_through_reattach() {
 
 /// The issue's "and protocol 5 for schemas that fit it": Terraform speaks what the plugin's handshake says.
 #[tokio::test]
-async fn a_provider_of_protocol_5_lives_through_all_its_changes() {
+async fn runs_full_lifecycle_over_protocol_5() {
     let body = note("a.txt", "provider::tiny::shout(\"one\")")
         + "data \"tiny_length\" \"l\" { text = tiny_note.a.text }\n\
            ephemeral \"tiny_token\" \"t\" { for = \"me\" }\n\
@@ -263,7 +263,7 @@ async fn a_provider_of_protocol_5_lives_through_all_its_changes() {
 }
 
 #[tokio::test]
-async fn what_protocol_5_cannot_say_is_named() {
+async fn reports_features_unsupported_by_protocol_5() {
     let mut module = Module::new(&note("a.txt", "\"one\""));
     module.variables.push(("TINY_NESTED".to_owned(), "1".to_owned()));
     module.succeeds(&["plan", "-input=false"]).await;
@@ -277,7 +277,7 @@ async fn what_protocol_5_cannot_say_is_named() {
 
 /// F62: JSON lines with level, message and fields.
 #[tokio::test]
-async fn f62_the_providers_log_is_part_of_terraforms_json_log() {
+async fn provider_log_appears_in_json_log() {
     let mut module = Module::new(&note("a.txt", "\"one\""));
     let log = module.path("log");
     module.variables.push(("TF_LOG".to_owned(), "JSON".to_owned()));
@@ -293,7 +293,7 @@ async fn f62_the_providers_log_is_part_of_terraforms_json_log() {
 
 /// F63: a self-install helper for dev_overrides.
 #[tokio::test]
-async fn f63_an_installed_provider_is_what_terraform_uses() {
+async fn uses_installed_dev_override() {
     let module = Module::without_overrides(&note("a.txt", "\"one\""));
     let mut install = Command::new(PROGRAM);
     install.arg("--install").env("TF_CLI_CONFIG_FILE", module.path("terraformrc"));
@@ -312,7 +312,7 @@ async fn f63_an_installed_provider_is_what_terraform_uses() {
 
 /// F30: Terraform counts blocks as our own check of configurations does.
 #[tokio::test]
-async fn f30_too_few_and_too_many_blocks_are_refused_as_by_our_own_check() {
+async fn block_count_errors_match_framework_validation() {
     let environment = vec![("TINY_NESTED".into(), "1".into())];
     let provider = soon("launch", launch(LaunchOptions { environment, ..options(PROGRAM) })).await.unwrap();
     let schema = provider.get_provider_schema(&Call::new(), GetProviderSchemaRequest {}).await.unwrap().schema;

@@ -32,7 +32,7 @@ fn props(name: &str, value: Value) -> Value {
 }
 
 #[tokio::test]
-async fn a_secret_of_one_provider_is_redacted_for_running_and_later_providers() {
+async fn redacts_secrets_across_providers() {
     for source in Procedure::HOOKED.into_iter().chain([Procedure::Configure]) {
         let fake = Fake::new(json!({}));
         let run = Around::new(&[&fake], "terraform apply").await;
@@ -53,7 +53,7 @@ async fn a_secret_of_one_provider_is_redacted_for_running_and_later_providers() 
 }
 
 #[tokio::test]
-async fn secrets_in_the_local_state_are_known_before_their_provider_starts() {
+async fn loads_state_secrets_before_provider_starts() {
     let fake = Fake::new(json!({}));
     let run = Around::new(&[&fake], "terraform plan").await;
     let instance = json!({
@@ -77,7 +77,7 @@ async fn secrets_in_the_local_state_are_known_before_their_provider_starts() {
 }
 
 #[tokio::test]
-async fn marks_survive_responses_for_values_that_text_cannot_match() {
+async fn responses_preserve_marks_on_unmatchable_values() {
     let mut fake = Fake::new(json!({}));
     fake.integration.values = Values::Full;
     let bed = Bed::new(&[&fake]);
@@ -91,7 +91,7 @@ async fn marks_survive_responses_for_values_that_text_cannot_match() {
 }
 
 #[tokio::test]
-async fn short_and_guessed_secrets_do_not_affect_other_resources() {
+async fn short_and_guessed_secrets_stay_scoped() {
     let fake = Fake::new(json!({"post_plan_resource": {"result": {"status": "warn", "message": "no public-read"}}}));
     let run = Around::new(&[&fake], "terraform apply").await;
     let bed = run.process(ADDRESS, HostKind::Terraform);
@@ -118,7 +118,7 @@ async fn short_and_guessed_secrets_do_not_affect_other_resources() {
 }
 
 #[tokio::test]
-async fn secrets_change_neither_attribute_names_nor_values_that_share_a_digit() {
+async fn preserves_attribute_names_and_similar_values() {
     let fake = Fake::new(json!({}));
     let bed = Bed::new(&[&fake]);
     let secrets = Value::tuple(["copies", "source", "key", "0"].map(Value::string));

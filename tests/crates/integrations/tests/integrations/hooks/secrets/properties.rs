@@ -56,7 +56,7 @@ fn assert_redacted(output: &str, secret: &str, case: &str) {
 }
 
 #[tokio::test]
-async fn declared_secrets_are_redacted_at_every_length_position_and_hook() {
+async fn redacts_every_length_position_and_hook() {
     let mut runner = TestRunner::deterministic();
     for (position, place) in POSITIONS.iter().enumerate() {
         for secret in secrets(&mut runner) {
@@ -80,7 +80,7 @@ async fn declared_secrets_are_redacted_at_every_length_position_and_hook() {
 }
 
 #[tokio::test]
-async fn integration_output_is_redacted_before_it_is_truncated() {
+async fn redacts_output_before_truncation() {
     for secret in secrets(&mut TestRunner::deterministic()).into_iter().filter(|secret| secret.len() >= SHORTEST) {
         let across = |limit: usize| format!("{}{secret}", ".".repeat(limit - 3));
         let behaviours = [
